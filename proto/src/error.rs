@@ -2,6 +2,7 @@
 
 use frontdesk_core::conversation::CommandError;
 use frontdesk_core::ids::InvalidId;
+use frontdesk_core::limits::{LimitExceeded, LimitScope};
 use std::time::Duration;
 
 /// Why a call failed.
@@ -104,6 +105,17 @@ impl From<CommandError> for ApiError {
             CommandError::OutOfOrder(reason) => {
                 Self::Unavailable { reason: reason.into(), retry_after: Duration::from_millis(50) }
             }
+        }
+    }
+}
+
+impl From<LimitExceeded> for ApiError {
+    fn from(refusal: LimitExceeded) -> Self {
+        let retry_after = refusal.retry_after;
+        match refusal.limit.scope {
+            // The client is not at fault, and another process may have room.
+            LimitScope::Process => Self::Unavailable { reason: refusal.to_string(), retry_after },
+            _ => Self::RateLimited { retry_after },
         }
     }
 }

@@ -8,6 +8,7 @@ pub mod conversation;
 pub mod failure_throttle;
 pub mod ids;
 pub mod language;
+pub mod limits;
 pub mod matching;
 pub mod oidc_identity;
 pub mod opening_hours;

@@ -2,6 +2,7 @@
 
 use crate::connection_table::ConnectionTable;
 use crate::deps::GatewayDeps;
+use crate::limiter::Limiter;
 use crate::limits::{
     BucketRate, ConcurrencyPermit, ExceededLimit, KeyedConcurrencyLimit, KeyedTokenBuckets,
     TokenBucket,
@@ -58,6 +59,7 @@ pub(crate) struct GatewayState {
     pub(crate) registry: ReaderRegistry,
     pub(crate) supervisor_boards: BoardWatchers,
     pub(crate) metrics: GatewayMetrics,
+    pub(crate) limiter: Limiter,
     pub(crate) limits: GatewayLimits,
     /// Owns all tasks of the gateway.
     pub(crate) tasks: TaskTracker,
@@ -79,6 +81,7 @@ impl GatewayState {
         oidc: Option<Arc<OidcClient>>,
     ) -> Arc<Self> {
         Arc::new(Self {
+            limiter: Limiter::new(&settings),
             limits: GatewayLimits::new(&settings),
             settings,
             deps,

@@ -29,6 +29,7 @@ pub mod fuzzing;
 mod gateway_state;
 mod grpc_auth;
 mod http;
+mod limiter;
 mod limits;
 mod listener;
 mod login_throttle;

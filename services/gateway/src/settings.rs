@@ -5,6 +5,7 @@
 
 use crate::network_range::NetworkRange;
 use crate::oidc::OidcSettings;
+use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::tls::TlsFiles;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -24,6 +25,10 @@ pub struct GatewaySettings {
     /// Proxies in front of the gateway. Only from these addresses is the client address in
     /// `X-Forwarded-For` trusted.
     pub trusted_proxies: Vec<NetworkRange>,
+    /// The budgets of a person, a conversation, a network, a site and this process.
+    pub limits: LimitSettings,
+    /// Clients at these addresses draw on no budget. Meant for load generators.
+    pub unlimited_networks: Vec<NetworkRange>,
     /// Token keys. The first one signs, and all of them verify. At least one is needed.
     pub token_keys: Vec<TokenKey>,
     /// A file with the token keys, used instead of `token_keys`:
@@ -88,6 +93,8 @@ impl Default for GatewaySettings {
             listen: SocketAddr::from((Ipv4Addr::LOCALHOST, 8080)),
             tls: None,
             trusted_proxies: Vec::new(),
+            limits: LimitSettings::default(),
+            unlimited_networks: Vec::new(),
             token_keys: Vec::new(),
             token_keys_file: None,
             visitor_token_hours: 24,

@@ -12,7 +12,7 @@ const ROLE_CRATES: [&str; 6] = ["desk", "gateway", "presence", "queueing", "rout
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 5] = ["jiff", "serde", "thiserror", "url", "uuid"];
+const PURE_DEPENDENCIES: [&str; 6] = ["hashlink", "jiff", "serde", "thiserror", "url", "uuid"];
 
 #[derive(Deserialize)]
 struct CargoMetadata {

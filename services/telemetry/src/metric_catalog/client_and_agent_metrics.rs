@@ -2,7 +2,7 @@
 
 use super::labels::{
     AGENT_STATUS, ALARM_KIND, CLOSE_REASON, CONNECTION_LIMIT, DESK_SIGN_IN_OUTCOME, ERASED_KIND,
-    GATEWAY_SIGN_IN_OUTCOME, OFFER_OUTCOME, TRANSPORT, UNSERVED_ACTION, UNSERVED_REASON,
+    GATEWAY_SIGN_IN_OUTCOME, LIMIT, OFFER_OUTCOME, TRANSPORT, UNSERVED_ACTION, UNSERVED_REASON,
     WITHIN_ESTIMATE,
 };
 use super::{Metric, define_counter, define_gauge, define_histogram};
@@ -47,6 +47,11 @@ pub(super) const METRICS: &[Metric] = &[
         "frontdesk_gateway_typing_dropped_total",
         "Typing notices dropped because a client exceeded its rate limit.",
     ),
+    define_counter(
+        "frontdesk_refused_total",
+        "Connections and requests refused because a limit was reached, by limit.",
+    )
+    .with_labels(&[LIMIT]),
     define_counter(
         "frontdesk_gateway_refused_total",
         "Connections refused because a limit was reached, by limit.",

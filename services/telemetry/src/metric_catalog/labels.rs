@@ -10,6 +10,9 @@ const fn define_metric_label(name: &'static str, values: &'static [&'static str]
 pub(super) const TRANSPORT: MetricLabel =
     define_metric_label("transport", &["ws_protobuf", "ws_json", "grpc"]);
 
+pub(super) const LIMIT: MetricLabel =
+    define_metric_label("limit", &frontdesk_core::limits::LIMIT_NAMES);
+
 pub(super) const CONNECTION_LIMIT: MetricLabel = define_metric_label(
     "limit",
     &[

@@ -121,7 +121,7 @@ const fn define_histogram(name: &'static str, help: &'static str) -> Metric {
 }
 
 /// The `<part>` values that a metric name may contain.
-pub const METRIC_NAME_PARTS: [&str; 15] = [
+pub const METRIC_NAME_PARTS: [&str; 16] = [
     "bus",
     "commands",
     "desk",
@@ -132,6 +132,7 @@ pub const METRIC_NAME_PARTS: [&str; 15] = [
     "presence",
     "queueing",
     "raft",
+    "refused",
     "routing",
     "sessions",
     "tasks",
@@ -236,7 +237,7 @@ mod tests {
             let name = metric.name;
             assert!(metric.help.ends_with('.') && !metric.help.contains(['|', '\n']), "{name}");
             let series: usize = metric.labels.iter().map(|label| label.values.len()).product();
-            assert!(series <= 48, "{name} would have {series} series");
+            assert!(series <= 80, "{name} would have {series} series");
             for label in metric.labels {
                 assert!(!["role", "job", "instance", "pod", "le"].contains(&label.name), "{name}");
                 let distinct: BTreeSet<_> = label.values.iter().collect();

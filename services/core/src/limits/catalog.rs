@@ -1,0 +1,193 @@
+//! Lists every limit with its default. A limit's name is also its setting and its metric label.
+
+use super::LimitScope::{self, Conversation, Network, Person, Process, Site};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Something that clients use, and that is limited.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Resource {
+    /// TCP connections, including those that only load pages.
+    Sockets,
+    TlsHandshakes,
+    NewConnections,
+    /// Chat connections and streams, counted before anybody has signed in on them.
+    Connections,
+    /// The same connections, counted when the person is known.
+    SignedInConnections,
+    Requests,
+    VisitorTokens,
+    ChatStarts,
+    /// Bytes that messages add to the journal.
+    MessageBytes,
+    SignInAttempts,
+    PasswordChecks,
+
+    Uploads,
+    UploadBytes,
+    Downloads,
+
+    /// Statistics, searches and exports.
+    ExpensiveQueries,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Counting {
+    /// The limit is the amount in use at the same time.
+    Held,
+    /// The limit is the amount for each period, on average.
+    Rate(ResourceRate),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ResourceRate {
+    pub period: Duration,
+    /// After a quiet time, a client may use the amount of so many periods at once.
+    pub burst_periods: u32,
+}
+
+impl Resource {
+    pub const fn counting(self) -> Counting {
+        const fn rate(period_seconds: u64, burst_periods: u32) -> Counting {
+            Counting::Rate(ResourceRate {
+                period: Duration::from_secs(period_seconds),
+                burst_periods,
+            })
+        }
+        match self {
+            Self::Sockets
+            | Self::TlsHandshakes
+            | Self::Connections
+            | Self::SignedInConnections
+            | Self::PasswordChecks => Counting::Held,
+            Self::NewConnections => rate(1, 5),
+            Self::Requests => rate(1, 2),
+            Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
+            Self::MessageBytes => rate(3_600, 1),
+
+            Self::Uploads | Self::Downloads => Counting::Held,
+            Self::UploadBytes => rate(3_600, 1),
+
+            Self::ExpensiveQueries => Counting::Held,
+        }
+    }
+}
+
+/// The size of one resource's budget in one scope.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Limit {
+    pub name: &'static str,
+    pub resource: Resource,
+    pub scope: LimitScope,
+    /// 0 refuses everything.
+    pub amount: u64,
+}
+
+const fn limit(name: &'static str, resource: Resource, scope: LimitScope, amount: u64) -> Limit {
+    Limit { name, resource, scope, amount }
+}
+
+const MIB: u64 = 1024 * 1024;
+
+/// All limits with their defaults. The limits of one resource are ordered from the narrowest scope
+/// to the widest.
+pub const LIMITS: &[Limit] = &[
+    limit("network_sockets", Resource::Sockets, Network, 2_000),
+    limit("process_sockets", Resource::Sockets, Process, 101_000),
+    limit("network_tls_handshakes", Resource::TlsHandshakes, Network, 256),
+    limit("process_tls_handshakes", Resource::TlsHandshakes, Process, 2_048),
+    limit("network_new_connections_per_second", Resource::NewConnections, Network, 50),
+    limit("process_new_connections_per_second", Resource::NewConnections, Process, 1_000),
+    limit("network_connections", Resource::Connections, Network, 1_000),
+    limit("process_connections", Resource::Connections, Process, 100_000),
+    limit("person_connections", Resource::SignedInConnections, Person, 20),
+    limit("site_connections", Resource::SignedInConnections, Site, 80_000),
+    limit("person_requests_per_second", Resource::Requests, Person, 30),
+    limit("network_requests_per_second", Resource::Requests, Network, 500),
+    limit("site_requests_per_second", Resource::Requests, Site, 20_000),
+    limit("process_requests_per_second", Resource::Requests, Process, 50_000),
+    limit("network_visitor_tokens_per_minute", Resource::VisitorTokens, Network, 120),
+    limit("site_visitor_tokens_per_minute", Resource::VisitorTokens, Site, 12_000),
+    limit("person_chat_starts_per_minute", Resource::ChatStarts, Person, 10),
+    limit("network_chat_starts_per_minute", Resource::ChatStarts, Network, 30),
+    limit("site_chat_starts_per_minute", Resource::ChatStarts, Site, 3_000),
+    limit("person_message_bytes_per_hour", Resource::MessageBytes, Person, 8 * MIB),
+    limit("network_message_bytes_per_hour", Resource::MessageBytes, Network, 64 * MIB),
+    limit("site_message_bytes_per_hour", Resource::MessageBytes, Site, 4_096 * MIB),
+    limit("person_sign_in_attempts_per_minute", Resource::SignInAttempts, Person, 10),
+    limit("network_sign_in_attempts_per_minute", Resource::SignInAttempts, Network, 300),
+    limit("network_password_checks", Resource::PasswordChecks, Network, 2),
+    limit("process_password_checks", Resource::PasswordChecks, Process, 64),
+    // Files.
+    limit("person_uploads", Resource::Uploads, Person, 4),
+    limit("network_uploads", Resource::Uploads, Network, 16),
+    limit("site_uploads", Resource::Uploads, Site, 128),
+    limit("process_uploads", Resource::Uploads, Process, 256),
+    limit("person_upload_bytes_per_hour", Resource::UploadBytes, Person, 100 * MIB),
+    limit("conversation_upload_bytes_per_hour", Resource::UploadBytes, Conversation, 200 * MIB),
+    limit("network_upload_bytes_per_hour", Resource::UploadBytes, Network, 500 * MIB),
+    limit("site_upload_bytes_per_hour", Resource::UploadBytes, Site, 10_240 * MIB),
+    limit("person_downloads", Resource::Downloads, Person, 16),
+    limit("network_downloads", Resource::Downloads, Network, 64),
+    limit("site_downloads", Resource::Downloads, Site, 256),
+    limit("process_downloads", Resource::Downloads, Process, 512),
+    // Queries.
+    limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),
+    limit("site_expensive_queries", Resource::ExpensiveQueries, Site, 4),
+];
+
+pub const LIMIT_NAMES: [&str; LIMITS.len()] = {
+    let mut names = [""; LIMITS.len()];
+    let mut index = 0;
+    while index < names.len() {
+        names[index] = LIMITS[index].name;
+        index += 1;
+    }
+    names
+};
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("unknown limit `{0}`; `frontdesk config` lists all limits")]
+pub struct UnknownLimit(String);
+
+/// The limits in force. Written as a map from name to amount, in which a missing limit has its
+/// default.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "BTreeMap<String, u64>", into = "BTreeMap<String, u64>")]
+pub struct LimitSettings(Vec<Limit>);
+
+impl Default for LimitSettings {
+    fn default() -> Self {
+        Self(LIMITS.to_vec())
+    }
+}
+
+impl LimitSettings {
+    pub fn set_limit(&mut self, name: &str, amount: u64) -> Result<(), UnknownLimit> {
+        let limit = self.0.iter_mut().find(|limit| limit.name == name);
+        limit.ok_or_else(|| UnknownLimit(name.to_owned()))?.amount = amount;
+        Ok(())
+    }
+
+    /// The limits of one resource, the narrowest scope first.
+    pub fn resource_limits(&self, resource: Resource) -> Vec<Limit> {
+        self.0.iter().filter(|limit| limit.resource == resource).copied().collect()
+    }
+}
+
+impl TryFrom<BTreeMap<String, u64>> for LimitSettings {
+    type Error = UnknownLimit;
+
+    fn try_from(amounts: BTreeMap<String, u64>) -> Result<Self, UnknownLimit> {
+        let mut settings = Self::default();
+        amounts.iter().try_for_each(|(name, amount)| settings.set_limit(name, *amount))?;
+        Ok(settings)
+    }
+}
+
+impl From<LimitSettings> for BTreeMap<String, u64> {
+    fn from(settings: LimitSettings) -> Self {
+        settings.0.iter().map(|limit| (limit.name.to_owned(), limit.amount)).collect()
+    }
+}

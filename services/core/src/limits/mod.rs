@@ -1,0 +1,19 @@
+//! Nested budgets: the one way in which Frontdesk limits what a client may use.
+//!
+//! A request draws on the budget of its person, conversation, network, site and process, in this
+//! order. It draws on all of them or on none. A client who is over their own budget therefore never
+//! uses up a budget that they share with others.
+
+mod budgets;
+mod catalog;
+#[cfg(test)]
+mod proptests;
+mod requester;
+#[cfg(test)]
+mod tests;
+
+pub use budgets::{HeldBudgets, LimitExceeded, RateBudgets};
+pub use catalog::{
+    Counting, LIMIT_NAMES, LIMITS, Limit, LimitSettings, Resource, ResourceRate, UnknownLimit,
+};
+pub use requester::{LimitScope, Network, Requester};

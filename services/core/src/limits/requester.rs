@@ -1,0 +1,80 @@
+//! Describes who asks for something, and thereby which budgets the request draws on.
+
+use crate::ids::{ConversationId, SiteId};
+use core::net::IpAddr;
+use uuid::Uuid;
+
+/// Who shares one budget, from the narrowest to the widest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LimitScope {
+    Person,
+    Conversation,
+    Network,
+    Site,
+    Process,
+}
+
+/// An IPv4 address, or an IPv6 /64, because one subscriber has a whole /64.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Network(IpAddr);
+
+impl From<IpAddr> for Network {
+    fn from(address: IpAddr) -> Self {
+        Self(match address.to_canonical() {
+            IpAddr::V6(ipv6) => IpAddr::V6((ipv6.to_bits() >> 64 << 64).into()),
+            ipv4 => ipv4,
+        })
+    }
+}
+
+/// The sender of a request. A request skips the budgets of the parts that are not known.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Requester {
+    address: IpAddr,
+    site: Option<SiteId>,
+    person: Option<Uuid>,
+    conversation: Option<ConversationId>,
+}
+
+impl Requester {
+    pub fn from_address(address: IpAddr) -> Self {
+        Self { address, site: None, person: None, conversation: None }
+    }
+
+    pub fn with_site(self, site: SiteId) -> Self {
+        Self { site: Some(site), ..self }
+    }
+
+    /// Set only a person who has proved who they are. Otherwise a stranger uses up their budget.
+    pub fn with_person(self, person: Uuid) -> Self {
+        Self { person: Some(person), ..self }
+    }
+
+    /// Set only a conversation that the person may use.
+    pub fn with_conversation(self, conversation: ConversationId) -> Self {
+        Self { conversation: Some(conversation), ..self }
+    }
+
+    pub fn address(&self) -> IpAddr {
+        self.address
+    }
+
+    pub(super) fn budget_owner(&self, scope: LimitScope) -> Option<BudgetOwner> {
+        match scope {
+            LimitScope::Person => self.person.map(BudgetOwner::Person),
+            LimitScope::Conversation => self.conversation.map(BudgetOwner::Conversation),
+            LimitScope::Network => Some(BudgetOwner::Network(self.address.into())),
+            LimitScope::Site => self.site.clone().map(BudgetOwner::Site),
+            LimitScope::Process => Some(BudgetOwner::Process),
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) enum BudgetOwner {
+    Person(Uuid),
+    Conversation(ConversationId),
+    Network(Network),
+    Site(SiteId),
+    Process,
+}

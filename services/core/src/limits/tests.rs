@@ -1,0 +1,130 @@
+//! Tests of budgets and of the list of limits.
+
+use super::*;
+use core::net::IpAddr;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use uuid::Uuid;
+
+pub(super) const PER_SECOND: ResourceRate =
+    ResourceRate { period: Duration::from_secs(1), burst_periods: 2 };
+
+/// Limits for a person, a network, a site and the process.
+pub(super) fn nested_limits(amounts: [u64; 4]) -> Vec<Limit> {
+    let scopes = [LimitScope::Person, LimitScope::Network, LimitScope::Site, LimitScope::Process];
+    let limit =
+        |(scope, amount)| Limit { name: "test", resource: Resource::Requests, scope, amount };
+    scopes.into_iter().zip(amounts).map(limit).collect()
+}
+
+pub(super) fn requester(person: u32, network: u32, site: u32) -> Requester {
+    Requester::from_address(IpAddr::V4(network.into()))
+        .with_person(Uuid::from_u128(person.into()))
+        .with_site(format!("site-{site}").parse().unwrap())
+}
+
+#[test]
+fn rate_allows_the_burst_and_then_the_average() {
+    let mut budgets = RateBudgets::new(nested_limits([20, 99, 99, 99]), PER_SECOND, 100);
+    let ada = requester(1, 1, 1);
+    assert_eq!((0..99).filter(|_| budgets.spend(&ada, 1, Duration::ZERO).is_ok()).count(), 40);
+    let refusal = budgets.spend(&ada, 1, Duration::ZERO).unwrap_err();
+    assert_eq!(refusal.limit.scope, LimitScope::Person);
+    assert_eq!(refusal.retry_after, Duration::from_millis(50));
+    assert_eq!((0..99).filter(|_| budgets.spend(&ada, 1, PER_SECOND.period).is_ok()).count(), 20);
+}
+
+#[test]
+fn one_ipv6_subnet_is_one_network() {
+    let mut budgets = HeldBudgets::new(nested_limits([9, 1, 9, 9]));
+    let mut hold =
+        |address: &str| budgets.hold(&Requester::from_address(address.parse().unwrap()), 1).is_ok();
+    assert!(hold("2001:db8::1"));
+    assert!(!hold("2001:db8::ffff:2"));
+    assert!(hold("2001:db8:0:1::1"));
+    assert!(hold("192.0.2.1"));
+    assert!(!hold("::ffff:192.0.2.1"));
+    assert!(hold("::ffff:192.0.2.2"));
+}
+
+#[test]
+fn full_table_refuses_nobody_and_remembers_a_flooding_network() {
+    let mut budgets = RateBudgets::new(nested_limits([1, 1, 9_999, 9_999]), PER_SECOND, 16);
+    assert!(budgets.spend(&requester(0, 0, 1), 2, Duration::ZERO).is_ok());
+    for number in 1..1_000 {
+        assert!(budgets.spend(&requester(number, number, 1), 1, Duration::ZERO).is_ok());
+        assert!(budgets.spend(&requester(number + 1_000, 0, 1), 1, Duration::ZERO).is_err());
+        assert!(budgets.entry_count() <= 16);
+    }
+}
+
+#[test]
+fn refilled_budgets_leave_the_table() {
+    let mut budgets = RateBudgets::new(nested_limits([999; 4]), PER_SECOND, 9_999);
+    for number in 0..100 {
+        budgets.spend(&requester(number, number, 1), 1, Duration::ZERO).unwrap();
+    }
+    for _ in 0..100 {
+        budgets.spend(&requester(1, 1, 1), 1, Duration::from_secs(9)).unwrap();
+    }
+    assert_eq!(budgets.entry_count(), 4);
+}
+
+#[test]
+fn request_larger_than_the_budget_passes_alone_and_is_paid_for() {
+    let ada = requester(1, 1, 1);
+    let mut rates = RateBudgets::new(nested_limits([10, 99, 99, 99]), PER_SECOND, 100);
+    assert!(rates.spend(&ada, 50, Duration::ZERO).is_ok());
+    let refusal = rates.spend(&ada, 50, Duration::ZERO).unwrap_err();
+    assert_eq!(refusal.retry_after, Duration::from_secs(5));
+
+    let mut held = HeldBudgets::new(nested_limits([10, 99, 99, 99]));
+    assert!(held.hold(&ada, 50).is_ok());
+    assert!(held.hold(&ada, 1).is_err());
+}
+
+#[test]
+fn limit_of_zero_refuses_everything() {
+    let (limits, ada) = (nested_limits([9, 9, 0, 9]), requester(1, 1, 1));
+    assert!(HeldBudgets::new(limits.clone()).hold(&ada, 1).is_err());
+    assert!(RateBudgets::new(limits, PER_SECOND, 9).spend(&ada, 1, Duration::ZERO).is_err());
+}
+
+#[test]
+fn default_budgets_are_nested() {
+    for limit in LIMITS {
+        for pair in LimitSettings::default().resource_limits(limit.resource).windows(2) {
+            assert!(pair[0].scope < pair[1].scope, "{pair:?}");
+            assert!(pair[0].amount < pair[1].amount, "{pair:?}");
+        }
+    }
+}
+
+#[test]
+fn limit_names_are_unique_and_contain_scope_and_period() {
+    assert_eq!(BTreeSet::from(LIMIT_NAMES).len(), LIMITS.len());
+    for Limit { name, resource, scope, .. } in LIMITS {
+        assert!(name.starts_with(&format!("{scope:?}_").to_lowercase()), "{name}");
+        let named_seconds = name.rsplit_once("_per_").map(|(_, period)| match period {
+            "second" => 1,
+            "minute" => 60,
+            "hour" => 3_600,
+            "day" => 86_400,
+            _ => 0,
+        });
+        let counted_seconds = match resource.counting() {
+            Counting::Held => None,
+            Counting::Rate(rate) => Some(rate.period.as_secs()),
+        };
+        assert_eq!(named_seconds, counted_seconds, "{name}");
+    }
+}
+
+#[test]
+fn settings_change_named_limits_and_refuse_unknown_ones() {
+    let settings: LimitSettings = serde_json::from_str(r#"{"process_sockets": 7}"#).unwrap();
+    let sockets = settings.resource_limits(Resource::Sockets);
+    assert_eq!((sockets[0], sockets[1].amount), (LIMITS[0], 7));
+    let error = serde_json::from_str::<LimitSettings>(r#"{"socks": 7}"#).unwrap_err();
+    assert!(error.to_string().starts_with("unknown limit `socks`"), "{error}");
+}

@@ -1,0 +1,142 @@
+//! Applies the nested budgets of `frontdesk_core::limits` to this gateway's clients, and counts
+//! refusals. Every limit by person, network or site goes through here.
+
+use crate::network_range::NetworkRange;
+use crate::settings::GatewaySettings;
+use frontdesk_core::limits::{
+    Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets, Requester, Resource,
+};
+use metrics::counter;
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// Entries in the table of one rate. An entry takes about 80 bytes, so a full table takes 4 MB.
+const MAX_RATE_ENTRIES: usize = 50_000;
+
+pub(crate) struct Limiter {
+    started_at: Instant,
+    unlimited_networks: Vec<NetworkRange>,
+    rates: BTreeMap<Resource, Mutex<RateBudgets>>,
+    held: BTreeMap<Resource, Arc<Mutex<HeldBudgets>>>,
+}
+
+/// Gives a held amount back when it is dropped.
+#[must_use = "dropping the permit gives the amount back"]
+pub(crate) struct LimitPermit {
+    budgets: Arc<Mutex<HeldBudgets>>,
+    /// `None` for a client in an unlimited network.
+    requester: Option<Requester>,
+    amount: u64,
+}
+
+impl Limiter {
+    pub(crate) fn new(settings: &GatewaySettings) -> Self {
+        let (mut rates, mut held) = (BTreeMap::new(), BTreeMap::new());
+        for resource in LIMITS.iter().map(|limit| limit.resource).collect::<BTreeSet<_>>() {
+            let limits = settings.limits.resource_limits(resource);
+            match resource.counting() {
+                Counting::Rate(rate) => {
+                    let budgets = RateBudgets::new(limits, rate, MAX_RATE_ENTRIES);
+                    rates.insert(resource, Mutex::new(budgets));
+                }
+                Counting::Held => {
+                    held.insert(resource, Arc::new(Mutex::new(HeldBudgets::new(limits))));
+                }
+            }
+        }
+        let unlimited_networks = settings.unlimited_networks.clone();
+        Self { started_at: Instant::now(), unlimited_networks, rates, held }
+    }
+
+    /// Spends an amount of a resource that is counted as a rate.
+    pub(crate) fn spend(
+        &self,
+        resource: Resource,
+        requester: &Requester,
+        amount: u64,
+    ) -> Result<(), LimitExceeded> {
+        if self.is_unlimited(requester) {
+            return Ok(());
+        }
+        let now = self.started_at.elapsed();
+        let answer = self.rates[&resource].lock().spend(requester, amount, now);
+        answer.inspect_err(count_refusal)
+    }
+
+    /// Holds an amount of a resource that is counted as held, until the permit is dropped.
+    pub(crate) fn hold(
+        &self,
+        resource: Resource,
+        requester: &Requester,
+        amount: u64,
+    ) -> Result<LimitPermit, LimitExceeded> {
+        let budgets = self.held[&resource].clone();
+        let requester = (!self.is_unlimited(requester)).then(|| requester.clone());
+        if let Some(requester) = &requester {
+            let answer = budgets.lock().hold(requester, amount);
+            answer.inspect_err(count_refusal)?;
+        }
+        Ok(LimitPermit { budgets, requester, amount })
+    }
+
+    fn is_unlimited(&self, requester: &Requester) -> bool {
+        self.unlimited_networks.iter().any(|network| network.contains(requester.address()))
+    }
+}
+
+impl Drop for LimitPermit {
+    fn drop(&mut self) {
+        if let Some(requester) = &self.requester {
+            self.budgets.lock().give_back(requester, self.amount);
+        }
+    }
+}
+
+fn count_refusal(refusal: &LimitExceeded) {
+    counter!("frontdesk_refused_total", "limit" => refusal.limit.name).increment(1);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    fn limiter_with(limit: &str, amount: u64) -> Limiter {
+        let mut settings = GatewaySettings::default();
+        settings.limits.set_limit(limit, amount).unwrap();
+        settings.unlimited_networks = vec!["10.0.0.0/8".parse().unwrap()];
+        Limiter::new(&settings)
+    }
+
+    #[test]
+    fn dropped_permit_frees_its_place() {
+        let limiter = limiter_with("network_sockets", 1);
+        let client = Requester::from_address([192, 0, 2, 1].into());
+        let permit = limiter.hold(Resource::Sockets, &client, 1).unwrap();
+        assert!(limiter.hold(Resource::Sockets, &client, 1).is_err());
+        drop(permit);
+        assert!(limiter.hold(Resource::Sockets, &client, 1).is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn rate_refills_over_time() {
+        let limiter = limiter_with("network_chat_starts_per_minute", 1);
+        let client = Requester::from_address([192, 0, 2, 1].into());
+        assert!(limiter.spend(Resource::ChatStarts, &client, 1).is_ok());
+        let refusal = limiter.spend(Resource::ChatStarts, &client, 1).unwrap_err();
+        assert_eq!(refusal.retry_after, Duration::from_secs(60));
+        tokio::time::advance(refusal.retry_after).await;
+        assert!(limiter.spend(Resource::ChatStarts, &client, 1).is_ok());
+    }
+
+    #[test]
+    fn unlimited_network_uses_no_budget() {
+        let limiter = limiter_with("process_sockets", 1);
+        let load_generator = Requester::from_address([10, 1, 2, 3].into());
+        let _permits = [1, 2].map(|n| limiter.hold(Resource::Sockets, &load_generator, n).unwrap());
+        let client = Requester::from_address([192, 0, 2, 1].into());
+        assert!(limiter.hold(Resource::Sockets, &client, 1).is_ok());
+    }
+}
