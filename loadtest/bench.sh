@@ -39,10 +39,10 @@ cargo build --profile "$profile" --locked --bins --examples \
 bin=target/${profile/#dev/debug}
 
 # The load generator is one client that sends as much as hundreds of clients.
-export FRONTDESK_GATEWAY__REQUESTS_PER_SECOND=1000000
-export FRONTDESK_GATEWAY__REQUEST_BURST=1000000
-export FRONTDESK_GATEWAY__HANDSHAKES_PER_SECOND=100000
-export FRONTDESK_GATEWAY__HANDSHAKE_BURST=100000
+# The limits are raised and not lifted, so that the results include the time to count.
+for limit in $("$bin/frontdesk" config | sed -n '/^\[gateway.limits]/,/^$/s/ = .*//p'); do
+  export "FRONTDESK_GATEWAY__LIMITS__${limit^^}=1000000000000"
+done
 export FRONTDESK_LOG__LEVEL=error
 
 start() { # command and arguments of frontdesk

@@ -8,8 +8,8 @@ use std::fmt;
 /// sign-in and uploads also need some.
 const MAX_CONNECTIONS_PER_WORKER: usize = 16_000;
 /// Connections from one source address to one gateway. Linux has 28,232 ports for them
-/// (`net.ipv4.ip_local_port_range`, 32768–60999), but a gateway accepts at most 10,000 from one
-/// address by default.
+/// (`net.ipv4.ip_local_port_range`, 32768–60999). Finding a free one gets slow long before all
+/// are taken.
 const MAX_CONNECTIONS_PER_SOURCE: usize = 8_000;
 /// Measured memory of the generator for one connection: mostly session buffers and the task.
 const GENERATOR_KIB_PER_CONNECTION: usize = 24;

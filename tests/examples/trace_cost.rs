@@ -154,9 +154,8 @@ async fn measure_server(ratio: Option<f64>, rounds_per_part: usize) -> Instructi
     let collector = TraceCollector::start();
     let mut settings: Vec<(String, String)> =
         ratio.map(|ratio| collector.trace_settings(ratio).to_vec()).unwrap_or_default();
-    // Raise the limits, so that no client is slowed down, or disconnected while it is idle.
-    let raised_limits = ["requests_per_second", "request_burst", "ping_interval_seconds"];
-    settings.extend(raised_limits.map(|name| (format!("gateway.{name}"), "1000000".to_owned())));
+    // No client is disconnected while it is idle.
+    settings.push(("gateway.ping_interval_seconds".into(), "1000000".into()));
     settings.push(("log.level".into(), "error".into()));
     let server_command =
         frontdesk_dev_command(&folder.path().join("data"), "127.0.0.1:0", &settings);

@@ -6,6 +6,7 @@ use crate::log_warnings;
 use crate::process::TestProcess;
 use crate::program_paths;
 use crate::ready_message::StaffAccount;
+use crate::server::with_lifted_limits;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -76,7 +77,8 @@ impl TestCluster {
         Self::start_with_settings(arguments, &[]).await
     }
 
-    /// Starts a cluster with settings for all processes, named `section.name`.
+    /// Starts a cluster with settings for all processes, named `section.name`. The limits are
+    /// lifted unless the settings contain `gateway.unlimited_networks`.
     pub async fn start_with_settings(arguments: &[&str], settings: &[(String, String)]) -> Self {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
         let mut command = Command::new(program_paths::frontdesk_program_path());
@@ -85,7 +87,7 @@ impl TestCluster {
                 command.env_remove(name);
             }
         }
-        command.envs(settings_as_env_variables(settings));
+        command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
         command.args(["cluster", "up", "--base-port", "0", "--output", "json", "--data"]);
         command.arg(folder.path()).args(arguments);
         let mut process = TestProcess::start(&mut command);

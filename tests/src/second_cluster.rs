@@ -1,10 +1,11 @@
 //! Starts a second cluster on an existing database: voters with empty disks, one process of each
 //! other role and its own Redis. It uses the settings of a running cluster.
 
-use crate::cluster::{ClusterReadyMessage, is_process_ready};
+use crate::cluster::{ClusterReadyMessage, is_process_ready, settings_as_env_variables};
 use crate::deadline::wait_until;
 use crate::process::TestProcess;
 use crate::program_paths;
+use crate::server::with_lifted_limits;
 use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -70,6 +71,7 @@ impl SecondCluster {
                 &addresses[VOTER_COUNT + OTHER_ROLES.len() + health_addresses.len()];
             health_addresses.push((name.clone(), health_address.clone()));
             let mut command = Command::new(program_paths::frontdesk_program_path());
+            command.envs(settings_as_env_variables(&with_lifted_limits(&[])));
             command.arg(role).arg("--config").arg(&settings_path).args(["--name", &name]);
             command.arg("--data").arg(cluster.folder.path().join(&name));
             command.args([

@@ -19,6 +19,18 @@ use tempfile::TempDir;
 /// passwords of many accounts.
 const START_TIMEOUT: Duration = Duration::from_secs(90);
 
+const UNLIMITED_NETWORKS_SETTING: &str = "gateway.unlimited_networks";
+
+/// Lifts the limits for all clients, unless `settings` name the unlimited networks themselves. A
+/// test does the work of many clients from one address.
+pub(crate) fn with_lifted_limits(settings: &[(String, String)]) -> Vec<(String, String)> {
+    let mut settings = settings.to_vec();
+    if settings.iter().all(|(name, _)| name != UNLIMITED_NETWORKS_SETTING) {
+        settings.push((UNLIMITED_NETWORKS_SETTING.into(), r#"["0.0.0.0/0", "::/0"]"#.into()));
+    }
+    settings
+}
+
 /// Options for starting a server.
 #[derive(Debug, Default)]
 pub struct ServerOptions {
@@ -39,6 +51,11 @@ impl ServerOptions {
     pub fn with_setting(mut self, name: &str, value: impl ToString) -> Self {
         self.settings.push((name.to_owned(), value.to_string()));
         self
+    }
+
+    /// Applies the limits as in production. Without this, no limit applies to the test's clients.
+    pub fn with_default_limits(self) -> Self {
+        self.with_setting(UNLIMITED_NETWORKS_SETTING, "[]")
     }
 
     /// Uses this data folder instead of a temporary one.
@@ -69,7 +86,8 @@ impl ServerOptions {
     }
 }
 
-/// The command `frontdesk dev` with these settings and no others from the environment.
+/// The command `frontdesk dev` with these settings, lifted limits, and nothing from the
+/// environment.
 pub fn frontdesk_dev_command(
     data_folder: &Path,
     listen_address: &str,
@@ -81,7 +99,7 @@ pub fn frontdesk_dev_command(
             command.env_remove(name);
         }
     }
-    for (name, value) in settings {
+    for (name, value) in with_lifted_limits(settings) {
         let variable = format!("FRONTDESK_{}", name.to_uppercase().replace('.', "__"));
         command.env(variable, value);
     }
@@ -107,7 +125,7 @@ pub struct TestServer {
 }
 
 impl TestServer {
-    /// A server with default settings.
+    /// A server with default settings and lifted limits.
     pub async fn start() -> Self {
         ServerOptions::default().start_server().await
     }

@@ -26,8 +26,9 @@ settings:
   postgres:
     append_connections: 8
   gateway:
-    max_connections_per_address: 200
-    max_connections_per_site: 50000
+    limits:
+      network_connections: 200
+      site_connections: 8000
 presence:
   replicas: 3
   initialVoters: 3

@@ -39,7 +39,9 @@ cluster:
 gateway:
   listen: {{ printf "%s:%d" (ternary "[::]" $any (hasSuffix "DualStack" .Values.gateway.service.ipFamilyPolicy)) (int .Values.ports.clients) | quote }}
   token_keys_file: /keys/keys
-  max_connections: {{ int .Values.gateway.connectionsPerPod }}
+  limits:
+    process_connections: {{ int .Values.gateway.connectionsPerPod }}
+    process_sockets: {{ add .Values.gateway.connectionsPerPod 1024 }}
   trusted_proxies: {{ toJson .Values.gateway.trustedProxies }}
   drain_clients_per_second: {{ int $drain.clientsPerSecond }}
   drain_deadline_seconds: {{ add (include "frontdesk.evictionSeconds" .) $drain.stragglerSeconds }}

@@ -65,7 +65,7 @@ impl GrpcAdminService {
     ) -> Result<(Principal, ConnectionCredentials), Status> {
         let value = request.metadata().get("authorization").and_then(|v| v.to_str().ok());
         let token = auth::parse_bearer_token(value).map_err(|e| error_to_client_grpc_status(&e))?;
-        let caller = auth::authenticate_token(&self.shared, token)
+        let caller = auth::authenticate_token(&self.shared, peer_of_request(request), token)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
         match caller.0.role {

@@ -115,6 +115,7 @@ mod tests {
     use crate::connection::ConnectedClient;
     use crate::peer_address::PeerAddress;
     use crate::testing::{GatewayFixture, demo_site, new_reader, test_agent_id};
+    use frontdesk_core::limits::Resource;
     use frontdesk_core::principal::UserRole;
     use frontdesk_rpc::Desk as _;
     use std::collections::BTreeMap;
@@ -123,8 +124,10 @@ mod tests {
     fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {
         let shared = fixture.gateway.shared.clone();
         let reader = new_reader(UserRole::Agent, test_agent_id().as_uuid());
-        let person =
-            shared.admit_person_connection(&demo_site(), reader.principal.id).ok().unwrap();
+        let person = shared
+            .limiter
+            .hold(Resource::SignedInConnections, &PeerAddress::default().anonymous_requester(), 1)
+            .unwrap();
         let (peer, attributes) = (PeerAddress::default(), BTreeMap::new());
         ConnectedClient::new(shared, reader, peer, Some(profile), attributes, person)
     }

@@ -3,9 +3,12 @@
 use crate::connection::token_lifetime;
 use crate::connection_table::ConnectionCredentials;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::limiter::LimitPermit;
 use crate::page_origins::{CallingPage, check_page_origin};
+use crate::peer_address::PeerAddress;
 use crate::tokens::TokenContent;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::{participant_to_proto, timestamp_to_proto};
@@ -15,7 +18,6 @@ use metrics::counter;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
-use tokio::time::Instant;
 use uuid::Uuid;
 
 /// An expired token can still identify its visitor for this long.
@@ -43,6 +45,7 @@ pub(crate) async fn find_widget_site_checking_origin(
 /// Issues a token for an anonymous visitor of a site.
 pub(crate) fn issue_visitor_token(
     shared: &GatewayState,
+    peer: PeerAddress,
     site: &SiteId,
     previous_token: &str,
 ) -> Result<v1::Token, ApiError> {
@@ -55,8 +58,15 @@ pub(crate) fn issue_visitor_token(
         .ok()
         .filter(|v| v.principal.role == UserRole::Visitor && v.principal.site == *site);
     let (principal, attributes) = match earlier {
-        Some(earlier) => (earlier.principal, earlier.attributes),
+        // A known visitor does not depend on the budget that a flood of new visitors uses up.
+        Some(earlier) => {
+            let requester = peer.signed_in_requester(&earlier.principal);
+            shared.limiter.spend(Resource::Requests, &requester, 1)?;
+            (earlier.principal, earlier.attributes)
+        }
         None => {
+            let requester = peer.anonymous_requester().with_site(site.clone());
+            shared.limiter.spend(Resource::VisitorTokens, &requester, 1)?;
             let id = Uuid::now_v7();
             let principal =
                 Principal { site: site.clone(), role: UserRole::Visitor, id, name: "".into() };
@@ -91,17 +101,9 @@ pub(crate) async fn sign_in_with_password(
             format!("this account cannot use a password, sign in with {}", oidc.settings.label);
         return Err(ApiError::Forbidden(reason));
     }
-    let account = format!("{}/{}", request.site, request.email.to_ascii_lowercase());
-    if let Err(retry_after) =
-        shared.limits.sign_in_buckets.take_token((address, account), Instant::now())
-    {
+    let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
         counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
-        return Err(ApiError::RateLimited { retry_after });
-    }
-    if let Err(retry_after) = shared.limits.login_throttle.begin_attempt(address) {
-        counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
-        return Err(ApiError::RateLimited { retry_after });
-    }
+    })?;
     let attempt = PasswordSignIn {
         site: request.site.clone(),
         email: request.email.clone(),
@@ -111,7 +113,7 @@ pub(crate) async fn sign_in_with_password(
     let call = shared.deps.desk.sign_in_with_password(attempt);
     let result = with_deadline(CALL_DEADLINE, "desk", call).await;
     if !matches!(result, Err(ApiError::Unauthenticated(_))) {
-        shared.limits.login_throttle.forgive_attempt(address);
+        shared.login_throttle.forgive_attempt(address);
     }
     let label = if result.is_ok() { "ok" } else { "refused" };
     counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
@@ -120,6 +122,17 @@ pub(crate) async fn sign_in_with_password(
         return Err(ApiError::Unauthenticated("site, email or password is wrong".into()));
     }
     issue_staff_token(shared, &account)
+}
+
+/// Applies all limits of the network before the check takes a place that other networks share. The
+/// attempt counts as failed until it is forgiven.
+fn admit_password_check(shared: &GatewayState, address: IpAddr) -> Result<LimitPermit, ApiError> {
+    let requester = Requester::from_address(address);
+    shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
+    let throttled = |retry_after| ApiError::RateLimited { retry_after };
+    shared.login_throttle.begin_attempt(address).map_err(throttled)?;
+    let permit = shared.limiter.hold(Resource::PasswordChecks, &requester, 1);
+    Ok(permit.inspect_err(|_| shared.login_throttle.forgive_attempt(address))?)
 }
 
 /// Issues a token for an account. The caller must have verified the person before.
@@ -142,9 +155,10 @@ pub(crate) fn issue_staff_token(
 }
 
 /// The caller of a bearer token, with the key and generation of the token. Refuses disabled
-/// accounts.
+/// accounts. Counts the call as one request of the caller.
 pub(crate) async fn authenticate_token(
     shared: &GatewayState,
+    peer: PeerAddress,
     token: &str,
 ) -> Result<(Principal, ConnectionCredentials), ApiError> {
     let verified = shared
@@ -159,6 +173,8 @@ pub(crate) async fn authenticate_token(
             .filter(|account| account_accepts_token(account, &principal, generation))
             .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
     }
+    // Only now, so that a revoked token cannot use up the budget of its owner.
+    shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
     let credentials = ConnectionCredentials::new(&principal, generation, verified.kid);
     Ok((principal, credentials))
 }

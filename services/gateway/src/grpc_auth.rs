@@ -26,11 +26,12 @@ impl AuthService for GrpcAuthService {
         &self,
         request: Request<v1::IssueVisitorTokenRequest>,
     ) -> Result<Response<v1::Token>, Status> {
+        let peer = request.extensions().get::<PeerAddress>().copied().unwrap_or_default();
         let request = request.into_inner();
         let site = auth::find_widget_site_checking_origin(&self.shared, &request.site_key, None)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
-        auth::issue_visitor_token(&self.shared, &site.id, &request.previous_token)
+        auth::issue_visitor_token(&self.shared, peer, &site.id, &request.previous_token)
             .map(Response::new)
             .map_err(|e| error_to_client_grpc_status(&e))
     }

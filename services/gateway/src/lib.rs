@@ -30,7 +30,6 @@ mod gateway_state;
 mod grpc_auth;
 mod http;
 mod limiter;
-mod limits;
 mod listener;
 mod login_throttle;
 mod metrics;

@@ -1,7 +1,6 @@
 //! The metrics of the gateway. Their handles are created once, and all labels have a closed set of
 //! values.
 
-use crate::limits::ExceededLimit;
 use crate::outbox::HARD_LIMIT_FRAMES;
 use frontdesk_proto::client_errors::CloseCode;
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
@@ -42,8 +41,6 @@ pub(crate) struct GatewayMetrics {
     pub(crate) delivered_frames: Counter,
     /// Hints that were dropped because a reader was slow.
     pub(crate) dropped_hints: Counter,
-    pub(crate) rate_limited_requests: Counter,
-    pub(crate) dropped_typing_hints: Counter,
     /// Pages of history that were read for readers who had missed events.
     pub(crate) catch_up_pages: Counter,
     /// Losses that the bus has reported.
@@ -76,8 +73,6 @@ impl GatewayMetrics {
             }),
             delivered_frames: counter!("frontdesk_gateway_delivered_frames_total"),
             dropped_hints: counter!("frontdesk_gateway_hints_dropped_total"),
-            rate_limited_requests: counter!("frontdesk_gateway_rate_limited_total"),
-            dropped_typing_hints: counter!("frontdesk_gateway_typing_dropped_total"),
             catch_up_pages: counter!("frontdesk_gateway_history_pages_total"),
             bus_losses: counter!("frontdesk_gateway_bus_losses_total"),
             detected_gaps: counter!("frontdesk_gateway_gaps_detected_total"),
@@ -90,10 +85,6 @@ impl GatewayMetrics {
 
     pub(crate) fn transport_metrics(&self, kind: TransportKind) -> &TransportMetrics {
         &self.transports[kind as usize]
-    }
-
-    pub(crate) fn count_limit_refusal(&self, limit: ExceededLimit) {
-        counter!("frontdesk_gateway_refused_total", "limit" => limit.as_str()).increment(1);
     }
 
     /// Counts a connection that the gateway ended.

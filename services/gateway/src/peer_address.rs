@@ -4,6 +4,8 @@
 
 use crate::network_range::NetworkRange;
 use axum::http::{HeaderMap, HeaderName};
+use frontdesk_core::limits::Requester;
+use frontdesk_core::principal::Principal;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -45,6 +47,16 @@ impl PeerAddress {
             }
         }
         nearest
+    }
+
+    /// A client at this address who has shown no token.
+    pub(crate) fn anonymous_requester(self) -> Requester {
+        Requester::from_address(self.0)
+    }
+
+    /// A client at this address whose token has been verified.
+    pub(crate) fn signed_in_requester(self, principal: &Principal) -> Requester {
+        self.anonymous_requester().with_site(principal.site.clone()).with_person(principal.id)
     }
 
     /// Whether the address is in one of these networks.

@@ -44,24 +44,6 @@ pub struct GatewaySettings {
     pub ping_interval_seconds: u64,
     /// The time limit for the Hello of a new connection.
     pub hello_timeout_seconds: u64,
-    /// Maximum number of live connections of this gateway.
-    pub max_connections: usize,
-    /// Maximum number of live connections from one network address.
-    pub max_connections_per_address: u32,
-    /// Maximum number of live connections of one visitor or agent.
-    pub max_connections_per_person: u32,
-    /// Maximum number of live connections of one site.
-    pub max_connections_per_site: u32,
-    /// New connections per second, on average.
-    pub handshakes_per_second: u32,
-    /// New connections that are accepted at once.
-    pub handshake_burst: u32,
-    /// Requests per second of one connection, on average.
-    pub requests_per_second: u32,
-    /// Requests that one connection may send at once.
-    pub request_burst: u32,
-    /// Sign-in attempts per minute for one address and account.
-    pub sign_in_attempts_per_minute: u32,
     /// Maximum size of an uploaded file.
     pub attachment_max_bytes: usize,
     /// Planned stop: how long `/readyz` reports "not ready" before clients are asked to reconnect,
@@ -101,15 +83,6 @@ impl Default for GatewaySettings {
             agent_token_hours: 12,
             ping_interval_seconds: 25,
             hello_timeout_seconds: 5,
-            max_connections: 100_000,
-            max_connections_per_address: 10_000,
-            max_connections_per_person: 20,
-            max_connections_per_site: 100_000,
-            handshakes_per_second: 1_000,
-            handshake_burst: 5_000,
-            requests_per_second: 20,
-            request_burst: 40,
-            sign_in_attempts_per_minute: 10,
             attachment_max_bytes: 10 * 1024 * 1024,
             drain_notice_seconds: 0,
             drain_clients_per_second: 500,

@@ -63,7 +63,8 @@ async function spawnFrontdesk(data, listen, extraArgs, log) {
   const args = ["dev", "--data", data, "--listen", listen, "--output", "json", ...extraArgs];
   const child = spawn(binary, args, {
     stdio: ["ignore", "pipe", "pipe"],
-    env: envWithoutSettings(),
+    // All visitors of a test come from one address.
+    env: { ...envWithoutSettings(), FRONTDESK_GATEWAY__UNLIMITED_NETWORKS: '["127.0.0.1", "::1"]' },
   });
   createInterface({ input: child.stderr }).on("line", (line) => {
     log.push(line);

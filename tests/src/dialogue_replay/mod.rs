@@ -88,8 +88,7 @@ pub struct ReplayedDialogue {
 /// A server with enough capacity for all dialogues at once.
 pub async fn start_replay_server() -> TestServer {
     let options = ServerOptions::default().with_extra_agents(AGENT_COUNT);
-    let options = options.with_setting("gateway.requests_per_second", 100_000);
-    options.with_setting("gateway.request_burst", 100_000).start_server().await
+    options.start_server().await
 }
 
 /// The next event of a client. Panics when events were out of order.

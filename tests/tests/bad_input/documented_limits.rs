@@ -8,7 +8,7 @@ use frontdesk_proto::v1::{
     SetTags, StartConversation, Subscribe,
 };
 use frontdesk_tests::process::TestProcess;
-use frontdesk_tests::server::{ServerOptions, TestServer, frontdesk_dev_command};
+use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 use std::collections::HashMap;
 use std::process::Command;
@@ -82,8 +82,7 @@ async fn only_texts_within_the_size_limit_are_accepted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn repeated_message_is_stored_once_across_restarts() {
-    let mut server =
-        ServerOptions::default().with_setting("gateway.request_burst", 1_000).start_server().await;
+    let mut server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
     let (mut connection, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
@@ -110,8 +109,7 @@ async fn repeated_message_is_stored_once_across_restarts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_ids_and_sizes_are_refused() {
-    let server =
-        ServerOptions::default().with_setting("gateway.request_burst", 1_000).start_server().await;
+    let server = TestServer::start().await;
     let mut connection = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let id = connection.start_conversation("first").await.conversation_id;
     for invalid_id in ["", "x", "0190aaaa", &"9".repeat(500), "../../etc", "你好"] {
@@ -141,8 +139,7 @@ async fn invalid_ids_and_sizes_are_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn conversation_start_limits_are_enforced() {
-    let server =
-        ServerOptions::default().with_setting("gateway.request_burst", 1_000).start_server().await;
+    let server = TestServer::start().await;
     let mut connection =
         TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
     let new_start_request =

@@ -95,8 +95,7 @@ async fn full_disk_refuses_messages_until_space_is_free() {
     let options = ServerOptions::default()
         .with_data_folder(&disk.path().join("data"))
         .expect_log_event("journal.commit_failed");
-    let options = options.with_setting("gateway.requests_per_second", 100_000);
-    let mut server = options.with_setting("gateway.request_burst", 100_000).start_server().await;
+    let mut server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
     let (mut visitor, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
@@ -152,8 +151,7 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     // While the copy fills the disk, messages may be refused.
     let options =
         ServerOptions::default().with_data_folder(&data).expect_log_event("journal.commit_failed");
-    let options = options.with_setting("gateway.requests_per_second", 100_000);
-    let mut server = options.with_setting("gateway.request_burst", 100_000).start_server().await;
+    let mut server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
     let (mut visitor, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;

@@ -151,10 +151,7 @@ async fn invalid_http_calls_get_matching_status() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sign_in_hides_accounts_and_limits_guesses() {
-    let server = ServerOptions::default()
-        .with_setting("gateway.sign_in_attempts_per_minute", 5)
-        .start_server()
-        .await;
+    let server = TestServer::start().await;
     let known_email = server.agent_account(0).email;
     let attempt_sign_in = |email: String| {
         let credentials = json!({ "site": "demo", "email": email, "password": "wrong" });

@@ -40,7 +40,7 @@ fn bad_settings_stop_the_start_with_one_line() {
         ("gateway.png_interval_seconds", "20"),
         ("gatevay.ping_interval_seconds", "20"),
         ("gateway.ping_interval_seconds", "soon"),
-        ("gateway.max_connections", "-1"),
+        ("gateway.limits.process_connections", "-1"),
         ("no_such_section", "1"),
     ] {
         let error_text =

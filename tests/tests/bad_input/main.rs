@@ -1,6 +1,7 @@
 //! Tests client errors: each gets a clear answer, affects no other client and loses no data.
 
 mod documented_limits;
+mod floods;
 mod forbidden_requests;
 mod full_disk;
 mod http_requests;

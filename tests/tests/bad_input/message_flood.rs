@@ -1,21 +1,21 @@
-//! Sends ten thousand messages as fast as possible.
+//! Sends messages as fast as possible.
 
 use crate::wait_retry_delay;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ClientFrame, ErrorCode};
-use frontdesk_tests::server::TestServer;
+use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message};
 
-const MESSAGE_COUNT: u32 = 10_000;
+const MESSAGE_COUNT: u32 = 240;
 /// Frames in each batch, and batches that are sent at the same time.
-const BATCH_SIZE: u32 = 64;
+const BATCH_SIZE: u32 = 40;
 const MAX_PENDING_BATCHES: u32 = 4;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
-    let mut server = TestServer::start().await;
+    let mut server = ServerOptions::default().with_default_limits().start_server().await;
     let token = server.request_visitor_token().await.token;
     let (mut connection, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
@@ -49,7 +49,7 @@ async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
         answered_count += 1;
     }
     println!("{} messages accepted, {limited_count} refused", accepted_texts.len());
-    assert!(limited_count > MESSAGE_COUNT / 2, "only {limited_count} messages were refused");
+    assert!(limited_count >= BATCH_SIZE, "only {limited_count} messages were refused");
     assert!(accepted_texts.len() > 10, "too few messages were accepted");
 
     // The connection stays open and works again when the rate limit allows it.

@@ -58,8 +58,7 @@ async fn half_open_connection_is_closed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_that_never_read_do_not_affect_others() {
     let options = ServerOptions::default().with_setting("gateway.ping_interval_seconds", 1);
-    let options = options.with_setting("gateway.requests_per_second", 100_000);
-    let server = options.with_setting("gateway.request_burst", 100_000).start_server().await;
+    let server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
     let (mut sending_client, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;

@@ -106,9 +106,7 @@ async fn watching_and_configuring_are_logged() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sign_ins_and_password_guessing_are_logged() {
-    let options =
-        ServerOptions::default().with_setting("gateway.sign_in_attempts_per_minute", 1_000);
-    let server = options.start_server().await;
+    let server = TestServer::start().await;
     let agent = server.agent_account(0);
     server.sign_in(&agent).await;
     let sign_in_entries = wait_for_audit_entries(&server, "sign_in", 2).await;

@@ -6,7 +6,7 @@ use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
     AgentStatus, Cursor, ErrorCode, GetHistory, ListConversations, RefreshToken,
 };
-use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::{TestConnection, message_text, message_texts};
 
 const MESSAGE_COUNT: u32 = 30;
@@ -26,8 +26,7 @@ async fn create_long_conversation(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn history_can_be_paged_in_both_directions() {
-    let server =
-        ServerOptions::default().with_setting("gateway.request_burst", 1_000).start_server().await;
+    let server = TestServer::start().await;
     let (mut visitor, id, _) = create_long_conversation(&server, Transport::WebSocketJson).await;
     let full_history = visitor.read_history(&id).await;
     assert_eq!(
@@ -76,8 +75,7 @@ fn last_event_seq(events: &[frontdesk_proto::v1::EventPush]) -> u32 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_resume_from_any_cursor_on_every_transport() {
-    let server =
-        ServerOptions::default().with_setting("gateway.request_burst", 1_000).start_server().await;
+    let server = TestServer::start().await;
     let (visitor, id, token) =
         create_long_conversation(&server, Transport::WebSocketProtobuf).await;
     drop(visitor);

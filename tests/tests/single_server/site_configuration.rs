@@ -136,11 +136,7 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_configuration_in_the_guide_is_valid() {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    // Each `ctl` signs in.
-    let server = ServerOptions::default()
-        .with_setting("gateway.sign_in_attempts_per_minute", 1_000)
-        .start_server()
-        .await;
+    let server = TestServer::start().await;
     let examples = guide_examples();
     assert!(examples.len() >= 2);
     for example in examples {

@@ -201,9 +201,8 @@ async fn count_untraced_frames(server: &TestServer) -> usize {
 async fn traces_requested_by_clients_are_limited() {
     const BATCH_SIZE: usize = 50;
     let collector = TraceCollector::start();
-    let options =
-        traced_server_options(&collector, 0.0).with_setting("gateway.requests_per_second", 100_000);
-    let mut server = options.with_setting("gateway.request_burst", 100_000).start_server().await;
+    let options = traced_server_options(&collector, 0.0);
+    let mut server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
     let mut visitor =
         TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await.0;

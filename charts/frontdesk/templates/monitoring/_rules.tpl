@@ -215,12 +215,12 @@ groups:
           {{ $pod }} has {{ $count }} of at most {{ int .Values.gateway.connectionsPerPod }} connections.
           When it is full, it refuses further visitors and agents. Add gateways (gateway.replicas).
       - alert: FrontdeskTurnsPeopleAway
-        expr: sum by (limit) (rate(frontdesk_gateway_refused_total{ {{- $m -}} }[5m])) > 1
+        expr: sum by (limit) (rate(frontdesk_refused_total{ {{- $m -}} ,limit!~"(person|conversation)_.*"}[5m])) > 1
         for: 10m
         severity: warning
-        summary: Visitors or agents cannot connect, because a limit is reached
+        summary: Visitors or agents are refused, because a limit is reached
         description: >-
-          The gateways refuse {{ $value }} connections a second because of the limit "{{ $limit }}".
+          The gateways refuse {{ $value }} connections or requests a second because of the limit "{{ $limit }}".
       - alert: FrontdeskFilesFail
         expr: sum(rate(frontdesk_file_operation_failures_total{ {{- $m -}} }[5m])) > 0
         for: 5m

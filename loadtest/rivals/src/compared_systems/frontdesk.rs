@@ -69,7 +69,7 @@ async fn measure_frontdesk(
     stop_servers_and_build_measurement(processes, result).await
 }
 
-/// Default settings except for the limits of one client: the generator does the work of hundreds of
+/// Default settings except that the limits are lifted: the generator does the work of hundreds of
 /// clients.
 fn frontdesk_command(locations: &ProgramLocations) -> Command {
     let mut command = Command::new(locations.binary_folder.join("frontdesk"));
@@ -78,13 +78,6 @@ fn frontdesk_command(locations: &ProgramLocations) -> Command {
             command.env_remove(name);
         }
     }
-    for (limit, value) in [
-        ("REQUESTS_PER_SECOND", "1000000"),
-        ("REQUEST_BURST", "1000000"),
-        ("HANDSHAKES_PER_SECOND", "100000"),
-        ("HANDSHAKE_BURST", "100000"),
-    ] {
-        command.env(format!("FRONTDESK_GATEWAY__{limit}"), value);
-    }
+    command.env("FRONTDESK_GATEWAY__UNLIMITED_NETWORKS", r#"["127.0.0.0/8"]"#);
     command
 }

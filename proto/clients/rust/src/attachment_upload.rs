@@ -12,6 +12,8 @@ use std::time::Duration;
 
 /// The longest one upload may take.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(30);
+/// The longest time that one upload waits because of limits.
+const MAX_TOTAL_RETRY_WAIT: Duration = Duration::from_secs(10);
 /// The longest answer that is read.
 const MAX_ANSWER_BYTES: usize = 64 * 1_024;
 const FILE_NAME_HEADER: &str = "x-file-name";
@@ -28,6 +30,9 @@ pub enum UploadError {
     /// The server refuses.
     #[error("refused with {0}")]
     Refused(StatusCode),
+    /// A limit is reached, or the server is busy.
+    #[error("refused with {0}, try again in {1:?}")]
+    TryLater(StatusCode, Duration),
     /// The answer is not what it should be.
     #[error("unexpected answer: {0}")]
     Unexpected(String),
@@ -36,7 +41,7 @@ pub enum UploadError {
     Timeout,
 }
 
-/// Uploads a file to a conversation that is open.
+/// Uploads a file to a conversation that is open. Tries again when a limit refuses it briefly.
 pub async fn upload_attachment(
     address: &GatewayAddress,
     token: &str,
@@ -44,8 +49,18 @@ pub async fn upload_attachment(
     file_name: &str,
     content: &[u8],
 ) -> Result<Attachment, UploadError> {
-    let sending = post_attachment(address, token, conversation_id, file_name, content);
-    tokio::time::timeout(UPLOAD_TIMEOUT, sending).await.unwrap_or(Err(UploadError::Timeout))
+    let mut waited = Duration::ZERO;
+    loop {
+        let sending = post_attachment(address, token, conversation_id, file_name, content);
+        let answer = tokio::time::timeout(UPLOAD_TIMEOUT, sending).await;
+        match answer.unwrap_or(Err(UploadError::Timeout)) {
+            Err(UploadError::TryLater(_, wait)) if waited + wait <= MAX_TOTAL_RETRY_WAIT => {
+                waited += wait;
+                tokio::time::sleep(wait).await;
+            }
+            answer => return answer,
+        }
+    }
 }
 
 async fn post_attachment(
@@ -69,7 +84,11 @@ async fn post_attachment(
         let response = sender.send_request(request).await?;
         let status = response.status();
         if !status.is_success() {
-            return Err(UploadError::Refused(status));
+            let retry_after = response.headers().get(header::RETRY_AFTER);
+            let seconds = retry_after.and_then(|value| value.to_str().ok()?.parse::<u32>().ok());
+            return Err(seconds.map_or(UploadError::Refused(status), |seconds| {
+                UploadError::TryLater(status, Duration::from_secs(seconds.max(1).into()))
+            }));
         }
         let answer = Limited::new(response.into_body(), MAX_ANSWER_BYTES).collect().await;
         let answer = answer.map_err(|e| UploadError::Unexpected(e.to_string()))?.to_bytes();

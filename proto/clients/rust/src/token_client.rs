@@ -2,6 +2,7 @@
 
 use super::connection::ConnectError;
 use super::gateway_address::{GatewayAddress, GatewayAddressError};
+use frontdesk_proto::client_errors::grpc_retry_delay;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::{IssueVisitorTokenRequest, SignInRequest, Token};
 use std::time::Duration;
@@ -14,6 +15,8 @@ const CALL_DEADLINE: Duration = Duration::from_secs(15);
 const MAX_CALL_ATTEMPTS: u32 = 6;
 /// The pause after the first try; doubled after each.
 const FIRST_RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// A call fails when the server asks for a longer pause, so that the caller can tell the person.
+const MAX_REQUESTED_PAUSE: Duration = Duration::from_secs(10);
 
 /// Why there is no token.
 #[derive(Debug, thiserror::Error)]
@@ -92,7 +95,12 @@ impl TokenClient {
                 Err(status)
                     if attempts < MAX_CALL_ATTEMPTS && is_temporary_failure(status.code()) =>
                 {
-                    tokio::time::sleep(pause.mul_f64(0.5 + rand::random::<f64>())).await;
+                    let requested = grpc_retry_delay(&status).unwrap_or_default();
+                    if requested > MAX_REQUESTED_PAUSE {
+                        return Err(status.into());
+                    }
+                    let jitter = pause.mul_f64(0.5 + rand::random::<f64>());
+                    tokio::time::sleep(requested + jitter).await;
                     pause *= 2;
                 }
                 Err(status) => return Err(status.into()),

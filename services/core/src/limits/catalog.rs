@@ -8,9 +8,16 @@ use std::time::Duration;
 /// Something that clients use, and that is limited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Resource {
-    /// TCP connections, including those that only load pages.
+    NewSockets,
+    /// TCP connections that carry HTTP or gRPC. A WebSocket counts only as a connection.
     Sockets,
     TlsHandshakes,
+    /// All HTTP requests and gRPC calls, counted before the caller is known.
+    HttpRequests,
+    /// Those whose answer has not been sent completely.
+    OpenHttpRequests,
+    /// Memory for batches and request bodies that have arrived only in part.
+    IncomingBytes,
     NewConnections,
     /// Chat connections and streams, counted before anybody has signed in on them.
     Connections,
@@ -23,6 +30,8 @@ pub enum Resource {
     MessageBytes,
     SignInAttempts,
     PasswordChecks,
+    /// A sign-in with an OpenID provider has three steps.
+    ProviderSignInSteps,
 
     Uploads,
     UploadBytes,
@@ -58,10 +67,13 @@ impl Resource {
         match self {
             Self::Sockets
             | Self::TlsHandshakes
+            | Self::OpenHttpRequests
+            | Self::IncomingBytes
             | Self::Connections
             | Self::SignedInConnections
             | Self::PasswordChecks => Counting::Held,
-            Self::NewConnections => rate(1, 5),
+            Self::NewSockets | Self::HttpRequests | Self::NewConnections => rate(1, 5),
+            Self::ProviderSignInSteps => rate(1, 10),
             Self::Requests => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
             Self::MessageBytes => rate(3_600, 1),
@@ -93,10 +105,15 @@ const MIB: u64 = 1024 * 1024;
 /// All limits with their defaults. The limits of one resource are ordered from the narrowest scope
 /// to the widest.
 pub const LIMITS: &[Limit] = &[
+    limit("network_new_sockets_per_second", Resource::NewSockets, Network, 200),
     limit("network_sockets", Resource::Sockets, Network, 2_000),
     limit("process_sockets", Resource::Sockets, Process, 101_000),
     limit("network_tls_handshakes", Resource::TlsHandshakes, Network, 256),
     limit("process_tls_handshakes", Resource::TlsHandshakes, Process, 2_048),
+    limit("network_http_requests_per_second", Resource::HttpRequests, Network, 300),
+    limit("network_open_http_requests", Resource::OpenHttpRequests, Network, 512),
+    limit("network_incoming_bytes", Resource::IncomingBytes, Network, 8 * MIB),
+    limit("process_incoming_bytes", Resource::IncomingBytes, Process, 256 * MIB),
     limit("network_new_connections_per_second", Resource::NewConnections, Network, 50),
     limit("process_new_connections_per_second", Resource::NewConnections, Process, 1_000),
     limit("network_connections", Resource::Connections, Network, 1_000),
@@ -115,10 +132,10 @@ pub const LIMITS: &[Limit] = &[
     limit("person_message_bytes_per_hour", Resource::MessageBytes, Person, 8 * MIB),
     limit("network_message_bytes_per_hour", Resource::MessageBytes, Network, 64 * MIB),
     limit("site_message_bytes_per_hour", Resource::MessageBytes, Site, 4_096 * MIB),
-    limit("person_sign_in_attempts_per_minute", Resource::SignInAttempts, Person, 10),
     limit("network_sign_in_attempts_per_minute", Resource::SignInAttempts, Network, 300),
-    limit("network_password_checks", Resource::PasswordChecks, Network, 2),
+    limit("network_password_checks", Resource::PasswordChecks, Network, 4),
     limit("process_password_checks", Resource::PasswordChecks, Process, 64),
+    limit("network_provider_sign_in_steps_per_second", Resource::ProviderSignInSteps, Network, 50),
     // Files.
     limit("person_uploads", Resource::Uploads, Person, 4),
     limit("network_uploads", Resource::Uploads, Network, 16),
@@ -168,6 +185,11 @@ impl LimitSettings {
         let limit = self.0.iter_mut().find(|limit| limit.name == name);
         limit.ok_or_else(|| UnknownLimit(name.to_owned()))?.amount = amount;
         Ok(())
+    }
+
+    /// `None` for an unknown name.
+    pub fn amount_of(&self, name: &str) -> Option<u64> {
+        self.0.iter().find(|limit| limit.name == name).map(|limit| limit.amount)
     }
 
     /// The limits of one resource, the narrowest scope first.

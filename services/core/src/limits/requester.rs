@@ -31,6 +31,7 @@ impl From<IpAddr> for Network {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Requester {
     address: IpAddr,
+    network: Option<Network>,
     site: Option<SiteId>,
     person: Option<Uuid>,
     conversation: Option<ConversationId>,
@@ -38,7 +39,12 @@ pub struct Requester {
 
 impl Requester {
     pub fn from_address(address: IpAddr) -> Self {
-        Self { address, site: None, person: None, conversation: None }
+        Self { network: Some(address.into()), ..Self::from_proxy(address) }
+    }
+
+    /// A trusted proxy speaks for many networks, so it draws on the budget of none.
+    pub fn from_proxy(address: IpAddr) -> Self {
+        Self { address, network: None, site: None, person: None, conversation: None }
     }
 
     pub fn with_site(self, site: SiteId) -> Self {
@@ -63,7 +69,7 @@ impl Requester {
         match scope {
             LimitScope::Person => self.person.map(BudgetOwner::Person),
             LimitScope::Conversation => self.conversation.map(BudgetOwner::Conversation),
-            LimitScope::Network => Some(BudgetOwner::Network(self.address.into())),
+            LimitScope::Network => self.network.map(BudgetOwner::Network),
             LimitScope::Site => self.site.clone().map(BudgetOwner::Site),
             LimitScope::Process => Some(BudgetOwner::Process),
         }

@@ -4,11 +4,13 @@
 use crate::agent_profiles::remove_closed_connection;
 use crate::audit::RecordedAccesses;
 use crate::following;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, PersonConnectionPermit, with_deadline};
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
 use crate::registry::ReaderConnection;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::limits::Requester;
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_proto::convert::{
@@ -25,13 +27,15 @@ pub(crate) struct ConnectedClient {
     pub(crate) shared: Arc<GatewayState>,
     pub(crate) reader: Arc<ReaderConnection>,
     pub(crate) peer: PeerAddress,
+    /// Names the budgets that this client draws on.
+    pub(crate) requester: Requester,
     /// Conversations that this supervisor has read, as recorded in the audit log.
     pub(crate) recorded_accesses: RecordedAccesses,
     /// The agent's profile from `desk`; `None` for a visitor.
     agent_profile: Option<AgentProfile>,
     /// Attributes of the visitor that the token confirms.
     pub(crate) signed_attributes: BTreeMap<String, String>,
-    _person: PersonConnectionPermit,
+    _person: LimitPermit,
 }
 
 impl ConnectedClient {
@@ -41,13 +45,14 @@ impl ConnectedClient {
         peer: PeerAddress,
         agent_profile: Option<AgentProfile>,
         signed_attributes: BTreeMap<String, String>,
-        person: PersonConnectionPermit,
+        person: LimitPermit,
     ) -> Arc<Self> {
         if let Some(profile) = &agent_profile {
             shared.registry.agent_connections.add_agent_connection(&reader, profile);
         }
         let recorded_accesses = RecordedAccesses::default();
         Arc::new(Self {
+            requester: peer.signed_in_requester(&reader.principal),
             shared,
             reader,
             peer,

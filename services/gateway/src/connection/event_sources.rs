@@ -87,10 +87,18 @@ impl<C: ClientTransport> ClientConnection<C> {
         if !self.backlog.is_empty() {
             return Poll::Ready(ConnectionEvent::BacklogRequest);
         }
-        if self.is_half_closed {
+        if self.is_half_closed || self.reading_resumes_at.is_some() {
             return Poll::Pending;
         }
-        self.transport.poll_client_input(cx).map(ConnectionEvent::ClientInput)
+        if let Poll::Ready(input) = self.transport.poll_client_input(cx) {
+            return Poll::Ready(ConnectionEvent::ClientInput(input));
+        }
+        match self.admit_unfinished_batch() {
+            Ok(()) => Poll::Pending,
+            Err(refusal) => {
+                Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Refused(Box::new(refusal))))
+            }
+        }
     }
 
     fn is_half_closed_and_answered(&self) -> bool {

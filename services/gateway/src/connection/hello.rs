@@ -1,5 +1,6 @@
 //! Opens a connection: checks the token and resumes the client's conversations.
 
+use super::admission::refusal_close_code;
 use super::client::ConnectedClient;
 use super::requests::{RequestReply, token_expiry_instant};
 use crate::audit;
@@ -8,6 +9,7 @@ use crate::codec::{self, build_push_frame};
 use crate::connection_table::ConnectionCredentials;
 use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::limiter::LimitPermit;
 use crate::open_requests;
 use crate::outbox::{FrameDurability, Outbox};
 use crate::page_origins::{CallingPage, check_page_origin};
@@ -17,6 +19,7 @@ use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{ConversationPhase, MAX_TEXT_BYTES};
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
+use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_proto::client_errors::CloseCode;
@@ -34,6 +37,8 @@ use tokio::time::Instant;
 
 /// Maximum number of cursors in a Hello.
 const MAX_RESUMED_CONVERSATIONS: usize = 100;
+/// A Hello counts as at most so many requests, so that the tabs of an agent can reconnect together.
+const MAX_REQUESTS_FOR_HELLO: usize = 10;
 /// Conversations that are resumed at the same time.
 const MAX_CONCURRENT_RESUMES: usize = 16;
 /// Maximum length of `Hello.client_program` in bytes.
@@ -80,9 +85,8 @@ pub(super) async fn open_connection(
     let VerifiedToken { mut principal, expires_at, attributes, generation, kid } = verified;
     check_connection_origin(&shared, &principal, page.as_ref()).await?;
     let profile = check_account_and_load_profile(&shared, &mut principal, generation).await?;
-    let person = shared
-        .admit_person_connection(&principal.site, principal.id)
-        .map_err(|(code, reason)| (code, ApiError::InvalidState(reason.into())))?;
+    let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello)
+        .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
     let token_expires_at = token_expiry_instant(expires_at, shared.now());
     shared.connection_table.set_credentials(
         connection,
@@ -121,6 +125,18 @@ pub(super) async fn open_connection(
         resume_errors,
         startup_tasks,
     }))
+}
+
+/// Counts the connection for its person and site. Each resumed conversation counts as a request.
+fn admit_person(
+    shared: &GatewayState,
+    requester: &Requester,
+    hello: &v1::Hello,
+) -> Result<LimitPermit, LimitExceeded> {
+    let permit = shared.limiter.hold(Resource::SignedInConnections, requester, 1)?;
+    let requests = hello.resume_cursors.len().clamp(1, MAX_REQUESTS_FOR_HELLO);
+    shared.limiter.spend(Resource::Requests, requester, requests as u64)?;
+    Ok(permit)
 }
 
 fn check_hello_limits(hello: &v1::Hello) -> Result<(), HelloError> {

@@ -6,20 +6,20 @@ use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::
 
 #[tokio::test]
 async fn rapid_sends_are_limited_without_disconnect() {
-    let fixture = GatewayFixture::start().await;
+    let fixture = GatewayFixture::start_with_limit("person_requests_per_second", 21).await;
     let (mut client, _) =
         TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
     let id = start_conversation(&mut client).await;
     let (mut sent, mut limited) = (0, 0);
-    for batch in 0..160 {
-        let frames = (0..63)
+    for batch in 0..3 {
+        let frames = (0..40)
             .map(|n| v1::ClientFrame {
                 id: 1_000 + n,
                 request: Some(send_message_request(&id, &format!("{batch}-{n}"), "x")),
             })
             .collect();
         client.send_batch(&v1::ClientBatch { frames }).await;
-        for n in 0..63 {
+        for n in 0..40 {
             match client.wait_for_answer(1_000 + n).await {
                 Frame::Sent(_) => sent += 1,
                 other => {
@@ -31,15 +31,14 @@ async fn rapid_sends_are_limited_without_disconnect() {
             }
         }
     }
-    assert!(sent >= 39, "{sent}");
-    assert!(limited > 1_000, "{limited}");
+    assert!(sent >= 40 && limited >= 40, "{sent} sent, {limited} refused");
     assert_eq!(client.close_code, None);
 }
 
 #[tokio::test]
 async fn connections_per_person_and_hello_time_are_limited() {
     let fixture = GatewayFixture::start_with_settings(|s| {
-        s.max_connections_per_person = 1;
+        s.limits.set_limit("person_connections", 1).unwrap();
         s.hello_timeout_seconds = 1;
     })
     .await;
@@ -54,7 +53,7 @@ async fn connections_per_person_and_hello_time_are_limited() {
 
 #[tokio::test]
 async fn connections_per_site_are_limited() {
-    let fixture = GatewayFixture::start_with_settings(|s| s.max_connections_per_site = 2).await;
+    let fixture = GatewayFixture::start_with_limit("site_connections", 2).await;
     let (_first, _) =
         TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
     let (second, _) =
@@ -94,7 +93,7 @@ async fn connect_from_address(
 
 #[tokio::test]
 async fn connections_per_address_are_limited() {
-    let fixture = GatewayFixture::start_with_settings(|s| s.max_connections_per_address = 1).await;
+    let fixture = GatewayFixture::start_with_limit("network_connections", 1).await;
     let (_first, closed) = connect_from_address(&fixture, "198.51.100.1").await;
     assert_eq!(closed, None);
     // No proxy is trusted, so both connections count for this machine.
@@ -104,7 +103,7 @@ async fn connections_per_address_are_limited() {
 #[tokio::test]
 async fn trusted_proxy_header_sets_client_address() {
     let fixture = GatewayFixture::start_with_settings(|s| {
-        s.max_connections_per_address = 1;
+        s.limits.set_limit("network_connections", 1).unwrap();
         s.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
     })
     .await;
@@ -114,6 +113,71 @@ async fn trusted_proxy_header_sets_client_address() {
     assert_eq!(closed, None);
     let spoofed_header = "203.0.113.9, 198.51.100.1:4711";
     assert_eq!(connect_from_address(&fixture, spoofed_header).await.1, Some(4100));
+}
+
+async fn start_behind_proxy(limits: &[(&str, u64)]) -> GatewayFixture {
+    GatewayFixture::start_with_settings(|settings| {
+        settings.trusted_proxies = vec!["127.0.0.1".parse().unwrap()];
+        for (name, amount) in limits {
+            settings.limits.set_limit(name, *amount).unwrap();
+        }
+    })
+    .await
+}
+
+#[tokio::test]
+async fn addresses_of_one_ipv6_network_share_its_connections() {
+    let fixture = start_behind_proxy(&[("network_connections", 1)]).await;
+    let (_first, closed) = connect_from_address(&fixture, "2001:db8::1").await;
+    assert_eq!(closed, None);
+    assert_eq!(connect_from_address(&fixture, "2001:db8::2").await.1, Some(4100));
+    assert_eq!(connect_from_address(&fixture, "2001:db8:0:1::1").await.1, None);
+}
+
+#[tokio::test]
+async fn flood_of_new_connections_leaves_the_shared_rate_to_other_networks() {
+    let fixture = start_behind_proxy(&[
+        ("network_new_connections_per_second", 1),
+        ("process_new_connections_per_second", 2),
+    ])
+    .await;
+    let mut refused = 0;
+    while refused < 20 {
+        let (_, closed) = connect_from_address(&fixture, "198.51.100.1").await;
+        refused += u32::from(closed == Some(4101));
+    }
+    assert_eq!(connect_from_address(&fixture, "198.51.100.2").await.1, None);
+}
+
+#[tokio::test]
+async fn stored_bytes_are_limited_by_network_and_reading_goes_on() {
+    let fixture = GatewayFixture::start_with_limit("network_message_bytes_per_hour", 30_000).await;
+    let text = "x".repeat(20_000);
+    for is_first_visitor in [true, false] {
+        let token = fixture.new_visitor_token();
+        let (mut client, _) = TestClient::connect_and_sign_in(&fixture, false, token, vec![]).await;
+        let id = start_conversation(&mut client).await;
+        let answer = client.send_and_wait(send_message_request(&id, "m", &text)).await;
+        if is_first_visitor {
+            assert!(matches!(answer, Frame::Sent(_)), "{answer:?}");
+            continue;
+        }
+        assert_eq!(expect_error(answer).0, ErrorCode::RateLimited);
+        let read = v1::GetHistory { conversation_id: id, ..Default::default() };
+        let answer = client.send_and_wait(Request::GetHistory(read)).await;
+        assert!(!matches!(answer, Frame::Error(_)), "{answer:?}");
+    }
+}
+
+#[tokio::test]
+async fn requests_in_the_batch_of_the_hello_draw_on_the_budgets() {
+    let fixture = GatewayFixture::start_with_limit("person_message_bytes_per_hour", 0).await;
+    let mut client = TestClient::connect(&fixture, true).await;
+    let hello = v1::Hello { token: fixture.new_visitor_token(), ..Default::default() };
+    let frames = [(1, Request::Hello(hello)), (2, Request::Start(Default::default()))]
+        .map(|(id, request)| v1::ClientFrame { id, request: Some(request) });
+    client.send_batch(&v1::ClientBatch { frames: frames.into() }).await;
+    assert_eq!(expect_error(client.wait_for_answer(2).await).0, ErrorCode::RateLimited);
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@
 //! an earlier request must finish first. It writes after everything that is ready has been put into
 //! the outbox.
 
+mod admission;
 mod catch_up;
 mod client;
 mod event_sources;
@@ -25,7 +26,7 @@ pub(crate) use requests::token_lifetime;
 use crate::call_traces;
 use crate::codec::{self, build_push_frame};
 use crate::gateway_state::GatewayState;
-use crate::limits::TokenBucket;
+use crate::limiter::LimitPermit;
 use crate::metrics::TransportKind;
 use crate::outbox::{FollowSignal, Outbox};
 use crate::page_origins::CallingPage;
@@ -34,6 +35,7 @@ use crate::transports::{ClientInput, ClientTransport};
 use axum::http::HeaderMap;
 use catch_up::{CatchUpQueue, CatchUpStepResult};
 use frontdesk_core::ids::ConnectionId;
+use frontdesk_core::limits::LimitExceeded;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::v1::{self, ClientFrame, server_frame::Frame};
@@ -89,6 +91,8 @@ enum ConnectionEnd {
     AllAnswered,
     /// The gateway ends the connection and sends the reason.
     ClosedByGateway(CloseCode, &'static str),
+    /// The connection exceeds a limit.
+    Refused(Box<LimitExceeded>),
 }
 
 /// An event for the connection's task to handle.
@@ -118,13 +122,19 @@ pub(crate) fn serve_connection<C: ClientTransport>(
     transport: C,
     origin: ConnectionOrigin,
 ) -> impl Future<Output = ()> + Send + 'static {
-    let admitted = shared.admit_connection(origin.peer.0);
+    let admitted = if shared.is_draining() {
+        Err(ConnectionEnd::ClosedByGateway(CloseCode::Draining, "the gateway is stopping"))
+    } else {
+        admission::admit_connection(&shared, origin.peer)
+            .map(Box::new)
+            .map_err(|refusal| ConnectionEnd::Refused(Box::new(refusal)))
+    };
     let mut connection = Box::new(ClientConnection::new(shared, transport, origin));
     async move {
         connection.open_connections_gauge().increment(1.0);
         let (end, admission) = match admitted {
             Ok(admission) => (connection.run_connection_loop().await, Some(admission)),
-            Err((code, reason)) => (ConnectionEnd::ClosedByGateway(code, reason), None),
+            Err(end) => (end, None),
         };
         connection.close_connection(end).await;
         connection.open_connections_gauge().decrement(1.0);
@@ -145,8 +155,9 @@ struct ClientConnection<C> {
     ordered_request: Option<BoxFuture<'static, OrderedRequestResult>>,
     running_requests: RunningRequests,
     catch_up_queue: CatchUpQueue,
-    request_bucket: TokenBucket,
-    typing_bucket: TokenBucket,
+    /// Set while the client is not read because it has exceeded a limit.
+    reading_resumes_at: Option<Instant>,
+    unfinished_batch_permit: Option<Box<LimitPermit>>,
     deadline_timer: Pin<Box<Sleep>>,
     last_received_at: Instant,
     next_ping_at: Instant,
@@ -172,11 +183,8 @@ impl<C: ClientTransport> ClientConnection<C> {
             ordered_request: None,
             running_requests: RunningRequests::default(),
             catch_up_queue: CatchUpQueue::default(),
-            request_bucket: TokenBucket::new_full(
-                requests::request_rate_limit(&shared.settings),
-                now,
-            ),
-            typing_bucket: TokenBucket::new_full(requests::typing_rate_limit(), now),
+            reading_resumes_at: None,
+            unfinished_batch_permit: None,
             deadline_timer: Box::pin(tokio::time::sleep_until(deadline)),
             last_received_at: now,
             next_ping_at: now + shared.settings.ping_interval(),
@@ -236,6 +244,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         self.last_received_at = Instant::now();
         match input {
             ClientInput::Batch(bytes) => {
+                self.unfinished_batch_permit = None;
                 let metrics = self.shared.metrics.transport_metrics(self.origin.transport_kind);
                 metrics.batches_in.increment(1);
                 metrics.bytes_in.increment(bytes.len() as u64);
@@ -243,12 +252,16 @@ impl<C: ClientTransport> ClientConnection<C> {
                     Ok(frames) => {
                         metrics.frames_in.increment(frames.len() as u64);
                         self.backlog = frames.into();
+                        self.admit_backlog();
                         None
                     }
                     Err(error) => Some(self.refuse_malformed_batch(&error)),
                 }
             }
-            ClientInput::KeepAlive => None,
+            ClientInput::KeepAlive => {
+                self.admit_backlog();
+                None
+            }
             ClientInput::HalfClosed => {
                 self.is_half_closed = true;
                 None
@@ -302,6 +315,9 @@ impl<C: ClientTransport> ClientConnection<C> {
             self.running_requests.add_request(task);
         }
         self.stage = ConnectionStage::Open(opened);
+        if !self.backlog.is_empty() {
+            self.admit_backlog();
+        }
         self.reset_deadline_timer();
     }
 
@@ -332,6 +348,7 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     fn check_deadlines_and_ping(&mut self) -> Option<ConnectionEnd> {
         let now = Instant::now();
+        self.reading_resumes_at.take_if(|at| now >= *at);
         for reply in self.running_requests.time_out_overdue_requests(now) {
             self.send_reply(reply);
         }
@@ -378,10 +395,10 @@ impl<C: ClientTransport> ClientConnection<C> {
                 self.next_ping_at.min(silence_deadline).min(open.token_expires_at)
             }
         };
-        let next_deadline = self
-            .running_requests
-            .next_overdue_check()
-            .map_or(next_deadline, |at| next_deadline.min(at));
+        let next_deadline = [self.running_requests.next_overdue_check(), self.reading_resumes_at]
+            .into_iter()
+            .flatten()
+            .fold(next_deadline, Instant::min);
         self.deadline_timer.as_mut().reset(next_deadline);
     }
 }

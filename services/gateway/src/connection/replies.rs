@@ -1,5 +1,6 @@
 //! Sends replies and errors to the client, and the reason why the connection ends.
 
+use super::admission::{refusal_close_code, refusal_close_reason};
 use super::requests::RequestReply;
 use super::{ClientConnection, ConnectionEnd};
 use crate::codec::{self, build_push_frame};
@@ -98,8 +99,6 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     pub(super) async fn close_connection(&mut self, end: ConnectionEnd) {
         self.shared.unregister_connection(self.id);
-        let bytes_out =
-            &self.shared.metrics.transport_metrics(self.origin.transport_kind).bytes_out;
         match end {
             ConnectionEnd::Disconnected => {}
             ConnectionEnd::AllAnswered => {
@@ -111,24 +110,34 @@ impl<C: ClientTransport> ClientConnection<C> {
                 .await;
             }
             ConnectionEnd::ClosedByGateway(code, reason) => {
-                self.shared.metrics.count_connection_closed_by_gateway(code);
-                let closing =
-                    v1::ConnectionClosing { code: code.as_u16().into(), reason: reason.to_owned() };
-                let encoded_frame = codec::encode_frame(
-                    self.outbox.format(),
-                    &build_push_frame(Frame::ConnectionClosing(closing)),
-                );
-                self.outbox.push_last_frame(&encoded_frame, code == CloseCode::ClientTooSlow);
-                let closing = async {
-                    let write =
-                        |cx: &mut Context<'_>| self.transport.poll_write_outbox(&self.outbox, cx);
-                    poll_fn(write).await?;
-                    self.transport.close_with_reason(code, reason).await
-                };
-                // The client no longer reads, so the connection is dropped.
-                let _ = tokio::time::timeout(CLOSE_DEADLINE, closing).await;
+                self.send_close_reason(code, reason).await;
+            }
+            ConnectionEnd::Refused(refusal) => {
+                let reason = refusal_close_reason(&refusal);
+                self.send_close_reason(refusal_close_code(&refusal), &reason).await;
             }
         }
-        bytes_out.increment(self.transport.bytes_written());
+        let metrics = self.shared.metrics.transport_metrics(self.origin.transport_kind);
+        metrics.bytes_out.increment(self.transport.bytes_written());
+    }
+
+    async fn send_close_reason(&mut self, code: CloseCode, reason: &str) {
+        self.shared.metrics.count_connection_closed_by_gateway(code);
+        let closing =
+            v1::ConnectionClosing { code: code.as_u16().into(), reason: reason.to_owned() };
+        self.outbox.push_last_frame(
+            &codec::encode_frame(
+                self.outbox.format(),
+                &build_push_frame(Frame::ConnectionClosing(closing)),
+            ),
+            code == CloseCode::ClientTooSlow,
+        );
+        let closing = async {
+            let write = |cx: &mut Context<'_>| self.transport.poll_write_outbox(&self.outbox, cx);
+            poll_fn(write).await?;
+            self.transport.close_with_reason(code, reason).await
+        };
+        // The client no longer reads, so the connection is dropped.
+        let _ = tokio::time::timeout(CLOSE_DEADLINE, closing).await;
     }
 }

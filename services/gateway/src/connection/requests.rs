@@ -3,7 +3,6 @@
 use super::hello::{self, AuthenticatedConnection, HelloRefusal};
 use super::{ClientConnection, ConnectionEnd, ConnectionStage};
 use crate::connection_table::ConnectionCredentials;
-use crate::limits::BucketRate;
 use crate::request_handlers::{self, RequestExecution};
 use crate::settings::GatewaySettings;
 use crate::tokens::TokenContent;
@@ -17,11 +16,6 @@ use frontdesk_telemetry::traces::{self, Span};
 use futures::future::BoxFuture;
 use std::collections::VecDeque;
 use tokio::time::Instant;
-
-/// Typing frames that a client may send at once, and per second. Clients repeat them every 3 s for
-/// each of a few conversations.
-const TYPING_BURST: f32 = 10.0;
-const TYPING_PER_SECOND: f32 = 5.0;
 
 pub(super) struct RequestReply {
     pub(super) id: u32,
@@ -42,14 +36,6 @@ pub(super) enum OrderedRequestResult {
     HelloRefused(HelloRefusal),
 }
 
-pub(super) fn request_rate_limit(settings: &GatewaySettings) -> BucketRate {
-    BucketRate::new(settings.requests_per_second as f32, settings.request_burst as f32)
-}
-
-pub(super) fn typing_rate_limit() -> BucketRate {
-    BucketRate::new(TYPING_PER_SECOND, TYPING_BURST)
-}
-
 impl<C: ClientTransport> ClientConnection<C> {
     /// Starts the next request of the backlog. `Some` ends the connection.
     pub(super) fn start_next_request(&mut self) -> Option<ConnectionEnd> {
@@ -65,17 +51,8 @@ impl<C: ClientTransport> ClientConnection<C> {
         let ClientFrame { id, request } = frame;
         match (&self.stage, request) {
             (ConnectionStage::Open(_), Some(Request::Pong(_))) => None,
-            (ConnectionStage::Open(_), Some(Request::Typing(typing))) => {
-                let now = Instant::now();
-                if self.typing_bucket.take_token(typing_rate_limit(), now).is_ok() {
-                    self.start_request(id, Request::Typing(typing));
-                } else {
-                    self.shared.metrics.dropped_typing_hints.increment(1);
-                }
-                None
-            }
             (ConnectionStage::Open(_), request) => {
-                self.dispatch_within_rate_limit(id, request);
+                self.dispatch_after_hello(id, request);
                 None
             }
             (ConnectionStage::AwaitingHello { .. }, Some(Request::Hello(hello))) => {
@@ -114,14 +91,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         })
     }
 
-    fn dispatch_within_rate_limit(&mut self, id: u32, request: Option<Request>) {
-        let now = Instant::now();
-        if let Err(retry_after) =
-            self.request_bucket.take_token(request_rate_limit(&self.shared.settings), now)
-        {
-            self.shared.metrics.rate_limited_requests.increment(1);
-            return self.refuse_request(id, &ApiError::RateLimited { retry_after });
-        }
+    fn dispatch_after_hello(&mut self, id: u32, request: Option<Request>) {
         let refusal = match request {
             None => {
                 ApiError::Unimplemented("this gateway does not know this kind of request".into())
@@ -138,7 +108,7 @@ impl<C: ClientTransport> ClientConnection<C> {
                 Err(error) => error,
             },
             Some(Request::Send(send)) if send.attachment_ids.is_empty() => {
-                return self.start_send_message(id, send, now);
+                return self.start_send_message(id, send, Instant::now());
             }
             Some(request) => return self.start_request(id, request),
         };
@@ -158,7 +128,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         Some(span)
     }
 
-    fn refuse_request(&mut self, id: u32, error: &ApiError) {
+    pub(super) fn refuse_request(&mut self, id: u32, error: &ApiError) {
         self.trace_failed_request(error);
         self.send_error(id, error, None);
     }

@@ -31,10 +31,11 @@ const DOWNLOAD_CSP: &str = "default-src 'none'; sandbox";
 pub(super) async fn serve_attachment_upload(
     State(shared): State<Arc<GatewayState>>,
     Path(id): Path<String>,
+    Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, &headers).await?;
+    let principal = authenticate_request(&shared, peer, &headers).await?;
     let conversation: ConversationId = id.parse()?;
     check_conversation_open(&shared, &principal, conversation).await?;
     let name = parse_file_name(&headers)?;
@@ -162,7 +163,7 @@ pub(super) async fn serve_attachment_download(
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, &headers).await?;
+    let principal = authenticate_request(&shared, peer, &headers).await?;
     let id: AttachmentId = id.parse()?;
     let not_found = || ApiError::NotFound(format!("attachment {id}"));
     let call = shared.deps.desk.find_attachment_record(&principal.site, id);

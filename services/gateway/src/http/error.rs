@@ -3,6 +3,7 @@
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::ids::InvalidId;
+use frontdesk_core::limits::LimitExceeded;
 use frontdesk_proto::client_errors;
 use frontdesk_rpc::ApiError;
 use serde::Serialize;
@@ -58,6 +59,17 @@ impl IntoResponse for HttpError {
         }
         response
     }
+}
+
+/// The answer to a request that is refused before it reaches a route. Any page may read it.
+pub(crate) fn build_refusal_response(refusal: LimitExceeded) -> Response {
+    let headers = [
+        (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),
+        (header::ACCESS_CONTROL_EXPOSE_HEADERS, "retry-after"),
+        (header::CACHE_CONTROL, "no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ];
+    (headers, HttpError::from(ApiError::from(refusal))).into_response()
 }
 
 pub(super) fn json_response(status: StatusCode, body: &impl Serialize) -> Response {

@@ -15,6 +15,7 @@ mod tokens;
 mod transcript;
 mod websocket_upgrade;
 
+pub(crate) use error::build_refusal_response;
 #[cfg(test)]
 pub(crate) use tests::request_transcript_status;
 
@@ -22,6 +23,7 @@ use crate::auth;
 use crate::call_traces;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::page_origins::{CallingPage, check_page_origin};
+use crate::peer_address::PeerAddress;
 use axum::Router;
 use axum::extract::Request;
 use axum::handler::Handler;
@@ -144,10 +146,12 @@ async fn copy_authority_to_host_header(mut request: Request) -> Request {
 /// The caller. Refuses web pages that may not call for the caller's site.
 async fn authenticate_request(
     shared: &GatewayState,
+    peer: PeerAddress,
     headers: &HeaderMap,
 ) -> Result<Principal, HttpError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
-    let (principal, _) = auth::authenticate_token(shared, auth::parse_bearer_token(value)?).await?;
+    let (principal, _) =
+        auth::authenticate_token(shared, peer, auth::parse_bearer_token(value)?).await?;
     if let Some(page) = CallingPage::from_headers(headers) {
         let site = with_deadline(
             CALL_DEADLINE,

@@ -15,11 +15,13 @@ use axum::extract::{Extension, Query, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::page_origins::PageOrigin;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::ApiError;
 use metrics::counter;
 use serde::Deserialize;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// Kept while the person is at the provider. `Lax`, because the browser returns from another site.
@@ -104,7 +106,7 @@ pub(super) async fn serve_sign_in_start(
     let oidc = require_oidc_client(&shared)?;
     let Query(SignInStartQuery { page, site }) =
         query.map_err(|e| ApiError::InvalidArgument(e.body_text()))?;
-    if shared.limits.check_provider_sign_in_rate(address).is_err() {
+    if spend_sign_in_step(&shared, address).is_err() {
         return Ok(redirect_rate_limited(oidc, page));
     }
     Ok(match oidc.begin_sign_in(page, site, shared.now()).await {
@@ -133,15 +135,15 @@ pub(super) async fn serve_provider_callback(
     let cookie = PENDING_SIGN_IN_COOKIE.read_cookie_value(oidc, &headers);
     let page = oidc.requesting_page(cookie);
     let returned = query.map(|Query(returned)| returned).unwrap_or_default();
-    let (limits, address) = (&shared.limits, peer.0);
-    if limits.check_provider_sign_in_rate(address).is_err()
-        || limits.login_throttle.begin_attempt(address).is_err()
+    let address = peer.0;
+    if spend_sign_in_step(&shared, address).is_err()
+        || shared.login_throttle.begin_attempt(address).is_err()
     {
         return Ok(redirect_rate_limited(oidc, page));
     }
     let signed_in = complete_sign_in(&shared, oidc, peer, (cookie, returned)).await;
     if !signed_in.as_ref().is_err_and(|refusal| refusal.problem.counts_as_failed_attempt()) {
-        limits.login_throttle.forgive_attempt(address);
+        shared.login_throttle.forgive_attempt(address);
     }
     let outcome = if signed_in.is_ok() { "ok" } else { "refused" };
     counter!("frontdesk_gateway_sign_ins_total", "outcome" => outcome).increment(1);
@@ -193,13 +195,13 @@ pub(super) async fn serve_staff_token(
     }
     // Checked only now: a request that another page caused must not count for this address.
     let limited = |retry_after| ApiError::RateLimited { retry_after };
-    shared.limits.check_provider_sign_in_rate(address).map_err(limited)?;
-    shared.limits.login_throttle.begin_attempt(address).map_err(limited)?;
+    spend_sign_in_step(&shared, address)?;
+    shared.login_throttle.begin_attempt(address).map_err(limited)?;
     let expired = |r: SignInRefusal| ApiError::Unauthenticated(r.details.into_owned());
     let ticket = oidc
         .redeem_sign_in_ticket(TICKET_COOKIE.read_cookie_value(oidc, &headers), shared.now())
         .map_err(expired)?;
-    shared.limits.login_throttle.forgive_attempt(address);
+    shared.login_throttle.forgive_attempt(address);
     let call = shared.deps.desk.find_agent_account(&ticket.site, ticket.agent);
     let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
     let account = account
@@ -208,6 +210,10 @@ pub(super) async fn serve_staff_token(
     let mut response = json_response(StatusCode::OK, &auth::issue_staff_token(&shared, &account)?);
     response.headers_mut().extend(TICKET_COOKIE.build_clear_cookie_header(oidc));
     Ok(response)
+}
+
+fn spend_sign_in_step(shared: &GatewayState, address: IpAddr) -> Result<(), ApiError> {
+    Ok(shared.limiter.spend(Resource::ProviderSignInSteps, &Requester::from_address(address), 1)?)
 }
 
 fn require_oidc_client(shared: &GatewayState) -> Result<&OidcClient, ApiError> {

@@ -185,7 +185,7 @@ async fn own_pages_are_recognised_over_http2() {
 
 #[tokio::test]
 async fn agents_sign_in_and_guessing_is_throttled() {
-    let fixture = GatewayFixture::start_with_settings(|s| s.sign_in_attempts_per_minute = 3).await;
+    let fixture = GatewayFixture::start_with_limit("network_sign_in_attempts_per_minute", 3).await;
     let sign_in = async |password: &str| {
         let body = serde_json::json!({
             "site": "demo", "email": AGENT_EMAIL, "password": password,
@@ -199,6 +199,17 @@ async fn agents_sign_in_and_guessing_is_throttled() {
     let limited = sign_in(PASSWORD).await;
     assert_eq!(limited.status, StatusCode::TOO_MANY_REQUESTS);
     assert!(limited.header("retry-after").parse::<u64>().unwrap() >= 1);
+}
+
+#[tokio::test]
+async fn http_requests_draw_on_the_budget_of_the_person() {
+    let fixture = GatewayFixture::start_with_limit("person_requests_per_second", 1).await;
+    tokio::time::pause();
+    let token = fixture.new_visitor_token();
+    for status in [404, 404, 429] {
+        assert_eq!(request_transcript_status(&fixture, &token).await, status);
+    }
+    assert_eq!(request_transcript_status(&fixture, &fixture.new_visitor_token()).await, 404);
 }
 
 #[tokio::test]

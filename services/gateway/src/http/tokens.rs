@@ -12,6 +12,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
@@ -20,6 +21,7 @@ const MAX_BODY_BYTES: usize = 32 * 1024;
 
 pub(super) async fn serve_visitor_token(
     State(shared): State<Arc<GatewayState>>,
+    Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
@@ -27,7 +29,7 @@ pub(super) async fn serve_visitor_token(
     let page = CallingPage::from_headers(&headers);
     let site =
         auth::find_widget_site_checking_origin(&shared, &request.site_key, page.as_ref()).await?;
-    let token = auth::issue_visitor_token(&shared, &site.id, &request.previous_token)?;
+    let token = auth::issue_visitor_token(&shared, peer, &site.id, &request.previous_token)?;
     Ok(json_response(StatusCode::OK, &token))
 }
 
@@ -67,10 +69,14 @@ async fn check_sign_in_origin(
 }
 
 async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError> {
-    let bytes = axum::body::to_bytes(body, MAX_BODY_BYTES).await.map_err(|_| {
-        let error = ApiError::InvalidArgument("the body is too large or incomplete".into());
-        HttpError::with_status(StatusCode::PAYLOAD_TOO_LARGE, error)
+    let collected = Limited::new(body, MAX_BODY_BYTES).collect().await.map_err(|error| {
+        let (status, problem) = if error.is::<LengthLimitError>() {
+            (StatusCode::PAYLOAD_TOO_LARGE, "the body is too large")
+        } else {
+            (StatusCode::REQUEST_TIMEOUT, "the body is incomplete")
+        };
+        HttpError::with_status(status, ApiError::InvalidArgument(problem.into()))
     })?;
-    serde_json::from_slice(&bytes)
+    serde_json::from_slice(&collected.to_bytes())
         .map_err(|e| ApiError::InvalidArgument(format!("the body is not valid JSON: {e}")).into())
 }

@@ -44,7 +44,7 @@ pub(super) async fn serve_transcript(
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, &headers).await?;
+    let principal = authenticate_request(&shared, peer, &headers).await?;
     let format = match query.format.as_deref() {
         None | Some("json") => TranscriptFormat::Json,
         Some("text") => TranscriptFormat::Text,

@@ -2,28 +2,29 @@
 //! Sockets above the limits are closed at once, without an answer.
 
 mod peeked_socket;
-mod socket_limits;
+mod request_admission;
+mod request_body;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use peeked_socket::PeekedSocket;
 
 use crate::gateway_state::GatewayState;
+use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
 use axum::Router;
-use axum::body::Body;
-use axum::extract::Request;
+use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_rpc::tls::TlsIdentity;
 use frontdesk_telemetry::tasks;
-use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
-use socket_limits::{SocketLimits, SocketPermit};
+use request_admission::SocketService;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
-use tonic::codegen::Service as _;
 
 /// The time limit for the TLS handshake with the first bytes, and for the headers of each request.
 const REQUEST_HEADERS_DEADLINE: Duration = Duration::from_secs(10);
@@ -31,6 +32,8 @@ const REQUEST_HEADERS_DEADLINE: Duration = Duration::from_secs(10);
 const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(20);
 /// Maximum number of streams per HTTP/2 connection.
 const MAX_HTTP2_STREAMS: u32 = 256;
+/// Bytes that a client may send on an HTTP/2 stream before the gateway reads them.
+const HTTP2_STREAM_WINDOW_BYTES: u32 = 128 * 1024;
 /// Maximum size of a request's headers in bytes.
 const MAX_REQUEST_HEADER_BYTES: usize = 64 * 1024;
 /// The pause after a failed accept. The process may be out of file descriptors.
@@ -44,6 +47,28 @@ struct ListenerContext {
     tls: Option<TlsIdentity>,
 }
 
+struct SocketPermits {
+    _socket: LimitPermit,
+    /// Held until the TLS handshake has ended.
+    handshake: Option<LimitPermit>,
+}
+
+impl ListenerContext {
+    fn admit_socket(&self, peer: PeerAddress) -> Result<SocketPermits, LimitExceeded> {
+        let requester = if peer.is_in_networks(&self.shared.settings.trusted_proxies) {
+            Requester::from_proxy(peer.0)
+        } else {
+            peer.anonymous_requester()
+        };
+        let limiter = &self.shared.limiter;
+        limiter.spend(Resource::NewSockets, &requester, 1)?;
+        let socket = limiter.hold(Resource::Sockets, &requester, 1)?;
+        let hold_handshake = |_| limiter.hold(Resource::TlsHandshakes, &requester, 1);
+        let handshake = self.tls.as_ref().map(hold_handshake).transpose()?;
+        Ok(SocketPermits { _socket: socket, handshake })
+    }
+}
+
 /// Accepts sockets until the gateway stops. Reloads the certificates when they change.
 pub(crate) async fn accept_sockets(
     shared: Arc<GatewayState>,
@@ -53,7 +78,6 @@ pub(crate) async fn accept_sockets(
 ) {
     // Ends with this task.
     let _reload = tls.as_ref().map(TlsIdentity::watch_files);
-    let socket_limits = SocketLimits::new(&shared.settings);
     let context = ListenerContext { shared, router, tls };
     let shared = &context.shared;
     loop {
@@ -63,19 +87,16 @@ pub(crate) async fn accept_sockets(
         };
         match accepted {
             Ok((stream, address)) => {
-                match socket_limits
-                    .reserve_socket(PeerAddress::from(address), context.tls.is_some())
-                {
-                    // One task per socket. It ends with the socket or soon after the gateway stops.
-                    Ok(permit) => {
-                        tasks::spawn_tracked(
-                            &shared.tasks,
-                            "gateway.socket",
-                            serve_http_socket(context.clone(), stream, address, permit),
-                        );
-                    }
-                    Err(limit) => shared.metrics.count_limit_refusal(limit),
-                }
+                // The limiter counts a refusal, and dropping the stream closes it.
+                let Ok(permits) = context.admit_socket(PeerAddress::from(address)) else {
+                    continue;
+                };
+                // One task per socket. It ends with the socket or soon after the gateway stops.
+                tasks::spawn_tracked(
+                    &shared.tasks,
+                    "gateway.socket",
+                    serve_http_socket(context.clone(), stream, address, permits),
+                );
             }
             Err(error) => {
                 tracing::warn!(
@@ -94,7 +115,7 @@ async fn serve_http_socket(
     context: ListenerContext,
     stream: TcpStream,
     address: SocketAddr,
-    mut permit: SocketPermit,
+    mut permits: SocketPermits,
 ) {
     // Without this, a reply could wait for the client's next acknowledgement.
     let _ = stream.set_nodelay(true);
@@ -110,21 +131,23 @@ async fn serve_http_socket(
         }
         Some(Err(_)) | None => return,
     };
-    permit.release_handshake();
+    drop(permits.handshake.take());
     let ListenerContext { shared, router, .. } = context;
-    let (socket_peer, state) = (PeerAddress::from(address), shared.clone());
-    let service = hyper::service::service_fn(move |request: Request<Incoming>| {
-        let mut request = request.map(Body::new);
-        let peer = socket_peer
-            .resolve_forwarded_client(&state.settings.trusted_proxies, request.headers());
-        request.extensions_mut().insert(peer);
-        router.clone().call(request)
-    });
-    let builder = http_server_builder();
+    let socket_peer = PeerAddress::from(address);
+    let service = SocketService::new(shared.clone(), router, socket_peer);
+    let flooded = service.flooded.clone();
+    let mut builder = http_server_builder();
+    if socket_peer.is_in_networks(&shared.settings.trusted_proxies) {
+        // The streams belong to different clients, so stalled streams must not block the others.
+        builder
+            .http2()
+            .initial_connection_window_size(MAX_HTTP2_STREAMS * HTTP2_STREAM_WINDOW_BYTES);
+    }
     let mut connection =
         pin!(builder.serve_connection_with_upgrades(TokioIo::new(socket), service));
     let result = tokio::select! {
         result = connection.as_mut() => result,
+        () = flooded.cancelled() => return,
         () = shared.stopping.cancelled() => {
             connection.as_mut().graceful_shutdown();
             connection.await
@@ -148,6 +171,8 @@ fn http_server_builder() -> Builder<TokioExecutor> {
         .keep_alive_interval(HTTP2_PING_INTERVAL)
         .keep_alive_timeout(HTTP2_PING_INTERVAL)
         .max_concurrent_streams(MAX_HTTP2_STREAMS)
+        .initial_stream_window_size(HTTP2_STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(2 * HTTP2_STREAM_WINDOW_BYTES)
         .max_header_list_size(MAX_REQUEST_HEADER_BYTES as u32);
     builder
 }

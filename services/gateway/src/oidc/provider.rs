@@ -4,7 +4,6 @@
 
 use super::provider_http::{ProviderEndpoint, ProviderHttpClient, ProviderHttpError};
 use super::refusal::{SignInProblem, SignInRefusal};
-use crate::limits::{BucketRate, TokenBucket};
 use jsonwebtoken::jwk::Jwk;
 use serde::Deserialize;
 use serde_json::Value;
@@ -19,8 +18,9 @@ const CACHE_LIFETIME: Duration = Duration::from_secs(3_600);
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// Maximum number of keys that are read.
 const MAX_PROVIDER_KEYS: usize = 50;
-/// Limits fetches for unknown keys: one every 20 seconds, three at once.
-const UNKNOWN_KEY_FETCH_RATE: (f32, f32) = (0.05, 3.0);
+/// The keys are fetched again because of an unknown key at most three times in a minute.
+const MAX_UNKNOWN_KEY_FETCHES: usize = 3;
+const UNKNOWN_KEY_FETCH_PERIOD: Duration = Duration::from_secs(60);
 
 /// The provider's discovery document.
 #[derive(Debug, Deserialize)]
@@ -62,14 +62,17 @@ struct ProviderCache {
     metadata: Option<(Instant, Arc<ProviderMetadata>)>,
     keys: Option<(Instant, ProviderKeys)>,
     last_failure: Option<(Instant, SignInRefusal)>,
-    key_fetch_bucket: TokenBucket,
+    unknown_key_fetch_times: Vec<Instant>,
 }
 
 impl OidcProvider {
     pub(super) fn new(issuer: String) -> Self {
-        let key_fetch_bucket = TokenBucket::new_full(unknown_key_fetch_rate(), Instant::now());
-        let cache =
-            ProviderCache { metadata: None, keys: None, last_failure: None, key_fetch_bucket };
+        let cache = ProviderCache {
+            metadata: None,
+            keys: None,
+            last_failure: None,
+            unknown_key_fetch_times: Vec::new(),
+        };
         Self { issuer, cache: Mutex::new(cache) }
     }
 
@@ -107,8 +110,7 @@ impl OidcProvider {
         let now = Instant::now();
         if let Some((at, keys)) = cache.keys.clone()
             && at.elapsed() < CACHE_LIFETIME
-            && (has_wanted_key(&keys)
-                || cache.key_fetch_bucket.take_token(unknown_key_fetch_rate(), now).is_err())
+            && (has_wanted_key(&keys) || !cache.admit_unknown_key_fetch(now))
         {
             return Ok(keys);
         }
@@ -178,6 +180,14 @@ impl OidcProvider {
 }
 
 impl ProviderCache {
+    fn admit_unknown_key_fetch(&mut self, now: Instant) -> bool {
+        let times = &mut self.unknown_key_fetch_times;
+        times.retain(|at| now < *at + UNKNOWN_KEY_FETCH_PERIOD);
+        let is_admitted = times.len() < MAX_UNKNOWN_KEY_FETCHES;
+        times.extend(is_admitted.then_some(now));
+        is_admitted
+    }
+
     fn check_retry_pause(&self) -> Result<(), SignInRefusal> {
         match &self.last_failure {
             Some((at, refusal)) if at.elapsed() < RETRY_PAUSE => Err(refusal.clone()),
@@ -189,10 +199,6 @@ impl ProviderCache {
         self.last_failure = Some((Instant::now(), refusal.clone()));
         refusal
     }
-}
-
-fn unknown_key_fetch_rate() -> BucketRate {
-    BucketRate::new(UNKNOWN_KEY_FETCH_RATE.0, UNKNOWN_KEY_FETCH_RATE.1)
 }
 
 async fn fetch_provider_keys(

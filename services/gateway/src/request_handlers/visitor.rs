@@ -4,6 +4,7 @@ use super::conversation_start::{self, NewConversation};
 use super::{RequestExecution, StartedRequest, submit_and_answer_done};
 use crate::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, ContactDetails};
+use frontdesk_core::limits::Resource;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -15,6 +16,7 @@ pub(super) fn start_conversation(
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
     let new_conversation = NewConversation::from_request(client, request)?;
+    client.shared.limiter.spend(Resource::ChatStarts, &client.requester, 1)?;
     let client = client.clone();
     Ok(RequestExecution::Ordered(Box::pin(async move {
         StartedRequest::with_answer(
@@ -53,5 +55,6 @@ pub(super) fn reopen_conversation(
     id: &str,
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
+    client.shared.limiter.spend(Resource::ChatStarts, &client.requester, 1)?;
     submit_and_answer_done(client, id, Command::Reopen)
 }

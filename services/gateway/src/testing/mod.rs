@@ -86,6 +86,10 @@ impl GatewayFixture {
         Self::start_with_settings(|_| {}).await
     }
 
+    pub(crate) async fn start_with_limit(name: &str, amount: u64) -> Self {
+        Self::start_with_settings(|settings| settings.limits.set_limit(name, amount).unwrap()).await
+    }
+
     pub(crate) async fn start_with_settings(change: impl FnOnce(&mut GatewaySettings)) -> Self {
         let mut settings = GatewaySettings {
             listen: "127.0.0.1:0".parse().unwrap(),

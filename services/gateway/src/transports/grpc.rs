@@ -8,17 +8,19 @@ use crate::gateway_state::GatewayState;
 use crate::metrics::TransportKind;
 use crate::outbox::Outbox;
 use crate::peer_address::PeerAddress;
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::raw_codec::RawCodec;
 use frontdesk_telemetry::tasks;
 use futures::Stream;
 use futures::future::BoxFuture;
+use http_body_util::BodyExt as _;
 use std::convert::Infallible;
 use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
@@ -29,12 +31,18 @@ use tonic::codegen::{Body, Service, StdError, http};
 use tonic::server::{Grpc, NamedService, StreamingService};
 use tonic::{Code, Request, Response, Status, Streaming};
 
-const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
+pub(crate) const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
+/// gRPC puts a flag and a length before each message.
+const MESSAGE_PREFIX_BYTES: usize = 5;
 
 /// Buffer size of a stream between messages, and the size at which it is flushed, in bytes.
 const STREAM_BUFFER_BYTES: (usize, usize) = (1_024, 32 * 1024);
 
 type BatchStream = Pin<Box<dyn Stream<Item = Result<Bytes, Status>> + Send>>;
+
+/// Bytes of a stream that the gRPC decoder has read but has not yet returned as a batch.
+#[derive(Clone, Default)]
+struct UndecodedBytes(Arc<AtomicUsize>);
 
 #[derive(Clone)]
 pub(crate) struct GrpcChatService {
@@ -64,7 +72,7 @@ where
         Poll::Ready(Ok(()))
     }
 
-    fn call(&mut self, request: http::Request<B>) -> Self::Future {
+    fn call(&mut self, mut request: http::Request<B>) -> Self::Future {
         let service = self.clone();
         Box::pin(async move {
             if request.uri().path() != CHAT_METHOD_PATH {
@@ -76,6 +84,15 @@ where
             ));
             let mut grpc =
                 Grpc::new(codec).apply_max_message_size_config(Some(MAX_BATCH_BYTES), None);
+            let undecoded_bytes = UndecodedBytes::default();
+            request.extensions_mut().insert(undecoded_bytes.clone());
+            let request = request.map(|body| {
+                body.map_frame(move |frame| {
+                    let count = frame.data_ref().map_or(0, |data| data.remaining());
+                    undecoded_bytes.0.fetch_add(count, Ordering::Relaxed);
+                    frame
+                })
+            });
             Ok(grpc.streaming(service, request).await)
         })
     }
@@ -91,6 +108,7 @@ impl StreamingService<Bytes> for GrpcChatService {
         let headers = request.metadata().clone().into_headers();
         let (outgoing, batches) = mpsc::channel(1);
         let transport = GrpcTransport {
+            undecoded_bytes: request.extensions().get().cloned().unwrap_or_default(),
             incoming: request.into_inner(),
             outgoing: PollSender::new(outgoing),
             bytes_written: 0,
@@ -108,6 +126,7 @@ impl StreamingService<Bytes> for GrpcChatService {
 
 struct GrpcTransport {
     incoming: Streaming<Bytes>,
+    undecoded_bytes: UndecodedBytes,
     outgoing: PollSender<Bytes>,
     bytes_written: u64,
     wrote_since_last_poll: bool,
@@ -116,7 +135,11 @@ struct GrpcTransport {
 impl ClientTransport for GrpcTransport {
     fn poll_client_input(&mut self, cx: &mut Context<'_>) -> Poll<ClientInput> {
         Poll::Ready(match ready!(Pin::new(&mut self.incoming).poll_next(cx)) {
-            Some(Ok(batch)) => ClientInput::Batch(batch),
+            Some(Ok(batch)) => {
+                let count = MESSAGE_PREFIX_BYTES + batch.len();
+                self.undecoded_bytes.0.fetch_sub(count, Ordering::Relaxed);
+                ClientInput::Batch(batch)
+            }
             Some(Err(status)) if status.code() == Code::OutOfRange => ClientInput::RuleViolated(
                 CloseCode::FrameTooLarge,
                 "a batch is at most 65536 bytes",
@@ -124,6 +147,10 @@ impl ClientTransport for GrpcTransport {
             Some(Err(_)) => ClientInput::Closed,
             None => ClientInput::HalfClosed,
         })
+    }
+
+    fn unfinished_batch_bytes(&self) -> usize {
+        self.undecoded_bytes.0.load(Ordering::Relaxed)
     }
 
     fn poll_write_outbox(

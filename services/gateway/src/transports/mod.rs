@@ -32,6 +32,9 @@ pub(crate) trait ClientTransport: Send + Unpin + 'static {
     /// Receives the next item from the client.
     fn poll_client_input(&mut self, cx: &mut Context<'_>) -> Poll<ClientInput>;
 
+    /// Received bytes that wait in memory for the rest of their batch.
+    fn unfinished_batch_bytes(&self) -> usize;
+
     /// Writes the waiting batches of the outbox. Ready when nothing waits any more. Returns whether
     /// anything was written since the last call.
     fn poll_write_outbox(

@@ -170,6 +170,10 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> ClientTransport for Web
         }
     }
 
+    fn unfinished_batch_bytes(&self) -> usize {
+        self.assembler.buffered_bytes()
+    }
+
     fn poll_write_outbox(
         &mut self,
         outbox: &Outbox,

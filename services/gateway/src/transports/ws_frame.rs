@@ -80,6 +80,12 @@ impl MessageAssembler {
         self.received.extend_from_slice(bytes);
     }
 
+    /// The memory that the buffers take.
+    pub(super) fn buffered_bytes(&self) -> usize {
+        let partial_bytes = self.partial_message.as_ref().map_or(0, |(_, bytes)| bytes.len());
+        self.received.capacity() + partial_bytes
+    }
+
     /// The next complete message or control frame. `None` when more bytes are needed.
     pub(super) fn next_message(&mut self) -> Result<Option<WebSocketMessage>, FramingViolation> {
         loop {

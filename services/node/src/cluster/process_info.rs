@@ -62,8 +62,11 @@ fn collect_process_info(
         // Excludes the entry of the open directory itself.
         open_files: fs::read_dir("/proc/self/fd").ok().map(|open| open.count() as u64 - 1),
         max_files: getrlimit(Resource::Nofile).current,
-        max_connections: (role == ProcessRole::Gateway)
-            .then_some(settings.gateway.max_connections as u64),
+        max_connections: settings
+            .gateway
+            .limits
+            .amount_of("process_connections")
+            .filter(|_| role == ProcessRole::Gateway),
         data_free_bytes: (role == ProcessRole::Presence)
             .then(|| free_disk_bytes(&settings.data))
             .flatten(),

@@ -160,8 +160,8 @@ fn check_open_files(name: &str, info: &ProcessInfo) -> Option<DoctorFinding> {
             check,
             DoctorVerdict::Warn,
             format!(
-                "{open} of {limit}; gateway.max_connections needs {needed}: {raise}, or lower \
-                 gateway.max_connections"
+                "{open} of {limit}; gateway.limits.process_connections needs {needed}: {raise}, \
+                 or lower that setting"
             ),
         ),
         None => DoctorFinding::new_passed(check, format!("{open} of {limit}")),

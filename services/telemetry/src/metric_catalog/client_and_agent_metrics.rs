@@ -1,7 +1,7 @@
 //! Metrics of connections, queues, offers, agents and sign-in.
 
 use super::labels::{
-    AGENT_STATUS, ALARM_KIND, CLOSE_REASON, CONNECTION_LIMIT, DESK_SIGN_IN_OUTCOME, ERASED_KIND,
+    AGENT_STATUS, ALARM_KIND, CLOSE_REASON, DESK_SIGN_IN_OUTCOME, ERASED_KIND,
     GATEWAY_SIGN_IN_OUTCOME, LIMIT, OFFER_OUTCOME, TRANSPORT, UNSERVED_ACTION, UNSERVED_REASON,
     WITHIN_ESTIMATE,
 };
@@ -40,23 +40,10 @@ pub(super) const METRICS: &[Metric] = &[
          slowly.",
     ),
     define_counter(
-        "frontdesk_gateway_rate_limited_total",
-        "Requests refused because a client exceeded its rate limit.",
-    ),
-    define_counter(
-        "frontdesk_gateway_typing_dropped_total",
-        "Typing notices dropped because a client exceeded its rate limit.",
-    ),
-    define_counter(
         "frontdesk_refused_total",
         "Connections and requests refused because a limit was reached, by limit.",
     )
     .with_labels(&[LIMIT]),
-    define_counter(
-        "frontdesk_gateway_refused_total",
-        "Connections refused because a limit was reached, by limit.",
-    )
-    .with_labels(&[CONNECTION_LIMIT]),
     define_counter(
         "frontdesk_gateway_closes_total",
         "Connections closed by the gateway, by reason.",

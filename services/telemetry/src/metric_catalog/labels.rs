@@ -13,21 +13,6 @@ pub(super) const TRANSPORT: MetricLabel =
 pub(super) const LIMIT: MetricLabel =
     define_metric_label("limit", &frontdesk_core::limits::LIMIT_NAMES);
 
-pub(super) const CONNECTION_LIMIT: MetricLabel = define_metric_label(
-    "limit",
-    &[
-        "sockets",
-        "address_sockets",
-        "handshakes",
-        "address_handshakes",
-        "connection_rate",
-        "connections",
-        "address_connections",
-        "person_connections",
-        "site_connections",
-    ],
-);
-
 pub(super) const CLOSE_REASON: MetricLabel = define_metric_label(
     "reason",
     &[

@@ -28,11 +28,31 @@ const MAX_RESPONSE_LENGTH = 256 * 1024;
 const HTTP_TIMEOUT_MS = 15_000;
 /** Allows for a large file over a slow mobile connection. */
 const FILE_TRANSFER_TIMEOUT_MS = 300_000;
+/** A person would rather read an error than wait longer than this for each retry. */
+const MAX_RETRY_WAIT_MS = 3_000;
+const MAX_ATTEMPTS = 4;
 
+/** Sends a request, and repeats it when a limit refuses it for a short time. */
 async function sendHttpRequest(
   url: string,
   init: RequestInit,
   timeoutMs = HTTP_TIMEOUT_MS,
+): Promise<Response> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await sendHttpRequestOnce(url, init, timeoutMs);
+    } catch (error) {
+      const waitMs = error instanceof HttpError && error.retryable ? error.retryAfterMs : 0;
+      if (waitMs === 0 || waitMs > MAX_RETRY_WAIT_MS || attempt === MAX_ATTEMPTS) throw error;
+      await new Promise((resolve) => setTimeout(resolve, waitMs * (1 + Math.random() / 2)));
+    }
+  }
+}
+
+async function sendHttpRequestOnce(
+  url: string,
+  init: RequestInit,
+  timeoutMs: number,
 ): Promise<Response> {
   let response: Response;
   try {

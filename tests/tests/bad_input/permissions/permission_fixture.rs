@@ -43,10 +43,8 @@ impl PermissionFixture {
         let data_folder = folder.path().join("data");
         std::fs::create_dir(&data_folder).expect("cannot create the folder");
         let site_keys = create_sites_with_accounts(&data_folder).await;
-        let options = ServerOptions::default()
-            .with_data_folder(&data_folder)
-            .with_setting("gateway.requests_per_second", 100_000);
-        let server = options.with_setting("gateway.request_burst", 100_000).start_server().await;
+        let options = ServerOptions::default().with_data_folder(&data_folder);
+        let server = options.start_server().await;
         let mut fixture = Self {
             server,
             colleague_id: String::new(),

@@ -310,7 +310,8 @@ pub(crate) async fn run_gateway(
     };
     let settings = GatewaySettings {
         token_keys: vec![key],
-        sign_in_attempts_per_minute: 1_000,
+        // The simulated network does not tell the gateway the addresses of its clients.
+        unlimited_networks: vec!["0.0.0.0/0".parse()?],
         ..Default::default()
     };
     let (running, router) = Gateway::start_without_listener(settings, deps)?;

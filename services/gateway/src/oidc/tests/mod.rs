@@ -27,8 +27,11 @@ async fn sign_in_works_across_gateways() {
     assert_eq!(token.body["subject"]["id"], test_agent_id().to_string());
     assert_eq!(token.headers["cache-control"], "no-store");
     assert!(browser.cookies.is_empty(), "the ticket was used");
-    let authenticated =
-        crate::auth::authenticate_token(&two.gateway.shared, token.body["token"].as_str().unwrap());
+    let authenticated = crate::auth::authenticate_token(
+        &two.gateway.shared,
+        Default::default(),
+        token.body["token"].as_str().unwrap(),
+    );
     assert_eq!(authenticated.await.unwrap().0.id, test_agent_id().as_uuid());
     assert_eq!(browser.fetch_token(&one).await.status, StatusCode::UNAUTHORIZED);
 }
