@@ -34,7 +34,7 @@ COPY --from=pages /src/services/web/dist services/web/dist
 RUN target="$(uname -m)-unknown-linux-musl" \
  && cargo auditable build --profile dist --locked --target "$target" -p frontdesk-node -p frontdesk-loadtest \
  && cargo cyclonedx --format json --target "$target" --manifest-path services/node/Cargo.toml --override-filename frontdesk.cdx \
- && mkdir -p /out/usr/local/bin /out/usr/share/doc/frontdesk /out/etc/ssl/certs /out/etc/frontdesk /out/data \
+ && mkdir -p /out/usr/local/bin /out/usr/share/doc/frontdesk /out/etc/ssl/certs /out/etc/frontdesk /out/data /out/tmp \
  && for program in frontdesk frontdesk-loadtest; do \
       strip --strip-debug -o "/out/usr/local/bin/$program" "target/$target/dist/$program" || exit 1; done \
  && cp services/node/frontdesk.cdx.json LICENSE /out/usr/share/doc/frontdesk/ \
@@ -42,7 +42,7 @@ RUN target="$(uname -m)-unknown-linux-musl" \
  && printf 'frontdesk:x:65532:65532::/:/sbin/nologin\n' > /out/etc/passwd \
  && printf 'frontdesk:x:65532:\n' > /out/etc/group \
  && printf '# Write your settings here, or set FRONTDESK_… variables.\n' > /out/etc/frontdesk/cluster.toml \
- && chown 65532:65532 /out/data
+ && chown 65532:65532 /out/data /out/tmp
 
 FROM scratch
 ARG VERSION=0.1.0

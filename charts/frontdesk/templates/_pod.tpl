@@ -124,6 +124,11 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
     secretName: {{ $root.Values.oidc.caSecret.name }}
     defaultMode: 0440
 {{- end }}
+{{- if and (eq $role "gateway") (get $root.Values.settings.attachments "s3") }}
+# Uploads are collected here before they go to the bucket.
+- name: uploads
+  emptyDir: {}
+{{- end }}
 {{- with dig $role "extraVolumes" list $root.Values.AsMap }}
 {{- toYaml . | nindent 0 }}
 {{- end }}
@@ -180,6 +185,10 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
 - name: oidc-ca
   mountPath: /tls/oidc
   readOnly: true
+{{- end }}
+{{- if and (eq $role "gateway") (get $root.Values.settings.attachments "s3") }}
+- name: uploads
+  mountPath: /tmp
 {{- end }}
 {{- with dig $role "extraVolumeMounts" list $root.Values.AsMap }}
 {{- toYaml . | nindent 0 }}

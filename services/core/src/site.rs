@@ -126,5 +126,33 @@ pub struct AttachmentRecord {
     pub media_type: String,
     /// In bytes.
     pub size_bytes: u32,
+    /// The start of the upload while it is pending, and then its end.
     pub created_at: Timestamp,
+    pub state: AttachmentState,
+}
+
+/// A file that no message names is removed after this time.
+pub const UNSENT_ATTACHMENT_LIFETIME: Millis = Millis::from_mins(60);
+
+/// A record exists before the first byte of its file is stored and after the last one is deleted.
+/// No failure can therefore leave bytes that nobody finds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AttachmentState {
+    /// The upload is running or has failed. The record has no name, type or size yet. An erasure
+    /// keeps such a record, because bytes may still arrive.
+    Pending,
+    /// The file is complete, and no message names it.
+    Uploaded,
+    /// A message names the file.
+    Sent,
+    /// The file was not sent in time and is being deleted.
+    Discarded,
+}
+
+impl AttachmentState {
+    /// Whether the file may be downloaded and sent.
+    pub fn is_available(self) -> bool {
+        matches!(self, Self::Uploaded | Self::Sent)
+    }
 }

@@ -3,6 +3,7 @@
 //! erases the data of visitors.
 
 mod accounts;
+mod attachment_sweep;
 mod audit_log;
 mod config_document;
 mod dev_site;
@@ -25,6 +26,7 @@ mod validate;
 mod visitor_data;
 
 pub use accounts::{CreatedAgentWithPassword, NewAgent};
+pub use attachment_sweep::AttachmentSweep;
 pub use config_document::{ConfigPreview, preview_config};
 pub use dev_site::{DevAccount, DevSite};
 pub use error::DeskError;

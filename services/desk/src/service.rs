@@ -11,9 +11,9 @@ use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord, AuditPage,
-    Desk, PasswordSignIn, ProviderSignIn, SiteConfig, TokenRevocationResult,
-    UnbindIdentitiesResult,
+    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord,
+    AttachmentState, AuditPage, Desk, PasswordSignIn, ProviderSignIn, SiteConfig,
+    TokenRevocationResult, UnbindIdentitiesResult,
 };
 use frontdesk_store::desk::{AttachmentListQuery, DeskStore, Versioned};
 use std::collections::BTreeMap;
@@ -25,6 +25,8 @@ const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 
 /// Maximum number of attachments in one list of old ones.
 const MAX_LISTED_ATTACHMENTS: u32 = 500;
+/// Keeps the list of a conversation's files below 1 MB. Running uploads may add a few more.
+const MAX_CONVERSATION_ATTACHMENTS: usize = 1_000;
 
 pub struct DeskService {
     pub(crate) store: Arc<dyn DeskStore>,
@@ -182,8 +184,27 @@ impl Desk for DeskService {
     }
 
     async fn add_attachment_record(&self, record: AttachmentRecord) -> Result<(), ApiError> {
-        validate::check_file_name(&record.file_name)?;
+        if record.state != AttachmentState::Pending {
+            validate::check_file_name(&record.file_name)?;
+        }
+        let filter = AttachmentFilter::InConversation(record.conversation);
+        let files = self.list_attachment_records(&record.site, filter).await?;
+        if files.len() >= MAX_CONVERSATION_ATTACHMENTS {
+            return Err(ApiError::InvalidState(format!(
+                "a conversation has at most {MAX_CONVERSATION_ATTACHMENTS} files"
+            )));
+        }
         Ok(self.store.add_attachment_record(record).await.map_err(DeskError::from)?)
+    }
+
+    async fn advance_attachment_record(
+        &self,
+        record: AttachmentRecord,
+        previous_state: AttachmentState,
+    ) -> Result<(), ApiError> {
+        validate::check_file_name(&record.file_name)?;
+        let advanced = self.store.advance_attachment_record(record, previous_state).await;
+        Ok(advanced.map_err(DeskError::from)?)
     }
 
     async fn find_attachment_record(

@@ -242,6 +242,7 @@ async fn attachment_is_found_only_in_its_site() {
         media_type: "application/pdf".into(),
         size_bytes: 1_234,
         created_at: Timestamp::from_millis(1_700_000_000_123),
+        state: frontdesk_rpc::AttachmentState::Sent,
     };
     desk.add_attachment_record(record.clone()).await.unwrap();
     assert!(matches!(

@@ -5,6 +5,7 @@ use crate::audit;
 use crate::auth;
 use crate::connection_table::ConnectionCredentials;
 use crate::conversation_follower::{load_history_page, start_conversation_follower};
+use crate::file_transfers::DownloadPlace;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::peer_address::PeerAddress;
 use crate::recorded_arrivals::stream_recorded_conversations;
@@ -378,11 +379,15 @@ impl AdminService for GrpcAdminService {
     ) -> Result<Response<Self::ExportVisitorStream>, Status> {
         let (principal, peer) =
             (self.authenticate_supervisor(&request).await?, peer_of_request(&request));
+        let place = DownloadPlace::reserve(&self.shared, &peer.signed_in_requester(&principal))
+            .map_err(|e| error_to_client_grpc_status(&e))?;
         let (pages, stream) = mpsc::channel(MAX_QUEUED_EXPORT_PAGES);
         export_visitor(&self.shared, &principal, peer, &request.into_inner().visitor, pages)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
-        Ok(Response::new(ReceiverStream::new(stream)))
+        let mut response = Response::new(ReceiverStream::new(stream));
+        response.extensions_mut().insert(place);
+        Ok(response)
     }
 
     async fn erase_visitor(

@@ -8,6 +8,7 @@ use frontdesk_rpc::{
     ApiError, Clock, Desk, Presence, Queueing, Routing, Sessions, Statistics, VisitorData,
 };
 use futures::future::BoxFuture;
+use futures::stream::BoxStream;
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -17,19 +18,27 @@ pub type MetricsRenderer = Arc<dyn Fn() -> String + Send + Sync>;
 /// Checks whether the process can serve. `Err` names the part that cannot.
 pub type ReadinessCheck = Arc<dyn Fn() -> BoxFuture<'static, Result<(), String>> + Send + Sync>;
 
+/// The content of a file, in chunks of limited size. It ends early only with an error.
+pub type FileChunks<'a> = BoxStream<'a, std::io::Result<Bytes>>;
+
 /// Stores the content of uploaded files. Their records are in `desk`.
 #[async_trait]
 pub trait AttachmentBlobs: Send + Sync + 'static {
-    /// Stores a file durably before it returns.
+    /// Stores a file while it arrives, and durably before it returns. After a failure, parts may
+    /// remain until `delete_file` is called.
     async fn store_file(
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        chunks: FileChunks<'_>,
     ) -> Result<(), ApiError>;
 
-    /// Reads a file; `None` when it does not exist.
-    async fn read_file(&self, site: &SiteId, id: AttachmentId) -> Result<Option<Bytes>, ApiError>;
+    /// `None` when the file does not exist.
+    async fn open_file(
+        &self,
+        site: &SiteId,
+        id: AttachmentId,
+    ) -> Result<Option<FileChunks<'static>>, ApiError>;
 
     /// Deletes a file. A missing file is not an error.
     async fn delete_file(&self, site: &SiteId, id: AttachmentId) -> Result<(), ApiError>;

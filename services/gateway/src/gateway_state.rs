@@ -19,7 +19,6 @@ pub(crate) use frontdesk_rpc::with_deadline;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -27,9 +26,6 @@ use tokio_util::task::TaskTracker;
 pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(5);
 /// The time limit for the answer to a command. Owners have a shorter limit of their own.
 pub(crate) const COMMAND_DEADLINE: Duration = Duration::from_secs(10);
-
-/// Maximum number of simultaneous uploads: at 10 MiB each, 160 MiB of memory.
-const MAX_PARALLEL_UPLOADS: usize = 16;
 
 pub(crate) struct GatewayState {
     pub(crate) settings: GatewaySettings,
@@ -44,8 +40,6 @@ pub(crate) struct GatewayState {
     pub(crate) login_throttle: NetworkLoginThrottle,
     /// Owns all tasks of the gateway.
     pub(crate) tasks: TaskTracker,
-    /// Limits the uploads that are in memory at the same time.
-    pub(crate) upload_permits: Semaphore,
     /// Cancelled when the gateway stops.
     pub(crate) stopping: CancellationToken,
     /// Set when a planned stop has begun. New clients are then refused.
@@ -72,7 +66,6 @@ impl GatewayState {
             supervisor_boards: BoardWatchers::default(),
             metrics: GatewayMetrics::new(),
             tasks: TaskTracker::new(),
-            upload_permits: Semaphore::new(MAX_PARALLEL_UPLOADS),
             stopping: CancellationToken::new(),
             draining: AtomicBool::new(false),
             connection_table: ConnectionTable::default(),

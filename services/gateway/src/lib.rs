@@ -22,6 +22,7 @@ mod deps;
 mod direct_delivery;
 mod dispatch;
 mod drain;
+mod file_transfers;
 mod following;
 mod frame_queue;
 #[cfg(feature = "fuzzing")]
@@ -56,7 +57,7 @@ mod transports;
 mod visitor_export;
 
 pub use connection_inspector::{ConnectionInspector, ConnectionStateStatistics, SlowReader};
-pub use deps::{AttachmentBlobs, GatewayDeps, MetricsRenderer, ReadinessCheck};
+pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, MetricsRenderer, ReadinessCheck};
 pub use direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
 pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use oidc::{OidcSettings, SiteAccessGrant, StaffRole, check_oidc_provider};

@@ -1,6 +1,7 @@
 //! Streams all stored data of a visitor to a supervisor.
 
 use crate::audit;
+use crate::file_transfers::open_attachment;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::peer_address::PeerAddress;
 use frontdesk_core::audit::AuditAction;
@@ -11,6 +12,7 @@ use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord, read_all_events};
 use frontdesk_telemetry::tasks;
+use futures::TryStreamExt as _;
 use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::mpsc;
@@ -18,8 +20,6 @@ use tonic::Status;
 
 /// Events per page, so that a page stays far below the gRPC message limit.
 const EVENTS_PER_PAGE: usize = 20;
-/// Bytes of a file per page.
-const FILE_BYTES_PER_PAGE: usize = 256 * 1024;
 
 pub(crate) type ExportPageSender = mpsc::Sender<Result<v1::ExportVisitorPage, Status>>;
 
@@ -95,20 +95,28 @@ async fn send_conversation_pages(
     let filter = AttachmentFilter::InConversation(summary.id);
     let files = shared.deps.desk.list_attachment_records(&summary.site, filter);
     for file in with_deadline(CALL_DEADLINE, "desk", files).await? {
-        let bytes = shared.deps.blobs.read_file(&summary.site, file.id);
-        let bytes =
-            with_deadline(CALL_DEADLINE, "attachment storage", bytes).await?.unwrap_or_default();
-        let mut file = Some(attachment_to_proto(file));
-        let mut rest = bytes;
-        while file.is_some() || !rest.is_empty() {
-            let bytes = rest.split_to(rest.len().min(FILE_BYTES_PER_PAGE)).to_vec();
-            send(v1::ExportVisitorPage {
-                attachment: file.take(),
-                attachment_content: bytes,
-                ..Default::default()
-            })
-            .await?;
+        if file.state.is_available() {
+            send_file_pages(shared, file, pages).await?;
         }
+    }
+    Ok(())
+}
+
+/// Sends a file's description, and then one page for each chunk of the file store.
+async fn send_file_pages(
+    shared: &GatewayState,
+    file: AttachmentRecord,
+    pages: &ExportPageSender,
+) -> Result<(), ApiError> {
+    let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
+    let chunks = open_attachment(shared, &file).await?;
+    let attachment = Some(attachment_to_proto(file));
+    send(v1::ExportVisitorPage { attachment, ..Default::default() }).await?;
+    let Some(mut chunks) = chunks else { return Ok(()) };
+    let unreadable = |_| ApiError::unavailable("the attachment store is unavailable");
+    while let Some(chunk) = chunks.try_next().await.map_err(unreadable)? {
+        let attachment_content = chunk.to_vec();
+        send(v1::ExportVisitorPage { attachment_content, ..Default::default() }).await?;
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::oidc_identity::OidcIdentity;
-use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
+use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -49,10 +49,12 @@ pub struct Versioned<T> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AttachmentListQuery {
-    /// Files that were uploaded to this conversation.
+    /// Files that were uploaded to this conversation, without pending uploads.
     InConversation(ConversationId),
     /// Files that were uploaded before this time, oldest first, up to the given number.
     UploadedBefore(Timestamp, u32),
+    /// Like `UploadedBefore`, without the files that were sent.
+    UnsentBefore(Timestamp, u32),
 }
 
 /// The desk's tables. Only titles and profiles may contain NUL. A search for text with NUL finds
@@ -196,6 +198,17 @@ pub trait DeskStore: Send + Sync + 'static {
     async fn add_attachment_record(
         &self,
         attachment: AttachmentRecord,
+    ) -> Result<(), DeskStoreError>;
+
+    /// Replaces the name, type, size, time and state of a record that is in `previous_state`, or
+    /// already in the new state.
+    ///
+    /// # Errors
+    /// `Missing` if the site has no such record in one of these states.
+    async fn advance_attachment_record(
+        &self,
+        attachment: AttachmentRecord,
+        previous_state: AttachmentState,
     ) -> Result<(), DeskStoreError>;
 
     async fn find_attachment_record(

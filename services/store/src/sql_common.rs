@@ -4,6 +4,7 @@
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES};
 use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::site::AttachmentState;
 
 /// Limit for `client_msg_id`, whose length takes one byte in packed records.
 pub(crate) const MAX_CLIENT_MSG_ID_BYTES: usize = u8::MAX as usize;
@@ -36,6 +37,25 @@ pub(crate) fn role_name(role: UserRole) -> &'static str {
 /// The role with this name in its column.
 pub(crate) fn role_from_name(name: &str) -> UserRole {
     if name == role_name(UserRole::Supervisor) { UserRole::Supervisor } else { UserRole::Agent }
+}
+
+/// The name of a file's state in its column. The column accepts no other names.
+pub(crate) fn attachment_state_name(state: AttachmentState) -> &'static str {
+    match state {
+        AttachmentState::Pending => "pending",
+        AttachmentState::Uploaded => "uploaded",
+        AttachmentState::Sent => "sent",
+        AttachmentState::Discarded => "discarded",
+    }
+}
+
+pub(crate) fn attachment_state_from_name(name: &str) -> AttachmentState {
+    match name {
+        "pending" => AttachmentState::Pending,
+        "uploaded" => AttachmentState::Uploaded,
+        "discarded" => AttachmentState::Discarded,
+        _ => AttachmentState::Sent,
+    }
 }
 
 /// Checks the documented requirements of an append.

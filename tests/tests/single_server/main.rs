@@ -5,6 +5,7 @@ mod alarms;
 mod audit_log;
 mod backup;
 mod conversation_guests;
+mod file_transfers;
 mod files_and_pages;
 mod metrics_and_logs;
 mod reading_and_resuming;

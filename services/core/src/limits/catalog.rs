@@ -35,7 +35,9 @@ pub enum Resource {
 
     Uploads,
     UploadBytes,
+    /// Files, transcripts and exports that are being sent.
     Downloads,
+    DownloadBytes,
 
     /// Statistics, searches and exports.
     ExpensiveQueries,
@@ -79,7 +81,7 @@ impl Resource {
             Self::MessageBytes => rate(3_600, 1),
 
             Self::Uploads | Self::Downloads => Counting::Held,
-            Self::UploadBytes => rate(3_600, 1),
+            Self::UploadBytes | Self::DownloadBytes => rate(3_600, 1),
 
             Self::ExpensiveQueries => Counting::Held,
         }
@@ -136,8 +138,9 @@ pub const LIMITS: &[Limit] = &[
     limit("network_password_checks", Resource::PasswordChecks, Network, 4),
     limit("process_password_checks", Resource::PasswordChecks, Process, 64),
     limit("network_provider_sign_in_steps_per_second", Resource::ProviderSignInSteps, Network, 50),
-    // Files.
+    // Files. An upload or a download needs about 0.5 MiB of memory at most.
     limit("person_uploads", Resource::Uploads, Person, 4),
+    limit("conversation_uploads", Resource::Uploads, Conversation, 12),
     limit("network_uploads", Resource::Uploads, Network, 16),
     limit("site_uploads", Resource::Uploads, Site, 128),
     limit("process_uploads", Resource::Uploads, Process, 256),
@@ -146,9 +149,12 @@ pub const LIMITS: &[Limit] = &[
     limit("network_upload_bytes_per_hour", Resource::UploadBytes, Network, 500 * MIB),
     limit("site_upload_bytes_per_hour", Resource::UploadBytes, Site, 10_240 * MIB),
     limit("person_downloads", Resource::Downloads, Person, 16),
+    limit("conversation_downloads", Resource::Downloads, Conversation, 48),
     limit("network_downloads", Resource::Downloads, Network, 64),
     limit("site_downloads", Resource::Downloads, Site, 256),
     limit("process_downloads", Resource::Downloads, Process, 512),
+    limit("person_download_bytes_per_hour", Resource::DownloadBytes, Person, 2_048 * MIB),
+    limit("network_download_bytes_per_hour", Resource::DownloadBytes, Network, 20_480 * MIB),
     // Queries.
     limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),
     limit("site_expensive_queries", Resource::ExpensiveQueries, Site, 4),

@@ -13,7 +13,7 @@ use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, AttachmentRecord, Desk as _, VisitorData as _};
 use frontdesk_store::attachments::{
-    AttachmentBody, AttachmentError, AttachmentStore, LocalAttachments,
+    AttachmentBody, AttachmentError, AttachmentStore, IncomingFile, LocalAttachments,
 };
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
@@ -57,8 +57,9 @@ impl VisitorDataFixture {
             media_type: "text/plain".into(),
             size_bytes: 1,
             created_at: Timestamp::from_millis(self.sessions.clock.0.load(Ordering::Relaxed)),
+            state: frontdesk_rpc::AttachmentState::Sent,
         };
-        self.files.store_file(&demo_site_id(), id, Bytes::from_static(b"f")).await.unwrap();
+        self.files.store_file(&demo_site_id(), id, Bytes::from_static(b"f").into()).await.unwrap();
         self.desk.add_attachment_record(record).await.unwrap();
         id
     }
@@ -98,9 +99,9 @@ impl AttachmentStore for AttachmentsWithLock {
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        content: IncomingFile<'_>,
     ) -> Result<(), AttachmentError> {
-        self.files.store_file(site, id, bytes).await
+        self.files.store_file(site, id, content).await
     }
 
     async fn open_file(

@@ -1,8 +1,11 @@
 //! Uploads and downloads: `POST /v1/conversations/{id}/attachments`, `GET /v1/attachments/{id}`.
 
+use super::authenticate_request;
 use super::error::{HttpError, json_response};
-use super::{authenticate_request, file_type};
+use super::upload::{FileUpload, check_conversation_open};
+use super::upload_body::UploadBody;
 use crate::audit;
+use crate::file_transfers::{DownloadPlace, open_attachment};
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::peer_address::PeerAddress;
 use axum::Extension;
@@ -10,19 +13,14 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use bytes::Bytes;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::limits::Resource;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
-use std::time::Duration;
-use uuid::Uuid;
 
-const UPLOAD_DEADLINE: Duration = Duration::from_secs(60);
 /// Maximum length of a file name in bytes.
 const MAX_FILE_NAME_BYTES: usize = 200;
 /// Prevents an opened file from running scripts, loading resources or being framed.
@@ -39,25 +37,11 @@ pub(super) async fn serve_attachment_upload(
     let conversation: ConversationId = id.parse()?;
     check_conversation_open(&shared, &principal, conversation).await?;
     let name = parse_file_name(&headers)?;
-    let _permit = shared
-        .upload_permits
-        .try_acquire()
-        .map_err(|_| ApiError::unavailable("too many uploads at the same time, try again later"))?;
-    let bytes = read_upload(&shared, body).await?;
-    let media_type = file_type::detect_media_type(&bytes).ok_or_else(|| {
-        let error = ApiError::InvalidArgument("this kind of file is not allowed".into());
-        HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error)
-    })?;
-    let record = AttachmentRecord {
-        id: AttachmentId::from_uuid(Uuid::now_v7()),
-        site: principal.site,
-        conversation,
-        file_name: name,
-        media_type: media_type.to_owned(),
-        size_bytes: u32::try_from(bytes.len()).unwrap_or(u32::MAX),
-        created_at: shared.now(),
-    };
-    store_attachment(&shared, &record, bytes).await?;
+    let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
+    let place = shared.limiter.hold(Resource::Uploads, &requester, 1).map_err(ApiError::from)?;
+    let body = UploadBody::new(shared.clone(), requester, &headers, body);
+    let upload = FileUpload { shared, uploader: principal, conversation, file_name: name };
+    let record = upload.run_upload(body, place).await?;
     let attachment = v1::Attachment {
         id: record.id.to_string(),
         name: record.file_name,
@@ -65,66 +49,6 @@ pub(super) async fn serve_attachment_upload(
         size: record.size_bytes,
     };
     Ok(json_response(StatusCode::CREATED, &attachment))
-}
-
-/// Only participants may add files, and only while the conversation is open.
-async fn check_conversation_open(
-    shared: &GatewayState,
-    principal: &Principal,
-    id: ConversationId,
-) -> Result<(), ApiError> {
-    let call = shared.deps.sessions.read_conversation_summary(id, Some(principal.clone()));
-    let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-    match summary.phase {
-        ConversationPhase::Closed { .. } => {
-            Err(ApiError::InvalidState("the conversation is closed".into()))
-        }
-        _ => Ok(()),
-    }
-}
-
-async fn read_upload(shared: &GatewayState, body: Body) -> Result<Bytes, HttpError> {
-    let limit = shared.settings.attachment_max_bytes;
-    let reading = axum::body::to_bytes(body, limit);
-    match tokio::time::timeout(UPLOAD_DEADLINE, reading).await {
-        Ok(Ok(bytes)) => Ok(bytes),
-        Ok(Err(_)) => {
-            let error = ApiError::InvalidArgument(format!("a file is at most {limit} bytes"));
-            Err(HttpError::with_status(StatusCode::PAYLOAD_TOO_LARGE, error))
-        }
-        Err(_) => {
-            let error = ApiError::InvalidArgument("the upload took too long".into());
-            Err(HttpError::with_status(StatusCode::REQUEST_TIMEOUT, error))
-        }
-    }
-}
-
-/// Stores the bytes first, so that a record never refers to a missing file.
-async fn store_attachment(
-    shared: &GatewayState,
-    record: &AttachmentRecord,
-    bytes: Bytes,
-) -> Result<(), ApiError> {
-    let blobs = &shared.deps.blobs;
-    with_deadline(
-        UPLOAD_DEADLINE,
-        "attachment storage",
-        blobs.store_file(&record.site, record.id, bytes),
-    )
-    .await?;
-    let adding = shared.deps.desk.add_attachment_record(record.clone());
-    let result = with_deadline(CALL_DEADLINE, "desk", adding).await;
-    if result.is_err()
-        && let Err(error) = blobs.delete_file(&record.site, record.id).await
-    {
-        tracing::warn!(
-            event = "files.orphan_left",
-            attachment = %record.id,
-            %error,
-            "failed to delete the file of a failed upload, it stays unused in the file store"
-        );
-    }
-    result
 }
 
 /// Whether the character is in Unicode's Bidi_Control. Such characters are invisible but change the
@@ -167,7 +91,8 @@ pub(super) async fn serve_attachment_download(
     let id: AttachmentId = id.parse()?;
     let not_found = || ApiError::NotFound(format!("attachment {id}"));
     let call = shared.deps.desk.find_attachment_record(&principal.site, id);
-    let record = with_deadline(CALL_DEADLINE, "desk", call).await?.ok_or_else(not_found)?;
+    let record = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
     let call = shared
         .deps
         .sessions
@@ -178,6 +103,10 @@ pub(super) async fn serve_attachment_download(
             ApiError::NotFound(_) => not_found(),
             other => other,
         })?;
+    let requester = peer.signed_in_requester(&principal).with_conversation(record.conversation);
+    let place = DownloadPlace::reserve(&shared, &requester)?;
+    let size = record.size_bytes.into();
+    shared.limiter.spend(Resource::DownloadBytes, &requester, size).map_err(ApiError::from)?;
     audit::record_every_access_unless_own(
         &shared,
         &principal,
@@ -186,29 +115,30 @@ pub(super) async fn serve_attachment_download(
         &summary,
     )
     .await?;
-    let reading = shared.deps.blobs.read_file(&principal.site, id);
-    let bytes = with_deadline(UPLOAD_DEADLINE, "attachment storage", reading)
-        .await?
-        .ok_or_else(not_found)?;
+    let chunks = open_attachment(&shared, &record).await?.ok_or_else(not_found)?;
+    Ok((Extension(place), download_headers(&record)?, Body::from_stream(chunks)).into_response())
+}
+
+fn download_headers(record: &AttachmentRecord) -> Result<HeaderMap, ApiError> {
     let media_type = match record.media_type.as_str() {
         "text/plain" => "text/plain; charset=utf-8",
         other => other,
     };
-    let mut response = bytes.into_response();
-    let headers = response.headers_mut();
+    let mut headers = HeaderMap::new();
     for (name, value) in [
         (header::CONTENT_TYPE, media_type),
+        (header::CONTENT_LENGTH, &record.size_bytes.to_string()),
         (header::CONTENT_DISPOSITION, &content_disposition(&record.file_name)),
         (header::CONTENT_SECURITY_POLICY, DOWNLOAD_CSP),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::CACHE_CONTROL, "private, no-store"),
     ] {
         let value = HeaderValue::from_str(value).map_err(|_| {
-            ApiError::Internal(format!("the header {name} of attachment {id} is invalid"))
+            ApiError::Internal(format!("the header {name} of attachment {} is invalid", record.id))
         })?;
         headers.insert(name, value);
     }
-    Ok(response)
+    Ok(headers)
 }
 
 /// Writes the header of RFC 6266: an ASCII name for old clients, and the real name (RFC 8187) for

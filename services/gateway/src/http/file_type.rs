@@ -11,29 +11,78 @@ const ACTIVE_CONTENT_MARKERS: [&str; 8] =
 /// The number of bytes in which markup is searched for.
 const MARKUP_SEARCH_BYTES: usize = 4 * 1024;
 
-/// The media type to store; `None` when the file is not allowed.
-pub(super) fn detect_media_type(bytes: &[u8]) -> Option<&'static str> {
-    if let Some(kind) = infer::get(bytes) {
-        return ALLOWED_MEDIA_TYPES.into_iter().find(|a| *a == kind.mime_type());
-    }
-    let text = std::str::from_utf8(bytes).ok()?;
-    is_harmless_text(text).then_some("text/plain")
+/// The number of bytes by which binary types are recognised.
+const HEAD_BYTES: usize = 32 * 1024;
+
+/// Browsers skip these characters before they look for markup.
+const SKIPPED_CHARACTERS: [char; 6] = ['\u{feff}', ' ', '\t', '\n', '\r', '\u{c}'];
+
+/// Examines a file chunk by chunk.
+#[derive(Default)]
+pub(super) struct FileTypeDetector {
+    head: Vec<u8>,
+    is_binary: bool,
+    /// The bytes of a character that continues in the next chunk.
+    split_character: Vec<u8>,
+    /// The first characters that browsers do not skip.
+    text_start: String,
 }
 
-fn is_harmless_text(text: &str) -> bool {
-    let control = |c: char| c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{c}');
-    if text.is_empty() || text.contains(control) {
-        return false;
+impl FileTypeDetector {
+    pub(super) fn examine_chunk(&mut self, chunk: &[u8]) {
+        self.head.extend_from_slice(&chunk[..chunk.len().min(HEAD_BYTES - self.head.len())]);
+        if self.is_binary {
+            return;
+        }
+        let bytes = [&self.split_character[..], chunk].concat();
+        let text = bytes.utf8_chunks().next().map_or("", |part| part.valid());
+        let rest = &bytes[text.len()..];
+        let is_control = |c: char| c.is_control() && !SKIPPED_CHARACTERS.contains(&c);
+        // A character has at most 4 bytes.
+        if rest.len() >= 4 || text.contains(is_control) {
+            self.is_binary = true;
+            return;
+        }
+        self.split_character = rest.to_vec();
+        match self.text_start.len() {
+            0 => {
+                self.text_start.extend(text.trim_start_matches(SKIPPED_CHARACTERS).chars().take(2))
+            }
+            1 => self.text_start.extend(text.chars().next()),
+            _ => {}
+        }
     }
-    let start = text.trim_start_matches(['\u{feff}', ' ', '\t', '\n', '\r', '\u{c}']);
-    let mut end = text.len().min(MARKUP_SEARCH_BYTES);
-    while !text.is_char_boundary(end) {
-        end -= 1;
+
+    /// The media type of the complete file; `None` when the file is not allowed.
+    pub(super) fn allowed_media_type(&self) -> Option<&'static str> {
+        if let Some(kind) = infer::get(&self.head) {
+            return ALLOWED_MEDIA_TYPES.into_iter().find(|a| *a == kind.mime_type());
+        }
+        self.is_harmless_text().then_some("text/plain")
     }
-    let head = text[..end].to_ascii_lowercase();
-    !start.starts_with(['<'])
-        && !start.starts_with("#!")
-        && !ACTIVE_CONTENT_MARKERS.iter().any(|a| head.contains(a))
+
+    fn is_harmless_text(&self) -> bool {
+        if self.head.is_empty() || self.is_binary || !self.split_character.is_empty() {
+            return false;
+        }
+        let searched = &self.head[..self.head.len().min(MARKUP_SEARCH_BYTES)];
+        let searched = String::from_utf8_lossy(searched).to_ascii_lowercase();
+        !self.text_start.starts_with('<')
+            && !self.text_start.starts_with("#!")
+            && !ACTIVE_CONTENT_MARKERS.iter().any(|a| searched.contains(a))
+    }
+}
+
+/// Also checks that the answer does not depend on the size of the chunks.
+#[cfg(any(test, feature = "fuzzing"))]
+pub(super) fn detect_media_type(bytes: &[u8]) -> Option<&'static str> {
+    let [at_once, bytewise] = [usize::MAX, 1].map(|chunk_bytes| {
+        let mut detector = FileTypeDetector::default();
+        bytes.chunks(chunk_bytes).for_each(|chunk| detector.examine_chunk(chunk));
+        detector.allowed_media_type()
+    });
+    assert_eq!(at_once, bytewise);
+    at_once
 }
 
 #[cfg(test)]
@@ -55,9 +104,18 @@ mod tests {
             (b"\x7fELF\x02\x01\x01", None),
             (b"\xff\xfe\xfd", None),
             (b"nul \0 byte", None),
+            (b"cut off \xc3", None),
             (b"", None),
         ] {
             assert_eq!(detect_media_type(bytes), expected, "{bytes:?}");
+        }
+    }
+
+    #[test]
+    fn text_is_examined_beyond_its_head() {
+        let spaces = " ".repeat(HEAD_BYTES + 1);
+        for (end, expected) in [("你好", Some("text/plain")), ("<b>", None), ("\0", None)] {
+            assert_eq!(detect_media_type(format!("{spaces}{end}").as_bytes()), expected, "{end}");
         }
     }
 

@@ -13,6 +13,10 @@ mod pages;
 mod tests;
 mod tokens;
 mod transcript;
+mod upload;
+mod upload_body;
+#[cfg(test)]
+mod upload_tests;
 mod websocket_upgrade;
 
 pub(crate) use error::build_refusal_response;

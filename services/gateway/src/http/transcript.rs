@@ -4,6 +4,7 @@
 use super::authenticate_request;
 use super::error::HttpError;
 use crate::audit;
+use crate::file_transfers::{DownloadPlace, PROGRESS_BYTES};
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::peer_address::PeerAddress;
 use crate::request_handlers::common::history_event_to_push;
@@ -18,9 +19,10 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, event::Body as EventBody};
-use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
+use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
 use futures::stream;
 use serde::Deserialize;
+use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
@@ -54,6 +56,8 @@ pub(super) async fn serve_transcript(
     let call =
         shared.deps.sessions.read_conversation_summary(conversation, Some(principal.clone()));
     let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
+    let place = DownloadPlace::reserve(&shared, &requester)?;
     audit::record_every_access_unless_own(
         &shared,
         &principal,
@@ -72,7 +76,9 @@ pub(super) async fn serve_transcript(
         principal,
         conversation,
         format,
-        position: TranscriptPosition::Start(Box::new(state)),
+        unwritten_start: Some(state),
+        unwritten_events: VecDeque::new(),
+        next_page_after: Some(Seq::ZERO),
     };
     // Reads the first page before the status is sent, so that most errors can still change the
     // status.
@@ -90,7 +96,7 @@ pub(super) async fn serve_transcript(
         (header::CACHE_CONTROL, "private, no-store"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    Ok((headers, body).into_response())
+    Ok((Extension(place), headers, body).into_response())
 }
 
 impl TranscriptFormat {
@@ -102,47 +108,44 @@ impl TranscriptFormat {
     }
 }
 
-enum TranscriptPosition {
-    /// Nothing has been written yet.
-    Start(Box<v1::ConversationState>),
-    After(Seq),
-}
-
 struct TranscriptWriter {
     shared: Arc<GatewayState>,
     principal: Principal,
     conversation: ConversationId,
     format: TranscriptFormat,
-    position: TranscriptPosition,
+    unwritten_start: Option<v1::ConversationState>,
+    /// The rest of one page. It stays encoded, because its JSON can be six times as long.
+    unwritten_events: VecDeque<EventPageEntry>,
+    /// `None` after the last page.
+    next_page_after: Option<Seq>,
 }
 
 impl TranscriptWriter {
     /// The next part, and the writer if more follow.
-    async fn write_next_part(self) -> Result<(Bytes, Option<Self>), ApiError> {
+    async fn write_next_part(mut self) -> Result<(Bytes, Option<Self>), ApiError> {
         let mut out = String::new();
-        let after = match &self.position {
-            TranscriptPosition::Start(state) => {
-                self.write_transcript_start(state, &mut out)?;
-                Seq::ZERO
-            }
-            TranscriptPosition::After(seq) => *seq,
-        };
-        let page = self.load_history_page(after).await?;
-        for event in &page.events {
-            self.write_event(&history_event_to_push(event)?, event.previous_seq, &mut out)?;
+        if let Some(state) = self.unwritten_start.take() {
+            self.write_transcript_start(&state, &mut out)?;
         }
-        let last = page.events.last().map(|e| e.seq);
-        match last.filter(|_| page.has_more) {
-            Some(seq) => {
-                Ok((out.into(), Some(Self { position: TranscriptPosition::After(seq), ..self })))
-            }
-            None => {
-                if self.format == TranscriptFormat::Json {
-                    out.push_str("]}");
-                }
-                Ok((out.into(), None))
-            }
+        if self.unwritten_events.is_empty()
+            && let Some(after) = self.next_page_after
+        {
+            let page = self.load_history_page(after).await?;
+            self.next_page_after = page.events.last().map(|e| e.seq).filter(|_| page.has_more);
+            self.unwritten_events = page.events.into();
         }
+        while out.len() < PROGRESS_BYTES
+            && let Some(event) = self.unwritten_events.pop_front()
+        {
+            self.write_event(&history_event_to_push(&event)?, event.previous_seq, &mut out)?;
+        }
+        if !self.unwritten_events.is_empty() || self.next_page_after.is_some() {
+            return Ok((out.into(), Some(self)));
+        }
+        if self.format == TranscriptFormat::Json {
+            out.push_str("]}");
+        }
+        Ok((out.into(), None))
     }
 
     async fn load_history_page(&self, after: Seq) -> Result<EventPage, ApiError> {

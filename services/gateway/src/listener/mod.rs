@@ -1,6 +1,7 @@
 //! The listener for all protocols. It accepts sockets and serves HTTP on them, with or without TLS.
 //! Sockets above the limits are closed at once, without an answer.
 
+mod paced_download;
 mod peeked_socket;
 mod request_admission;
 mod request_body;
@@ -16,8 +17,9 @@ use axum::Router;
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_rpc::tls::TlsIdentity;
 use frontdesk_telemetry::tasks;
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
+use paced_download::{AbortableStreamExecutor, run_abortable, with_paced_downloads};
 use request_admission::SocketService;
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -76,6 +78,7 @@ pub(crate) async fn accept_sockets(
     tls: Option<TlsIdentity>,
     router: Router,
 ) {
+    let router = with_paced_downloads(router, shared.tasks.clone());
     // Ends with this task.
     let _reload = tls.as_ref().map(TlsIdentity::watch_files);
     let context = ListenerContext { shared, router, tls };
@@ -95,7 +98,7 @@ pub(crate) async fn accept_sockets(
                 tasks::spawn_tracked(
                     &shared.tasks,
                     "gateway.socket",
-                    serve_http_socket(context.clone(), stream, address, permits),
+                    run_abortable(serve_http_socket(context.clone(), stream, address, permits)),
                 );
             }
             Err(error) => {
@@ -158,8 +161,8 @@ async fn serve_http_socket(
     }
 }
 
-fn http_server_builder() -> Builder<TokioExecutor> {
-    let mut builder = Builder::new(TokioExecutor::new());
+fn http_server_builder() -> Builder<AbortableStreamExecutor> {
+    let mut builder = Builder::new(AbortableStreamExecutor);
     builder
         .http1()
         .timer(TokioTimer::new())

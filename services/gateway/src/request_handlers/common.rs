@@ -18,8 +18,8 @@ use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
-    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPage, EventPageEntry,
-    EventPageQuery,
+    ApiError, AttachmentRecord, AttachmentState, CommandEnvelope, CommandReplyFuture,
+    ConversationFilter, EventPage, EventPageEntry, EventPageQuery,
 };
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use prost::Message as _;
@@ -43,7 +43,7 @@ pub(super) fn send_message_with_files(
     let client = client.clone();
     // Files are looked up first, and later requests of the client must not overtake the message.
     Ok(RequestExecution::Ordered(Box::pin(async move {
-        let attachments = load_attachments(&client, id, &r.attachment_ids).await;
+        let attachments = mark_attachments_as_sent(&client, id, &r.attachment_ids).await;
         let message = attachments.and_then(|attachments| {
             let after_msg_id =
                 (!r.previous_client_msg_id.is_empty()).then_some(&*r.previous_client_msg_id);
@@ -180,8 +180,9 @@ impl PendingMessage {
     }
 }
 
-/// The files of a message. They must have been uploaded to the same conversation.
-async fn load_attachments(
+/// Returns the files of a message, which must have been uploaded to the same conversation. They are
+/// marked before the message is stored, so that the sweep never removes a file that it names.
+async fn mark_attachments_as_sent(
     client: &ConnectedClient,
     id: ConversationId,
     attachment_ids: &[String],
@@ -189,12 +190,17 @@ async fn load_attachments(
     let mut attachments = Vec::with_capacity(attachment_ids.len());
     for attachment_id in attachment_ids {
         let attachment_id: AttachmentId = attachment_id.parse()?;
-        let call =
-            client.shared.deps.desk.find_attachment_record(&client.principal().site, attachment_id);
+        let desk = &client.shared.deps.desk;
+        let call = desk.find_attachment_record(&client.principal().site, attachment_id);
         let record = with_deadline(CALL_DEADLINE, "desk", call)
             .await?
-            .filter(|r| r.conversation == id)
+            .filter(|r| r.conversation == id && r.state.is_available())
             .ok_or_else(|| ApiError::NotFound(format!("attachment {attachment_id}")))?;
+        if record.state == AttachmentState::Uploaded {
+            let sent = AttachmentRecord { state: AttachmentState::Sent, ..record.clone() };
+            let call = desk.advance_attachment_record(sent, record.state);
+            with_deadline(CALL_DEADLINE, "desk", call).await?;
+        }
         attachments.push(Attachment {
             id: record.id,
             name: record.file_name.into(),

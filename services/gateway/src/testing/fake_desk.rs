@@ -7,8 +7,9 @@ use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord, AuditPage,
-    Desk, PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig, Statistics, VisitorData,
+    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord,
+    AttachmentState, AuditPage, Desk, PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig,
+    Statistics, VisitorData,
 };
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -36,7 +37,9 @@ pub(crate) struct FakeDesk {
     pub(crate) linked_to_other_person: AtomicBool,
     /// The people verified by a provider who have signed in.
     pub(crate) provider_sign_ins: Mutex<Vec<ProviderSignIn>>,
-    attachments: Mutex<HashMap<AttachmentId, AttachmentRecord>>,
+    pub(crate) attachments: Mutex<HashMap<AttachmentId, AttachmentRecord>>,
+    /// Whether a change of a file's record takes effect without an answer.
+    pub(crate) attachment_change_hangs: AtomicBool,
     /// Whether writing to the audit log fails.
     pub(crate) audit_log_fails: AtomicBool,
     audit_log: Mutex<Vec<AuditEntry>>,
@@ -176,6 +179,27 @@ impl Desk for FakeDesk {
 
     async fn add_attachment_record(&self, record: AttachmentRecord) -> Result<(), ApiError> {
         self.attachments.lock().unwrap().insert(record.id, record);
+        Ok(())
+    }
+
+    async fn advance_attachment_record(
+        &self,
+        record: AttachmentRecord,
+        _: AttachmentState,
+    ) -> Result<(), ApiError> {
+        self.attachments.lock().unwrap().insert(record.id, record);
+        if self.attachment_change_hangs.load(Ordering::SeqCst) {
+            std::future::pending::<()>().await;
+        }
+        Ok(())
+    }
+
+    async fn remove_attachment_records(
+        &self,
+        _: &SiteId,
+        ids: Vec<AttachmentId>,
+    ) -> Result<(), ApiError> {
+        self.attachments.lock().unwrap().retain(|id, _| !ids.contains(id));
         Ok(())
     }
 

@@ -1,7 +1,7 @@
 //! Small fakes of presence, queueing, routing and file storage.
 
 use super::InMemorySessions;
-use crate::deps::AttachmentBlobs;
+use crate::deps::{AttachmentBlobs, FileChunks};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::conversation::{Command, ConversationSummary, OfferOutcome};
@@ -16,6 +16,7 @@ use frontdesk_rpc::{
     QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, ReserveRequest, Routing,
     RoutingExplanation, WaitingEntry,
 };
+use futures::{StreamExt as _, stream};
 use std::collections::{HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -292,17 +293,31 @@ impl Routing for FakeRouting {
 }
 
 #[derive(Default)]
-pub(crate) struct FakeAttachmentBlobs(Mutex<HashMap<AttachmentId, Bytes>>);
+pub(crate) struct FakeAttachmentBlobs(pub(crate) Mutex<HashMap<AttachmentId, Vec<Bytes>>>);
 
 #[async_trait]
 impl AttachmentBlobs for FakeAttachmentBlobs {
-    async fn store_file(&self, _: &SiteId, id: AttachmentId, bytes: Bytes) -> Result<(), ApiError> {
-        self.0.lock().unwrap().insert(id, bytes);
+    /// Keeps the chunks of an interrupted upload.
+    async fn store_file(
+        &self,
+        _: &SiteId,
+        id: AttachmentId,
+        mut chunks: FileChunks<'_>,
+    ) -> Result<(), ApiError> {
+        while let Some(chunk) = chunks.next().await {
+            let chunk = chunk.map_err(|_| ApiError::unavailable("interrupted"))?;
+            self.0.lock().unwrap().entry(id).or_default().push(chunk);
+        }
         Ok(())
     }
 
-    async fn read_file(&self, _: &SiteId, id: AttachmentId) -> Result<Option<Bytes>, ApiError> {
-        Ok(self.0.lock().unwrap().get(&id).cloned())
+    async fn open_file(
+        &self,
+        _: &SiteId,
+        id: AttachmentId,
+    ) -> Result<Option<FileChunks<'static>>, ApiError> {
+        let chunks = self.0.lock().unwrap().get(&id).cloned();
+        Ok(chunks.map(|chunks| stream::iter(chunks).map(Ok).boxed()))
     }
 
     async fn delete_file(&self, _: &SiteId, id: AttachmentId) -> Result<(), ApiError> {

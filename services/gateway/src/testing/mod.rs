@@ -38,6 +38,7 @@ pub(crate) struct GatewayFixture {
     pub(crate) sessions: Arc<InMemorySessions>,
     pub(crate) presence: Arc<FakePresence>,
     pub(crate) desk: Arc<FakeDesk>,
+    pub(crate) blobs: Arc<FakeAttachmentBlobs>,
     /// Increased when presence has declared the gateway dead.
     pub(crate) rejoin_count: watch::Sender<u64>,
     tokens: TokenIssuer,
@@ -101,6 +102,7 @@ impl GatewayFixture {
         let sessions = Arc::new(InMemorySessions::new(bus.clone()));
         let presence = Arc::new(FakePresence::default());
         let desk = Arc::new(FakeDesk::default());
+        let blobs = Arc::new(FakeAttachmentBlobs::default());
         let (rejoin_count, rejoin_count_receiver) = watch::channel(0);
         let deps = GatewayDeps {
             sessions: sessions.clone(),
@@ -111,7 +113,7 @@ impl GatewayFixture {
             statistics: desk.clone(),
             visitor_data: desk.clone(),
             bus,
-            blobs: Arc::new(FakeAttachmentBlobs::default()),
+            blobs: blobs.clone(),
             node_id: "gateway-1".parse().unwrap(),
             rejoin_count: rejoin_count_receiver,
             render_metrics: Arc::new(|| "metrics 1\n".to_owned()),
@@ -124,6 +126,7 @@ impl GatewayFixture {
             sessions,
             presence,
             desk,
+            blobs,
             rejoin_count,
             tokens: TokenIssuer::new(&[test_token_key()]).unwrap(),
         }

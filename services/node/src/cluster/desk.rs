@@ -7,7 +7,7 @@ use super::backends::{
 use super::role_process::{RoleProcess, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_desk::{DeskService, StatisticsService, VisitorDataService};
+use frontdesk_desk::{AttachmentSweep, DeskService, StatisticsService, VisitorDataService};
 use frontdesk_rpc::{LocalRoles, RemoteSessions, SystemClock};
 use frontdesk_store::postgres::PostgresDesk;
 use frontdesk_telemetry::tasks;
@@ -25,6 +25,9 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Desk])?;
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
     let clock = Arc::new(SystemClock::default());
+    let sweep = AttachmentSweep::new(desk.clone(), files.clone(), clock.clone());
+    // Aborted below. Unfinished work is safe to repeat.
+    let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());
     let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
     let visitor_data = Arc::new(VisitorDataService::new(desk.clone(), sessions, files, clock));
     // Aborted below. Unfinished work is safe to repeat.
@@ -45,6 +48,7 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
         )
         .await?;
     process.wait_for_stop_signal().await;
+    file_sweep.abort();
     retention.abort();
     // From now on other processes use another desk.
     leave_cluster(&cluster, tasks).await;

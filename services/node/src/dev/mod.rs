@@ -14,7 +14,9 @@ use crate::{demo_accounts, keys};
 use frontdesk_bus::{Bus, LocalBus};
 use frontdesk_core::ids::{ConversationId, InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
-use frontdesk_desk::{DeskError, DeskService, StatisticsService, VisitorDataService};
+use frontdesk_desk::{
+    AttachmentSweep, DeskError, DeskService, StatisticsService, VisitorDataService,
+};
 use frontdesk_gateway::{
     DemoSettings, Gateway, GatewayDeps, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey,
 };
@@ -97,6 +99,7 @@ struct RunningRoles {
     statistics: Arc<StatisticsService>,
     visitor_data: Arc<VisitorDataService>,
     retention: JoinHandle<()>,
+    file_sweep: JoinHandle<()>,
     queueing: Arc<QueueingService>,
     queueing_tasks: frontdesk_queueing::RunningQueueing,
     routing: Arc<dyn Routing>,
@@ -207,6 +210,7 @@ async fn stop_roles_and_storage(
     gateway.stop().await;
     // Unfinished work is safe to repeat.
     roles.retention.abort();
+    roles.file_sweep.abort();
     roles.routing_tasks.stop().await;
     roles.queueing_tasks.stop().await;
     roles.sessions.stop().await;
@@ -274,6 +278,8 @@ async fn start_roles(
     // Aborted in `stop_roles_and_storage`.
     let retention =
         tasks::spawn("desk.retention", async move { retention.run_retention_checks().await });
+    let sweep = AttachmentSweep::new(desk.clone(), storage.files.clone(), storage.clock.clone());
+    let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());
     let (queueing, queueing_tasks) = frontdesk_queueing::start_queueing(
         frontdesk_queueing::QueueingDeps {
             sessions: sessions.clone(),
@@ -305,6 +311,7 @@ async fn start_roles(
         statistics,
         visitor_data,
         retention,
+        file_sweep,
         queueing,
         queueing_tasks,
         routing,

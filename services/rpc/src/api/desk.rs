@@ -6,7 +6,7 @@ use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
+use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -67,6 +67,7 @@ pub struct AuditPage {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AttachmentFilter {
+    /// Without pending uploads. A conversation has a limited number of files.
     InConversation(ConversationId),
     /// Files that were uploaded before this time, oldest first. One answer may not contain all.
     UploadedBefore(Timestamp),
@@ -144,7 +145,16 @@ role_calls! {
 
         async fn read_audit_page(query: AuditQuery) -> AuditPage => any_desk_route();
 
+        /// Must be called before the first byte of the file is stored. `InvalidState` when the
+        /// conversation has too many files.
         async fn add_attachment_record(record: AttachmentRecord) -> () => any_desk_route();
+
+        /// Replaces a record that is in `previous_state`. Repeating this is harmless. `NotFound`
+        /// when the record is gone or in another state.
+        async fn advance_attachment_record(
+            record: AttachmentRecord,
+            previous_state: AttachmentState,
+        ) -> () => any_desk_route();
 
         async fn find_attachment_record(&site: SiteId, id: AttachmentId) -> Option<AttachmentRecord>
             => any_desk_route();

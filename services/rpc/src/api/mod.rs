@@ -21,7 +21,9 @@ pub use desk::{
     SiteConfigProblem, TokenRevocationResult,
 };
 pub use frontdesk_core::conversation::CommandEnvelope;
-pub use frontdesk_core::site::{AgentAccount, AttachmentRecord, QueueConfig, SiteConfig};
+pub use frontdesk_core::site::{
+    AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
+};
 pub use paging::{OpenConversationPager, read_all_events};
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 pub use presence_backend::{PresenceBackend, refusal_to_default_error};

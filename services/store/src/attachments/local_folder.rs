@@ -3,16 +3,16 @@
 //! Paths consist of ids only, never of text that a person typed. A file is written to another
 //! place, synced and renamed, so that a path always leads to a complete file.
 
-use super::{AttachmentBody, AttachmentError, AttachmentStore};
+use super::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
-use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::StreamExt;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use tempfile::{NamedTempFile, TempPath};
+use tokio::task::spawn_blocking;
 use tokio_util::io::ReaderStream;
-use uuid::Uuid;
 
 /// Bytes read at a time. A download holds no more than this in memory.
 const READ_CHUNK_BYTES: usize = 64 * 1024;
@@ -51,10 +51,6 @@ impl LocalAttachments {
             .join(subfolder)
             .join(id.to_string())
     }
-
-    fn new_unfinished_path(&self) -> PathBuf {
-        self.root.join(UNFINISHED_FILES_FOLDER).join(Uuid::now_v7().to_string())
-    }
 }
 
 #[async_trait]
@@ -63,13 +59,16 @@ impl AttachmentStore for LocalAttachments {
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        content: IncomingFile<'_>,
     ) -> Result<(), AttachmentError> {
-        let (unfinished_path, final_path) = (self.new_unfinished_path(), self.file_path(site, id));
-        let writing = tokio::task::spawn_blocking(move || {
-            write_file_or_clean_up(&unfinished_path, &final_path, &bytes)
-        });
-        writing.await.map_err(io::Error::other)??;
+        let folder = self.root.join(UNFINISHED_FILES_FOLDER);
+        let creating = spawn_blocking(move || NamedTempFile::new_in(folder));
+        // Dropping the path removes the unfinished file.
+        let (file, unfinished_path) = creating.await.map_err(io::Error::other)??.into_parts();
+        content.write_to_file(file).await?.sync_all().await?;
+        let final_path = self.file_path(site, id);
+        let renaming = spawn_blocking(move || rename_and_sync(unfinished_path, &final_path));
+        renaming.await.map_err(io::Error::other)??;
         Ok(())
     }
 
@@ -96,30 +95,10 @@ impl AttachmentStore for LocalAttachments {
     }
 }
 
-fn write_file_or_clean_up(
-    unfinished_path: &Path,
-    final_path: &Path,
-    bytes: &[u8],
-) -> io::Result<()> {
-    let result = write_sync_and_rename(unfinished_path, final_path, bytes);
-    if result.is_err() {
-        // It may not exist. If it stays, the next start removes it.
-        let _ = fs::remove_file(unfinished_path);
-    }
-    result
-}
-
-fn write_sync_and_rename(
-    unfinished_path: &Path,
-    final_path: &Path,
-    bytes: &[u8],
-) -> io::Result<()> {
+fn rename_and_sync(unfinished_path: TempPath, final_path: &Path) -> io::Result<()> {
     let folder = final_path.parent().unwrap_or(final_path);
-    let mut file = File::create_new(unfinished_path)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
     create_synced_folder(folder)?;
-    fs::rename(unfinished_path, final_path)?;
+    unfinished_path.persist(final_path)?;
     sync_folder(folder)
 }
 
@@ -146,8 +125,10 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
     use crate::conformance::attachments::AttachmentsSubject;
+    use bytes::Bytes;
     use std::sync::Arc;
     use tempfile::TempDir;
+    use uuid::Uuid;
 
     struct LocalAttachmentsSubject {
         temp: TempDir,
@@ -181,7 +162,7 @@ mod tests {
         let store = LocalAttachments::open(temp.path()).unwrap();
         fs::write(temp.path().join(COMPLETE_FILES_FOLDER).join("one"), "in the way").unwrap();
         let (site, id) = ("one".parse().unwrap(), AttachmentId::from_uuid(Uuid::from_u128(1)));
-        assert!(store.store_file(&site, id, Bytes::from_static(b"x")).await.is_err());
+        assert!(store.store_file(&site, id, Bytes::from_static(b"x").into()).await.is_err());
         let unfinished_folder = temp.path().join(UNFINISHED_FILES_FOLDER);
         assert_eq!(fs::read_dir(&unfinished_folder).unwrap().count(), 0);
         fs::write(unfinished_folder.join("left"), "over").unwrap();

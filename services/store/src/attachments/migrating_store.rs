@@ -1,9 +1,8 @@
 //! Moves uploaded files to a new store without copying them. New files go to the new store. A file
 //! that is not there is read from the old store. A removed file is removed from both.
 
-use super::{AttachmentBody, AttachmentError, AttachmentStore};
+use super::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
-use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 
 /// Every process must use both stores, in the same order.
@@ -28,9 +27,9 @@ impl<New: AttachmentStore, Old: AttachmentStore> AttachmentStore
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        content: IncomingFile<'_>,
     ) -> Result<(), AttachmentError> {
-        self.new_store.store_file(site, id, bytes).await
+        self.new_store.store_file(site, id, content).await
     }
 
     /// An error of the new store does not mean that the file is missing, so the old store is not
@@ -62,6 +61,7 @@ mod tests {
     use crate::postgres::test_database::create_empty_database;
     use crate::s3::S3Attachments;
     use crate::s3::test_server::TestS3Server;
+    use bytes::Bytes;
     use futures::TryStreamExt as _;
     use std::path::Path;
     use std::sync::Arc;
@@ -115,7 +115,7 @@ mod tests {
 
     async fn store_file_bytes(store: &dyn AttachmentStore, n: u128, bytes: &'static [u8]) {
         store
-            .store_file(&test_site_id(), attachment_id(n), Bytes::from_static(bytes))
+            .store_file(&test_site_id(), attachment_id(n), Bytes::from_static(bytes).into())
             .await
             .unwrap();
     }

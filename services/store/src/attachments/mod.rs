@@ -1,14 +1,16 @@
 //! Stores the bytes of uploaded files. The desk's tables contain their names and owners. The caller
 //! decides who may read a file.
 
+mod incoming_file;
 mod local_folder;
 mod migrating_store;
 mod operation_metrics;
 
+pub use incoming_file::IncomingFile;
 pub(crate) use local_folder::COMPLETE_FILES_FOLDER;
 pub use local_folder::LocalAttachments;
 pub use migrating_store::MigratingAttachments;
-pub use operation_metrics::measure_file_operation;
+pub use operation_metrics::{measure_file_operation, report_failed_file_operation};
 
 use crate::s3::S3Settings;
 use async_trait::async_trait;
@@ -23,6 +25,9 @@ pub enum AttachmentError {
     /// The store is unreachable or full. Try again.
     #[error("attachment store unavailable: {0}")]
     Unavailable(#[from] std::io::Error),
+    /// The content of an `IncomingFile` ended with an error. The store is not at fault.
+    #[error("the upload was interrupted")]
+    Interrupted,
 }
 
 /// A stored file, read while it is sent.
@@ -45,13 +50,16 @@ pub struct AttachmentsSettings {
 /// A store for uploaded files.
 #[async_trait]
 pub trait AttachmentStore: Send + Sync + 'static {
-    /// Stores a file completely or not at all. The file is on stable storage when this returns.
-    /// Storing an id again replaces the file. The caller limits the size.
+    /// Stores a file while it arrives. Readers find the complete file or none. The file is on stable
+    /// storage when this returns. A slow upload must not delay other uploads.
+    ///
+    /// The caller limits the size and uses each id once. After an error or a cancellation, the
+    /// caller must call `remove_file`, because parts may remain.
     async fn store_file(
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        content: IncomingFile<'_>,
     ) -> Result<(), AttachmentError>;
 
     /// Opens a file for reading; `None` if the site has no file with this id.
@@ -61,6 +69,6 @@ pub trait AttachmentStore: Send + Sync + 'static {
         id: AttachmentId,
     ) -> Result<Option<AttachmentBody>, AttachmentError>;
 
-    /// Harmless if the file does not exist.
+    /// Also removes the parts of an interrupted upload. Harmless if the file does not exist.
     async fn remove_file(&self, site: &SiteId, id: AttachmentId) -> Result<(), AttachmentError>;
 }

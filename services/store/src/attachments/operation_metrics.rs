@@ -5,8 +5,7 @@ use frontdesk_core::ids::AttachmentId;
 use metrics::{counter, histogram};
 use std::time::Instant;
 
-/// Measures an operation on a file. A failure is logged with all details, which clients must not
-/// see.
+/// Measures an operation on a file, and reports a failure of the store.
 pub async fn measure_file_operation<T>(
     operation: &'static str,
     attachment_id: AttachmentId,
@@ -16,15 +15,24 @@ pub async fn measure_file_operation<T>(
     let result = work.await;
     histogram!("frontdesk_file_operation_seconds", "operation" => operation)
         .record(started_at.elapsed());
-    if let Err(error) = &result {
-        counter!("frontdesk_file_operation_failures_total", "operation" => operation).increment(1);
-        tracing::warn!(
-            event = "files.operation_failed",
-            operation,
-            attachment = %attachment_id,
-            %error,
-            "failed to store, read or delete an uploaded file: check disk, database or S3 store"
-        );
+    if let Err(AttachmentError::Unavailable(error)) = &result {
+        report_failed_file_operation(operation, attachment_id, error);
     }
     result
+}
+
+/// Counts a failure and logs it with all details, which clients must not see.
+pub fn report_failed_file_operation(
+    operation: &'static str,
+    attachment_id: AttachmentId,
+    error: &std::io::Error,
+) {
+    counter!("frontdesk_file_operation_failures_total", "operation" => operation).increment(1);
+    tracing::warn!(
+        event = "files.operation_failed",
+        operation,
+        attachment = %attachment_id,
+        %error,
+        "failed to store, read or delete an uploaded file: check disk, database or S3 store"
+    );
 }

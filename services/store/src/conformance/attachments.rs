@@ -3,15 +3,16 @@
 //! `attachments_conformance!` makes a test of each function here. Each test gets an empty subject
 //! of its own.
 
-use crate::attachments::{AttachmentBody, AttachmentStore};
+use crate::attachments::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::future::join_all;
-use futures::{StreamExt as _, TryStreamExt as _, poll};
+use futures::{StreamExt as _, TryStreamExt as _, poll, stream};
 use std::io;
 use std::pin::pin;
 use std::sync::Arc;
+use tokio::sync::Barrier;
 use uuid::Uuid;
 
 /// A store under test.
@@ -32,11 +33,11 @@ macro_rules! attachments_conformance {
         $crate::attachments_conformance!(@tests $new;
             files_are_visible_only_in_their_site,
             files_of_any_size_survive_crash,
-            storing_again_replaces_file,
             removed_file_is_gone,
-            reader_never_gets_mixed_content,
-            concurrent_uploads_leave_one_complete_file,
-            concurrent_uploads_and_removals_leave_no_partial_file,
+            reader_of_removed_file_gets_all_or_an_error,
+            slow_uploads_do_not_wait_for_each_other,
+            idle_downloads_do_not_block_others,
+            interrupted_upload_stores_no_file,
             cancelled_upload_leaves_no_partial_file,
         );
     };
@@ -86,21 +87,6 @@ pub async fn files_of_any_size_survive_crash(subject: &mut dyn AttachmentsSubjec
     }
 }
 
-/// The new file may be shorter, longer or empty.
-pub async fn storing_again_replaces_file(subject: &mut dyn AttachmentsSubject) {
-    for size in [600_000, 300_000, 0, 700_000, 3] {
-        store_sample_file(&*subject.attachment_store(), "one", 1, &sample_bytes(size as u8, size))
-            .await;
-        let found = read_sample_file(&*subject.attachment_store(), "one", 1).await;
-        assert!(found == Some(sample_bytes(size as u8, size)), "{size} bytes");
-    }
-    subject.crash_and_reopen_store().await;
-    assert_eq!(
-        read_sample_file(&*subject.attachment_store(), "one", 1).await,
-        Some(sample_bytes(3, 3))
-    );
-}
-
 /// Removing a missing file is harmless, and the id may be used again.
 pub async fn removed_file_is_gone(subject: &mut dyn AttachmentsSubject) {
     for round in 0..2 {
@@ -117,68 +103,50 @@ pub async fn removed_file_is_gone(subject: &mut dyn AttachmentsSubject) {
     }
 }
 
-/// If a file is replaced or removed while somebody reads it, the reader gets the complete old file
-/// or an error.
-pub async fn reader_never_gets_mixed_content(subject: &mut dyn AttachmentsSubject) {
-    let store = subject.attachment_store();
-    for chunks_before_change in [0, 1] {
-        for is_removed in [false, true] {
-            let old = sample_bytes(1, 1_500_000);
-            store_sample_file(&*store, "one", 1, &old).await;
-            let mut body = open_sample_file(&*store, "one", 1).await.expect("the file exists");
-            let mut received = Vec::new();
-            for _ in 0..chunks_before_change {
-                received.extend_from_slice(
-                    &read_next_chunk(&mut body)
-                        .await
-                        .expect("the file has more chunks")
-                        .expect("readable"),
-                );
-            }
-            if is_removed {
-                store.remove_file(&site_id("one"), attachment_id(1)).await.expect("removed");
-            } else {
-                store_sample_file(&*store, "one", 1, &sample_bytes(2, 1_500_000)).await;
-            }
-            let rest: io::Result<Vec<Bytes>> = body.chunks.try_collect().await;
-            if let Ok(rest) = rest {
-                received.extend_from_slice(&rest.concat());
-                assert!(received == old, "{} bytes that are not the old file", received.len());
-            }
-        }
-    }
-}
-
-/// Any one of them may remain.
-pub async fn concurrent_uploads_leave_one_complete_file(subject: &mut dyn AttachmentsSubject) {
-    let store = subject.attachment_store();
-    let rivals: Vec<Bytes> = (1..7).map(|n| sample_bytes(n, 100_000 * usize::from(n))).collect();
-    for _ in 0..3 {
-        join_all(rivals.iter().map(|rival| store_sample_file(&*store, "one", 1, rival))).await;
-        let found = read_sample_file(&*store, "one", 1).await.expect("the file exists");
-        assert!(rivals.contains(&found), "{} bytes", found.len());
-    }
-}
-
-/// The latest complete file remains, or none.
-pub async fn concurrent_uploads_and_removals_leave_no_partial_file(
-    subject: &mut dyn AttachmentsSubject,
-) {
-    let (store, content) = (subject.attachment_store(), sample_bytes(1, 600_000));
-    for _ in 0..5 {
-        let puts = join_all((0..3).map(|_| store_sample_file(&*store, "one", 1, &content)));
-        let removals = join_all((0..3).map(|_| async {
-            store.remove_file(&site_id("one"), attachment_id(1)).await.expect("removed");
-        }));
-        futures::join!(puts, removals);
-        let found = read_sample_file(&*store, "one", 1).await;
-        assert!(found.is_none_or(|found| found == content));
-    }
+/// A file that is removed during a download never seems to be shorter.
+pub async fn reader_of_removed_file_gets_all_or_an_error(subject: &mut dyn AttachmentsSubject) {
+    let (store, content) = (subject.attachment_store(), sample_bytes(1, 1_500_000));
     store_sample_file(&*store, "one", 1, &content).await;
-    assert_eq!(
-        read_sample_file(&*store, "one", 1).await.map(|found| found.len()),
-        Some(content.len())
-    );
+    let mut body = open_sample_file(&*store, "one", 1).await.expect("the file exists");
+    let first = body.chunks.next().await.expect("the file has chunks").expect("readable");
+    store.remove_file(&site_id("one"), attachment_id(1)).await.expect("removed");
+    if let Ok(rest) = body.chunks.try_collect::<Vec<Bytes>>().await {
+        assert!([first.to_vec(), rest.concat()].concat() == content);
+    }
+}
+
+/// No upload gets its second half before all others have received their first half.
+pub async fn slow_uploads_do_not_wait_for_each_other(subject: &mut dyn AttachmentsSubject) {
+    const UPLOADS: usize = 40;
+    let (store, content) = (subject.attachment_store(), sample_bytes(1, 2_000));
+    let (site, all_began) = (site_id("one"), Barrier::new(UPLOADS));
+    let uploads = (0..UPLOADS as u128).map(|n| {
+        let second_half = stream::once(async {
+            all_began.wait().await;
+            Ok(content.slice(1_000..))
+        });
+        let chunks = stream::iter([Ok(content.slice(..1_000))]).chain(second_half);
+        store.store_file(&site, attachment_id(n), IncomingFile::from_chunks(chunks.boxed()))
+    });
+    assert!(join_all(uploads).await.iter().all(Result::is_ok));
+    assert_eq!(read_sample_file(&*store, "one", 0).await, Some(content));
+}
+
+pub async fn idle_downloads_do_not_block_others(subject: &mut dyn AttachmentsSubject) {
+    let (store, content) = (subject.attachment_store(), sample_bytes(1, 1_000));
+    store_sample_file(&*store, "one", 1, &content).await;
+    let _idle = join_all((0..40).map(|_| open_sample_file(&*store, "one", 1))).await;
+    store_sample_file(&*store, "one", 2, &content).await;
+    assert_eq!(read_sample_file(&*store, "one", 2).await, Some(content));
+}
+
+pub async fn interrupted_upload_stores_no_file(subject: &mut dyn AttachmentsSubject) {
+    let (store, site, id) = (subject.attachment_store(), site_id("one"), attachment_id(1));
+    let chunks = stream::iter([Ok(sample_bytes(1, 600_000)), Err(io::Error::other("gone"))]);
+    let stored = store.store_file(&site, id, IncomingFile::from_chunks(chunks.boxed())).await;
+    assert!(matches!(stored, Err(AttachmentError::Interrupted)), "{stored:?}");
+    assert_eq!(read_sample_file(&*store, "one", 1).await, None);
+    store.remove_file(&site, id).await.expect("removed");
 }
 
 /// An upload that is dropped at any point is stored completely or not at all, and does not block
@@ -188,7 +156,7 @@ pub async fn cancelled_upload_leaves_no_partial_file(subject: &mut dyn Attachmen
     for (n, polls) in (1..).zip([1, 2, 5, 20, 50, 100, 200, 400, 1_000, 5_000]) {
         {
             let (site, id) = (site_id("one"), attachment_id(n));
-            let mut cancelled_upload = pin!(store.store_file(&site, id, content.clone()));
+            let mut cancelled_upload = pin!(store.store_file(&site, id, content.clone().into()));
             for _ in 0..polls {
                 if poll!(&mut cancelled_upload).is_ready() {
                     break;
@@ -217,7 +185,10 @@ fn sample_bytes(seed: u8, byte_count: usize) -> Bytes {
 }
 
 async fn store_sample_file(store: &dyn AttachmentStore, site_name: &str, n: u128, bytes: &Bytes) {
-    store.store_file(&site_id(site_name), attachment_id(n), bytes.clone()).await.expect("stored");
+    store
+        .store_file(&site_id(site_name), attachment_id(n), bytes.clone().into())
+        .await
+        .expect("stored");
 }
 
 async fn open_sample_file(
@@ -226,10 +197,6 @@ async fn open_sample_file(
     n: u128,
 ) -> Option<AttachmentBody> {
     store.open_file(&site_id(site_name), attachment_id(n)).await.expect("readable")
-}
-
-async fn read_next_chunk(body: &mut AttachmentBody) -> Option<io::Result<Bytes>> {
-    body.chunks.next().await
 }
 
 /// Reads the whole file and checks its length.

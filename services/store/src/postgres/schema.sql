@@ -261,32 +261,29 @@ CREATE TABLE attachments (
     name text NOT NULL,
     media_type text NOT NULL,
     size bigint NOT NULL,
-    created_at bigint NOT NULL
+    created_at bigint NOT NULL,
+    state text NOT NULL CHECK (state IN ('pending', 'uploaded', 'sent', 'discarded'))
 );
 
 CREATE INDEX attachments_of_conversation ON attachments (conversation);
+CREATE INDEX unsent_attachments ON attachments (site, created_at, id) WHERE state <> 'sent';
 
--- The present body of each file. Storing a file again gives it a new body, so that a reader of the
--- old body never gets a piece of the new one.
+-- The complete files. A row is inserted after the last piece of its file.
 CREATE TABLE attachment_files (
     id uuid NOT NULL,
     site text COLLATE "C" NOT NULL,
-    body uuid NOT NULL,
     size bigint NOT NULL,
     PRIMARY KEY (id, site)
 );
 
--- A transaction inserts the pieces of a file before its row in attachment_files. That row is thus
--- locked only for a moment, because others may wait for it.
+-- Each piece is committed when it arrives, so a slow upload keeps no transaction open. The pending
+-- row in attachments leads to the pieces of an interrupted upload.
 CREATE TABLE attachment_bytes (
     id uuid NOT NULL,
     site text COLLATE "C" NOT NULL,
-    body uuid NOT NULL,
     piece integer NOT NULL,
     bytes bytea NOT NULL CHECK (octet_length(bytes) > 0),
-    PRIMARY KEY (id, site, body, piece),
-    FOREIGN KEY (id, site) REFERENCES attachment_files (id, site)
-        ON DELETE CASCADE DEFERRABLE INITIALLY DEFERRED
+    PRIMARY KEY (id, site, piece)
 );
 
 -- Most uploaded files are already compressed.

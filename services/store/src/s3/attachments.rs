@@ -1,29 +1,33 @@
 //! Stores each uploaded file as one object. A single request writes it, so that a key always leads
 //! to a complete file.
+//!
+//! An upload is first collected in a temporary file. S3 needs the size and hash in advance and ends
+//! slow requests. A multipart upload would keep 5 MiB in memory for each slow client.
 
 use super::bucket_client::BucketClient;
 use super::settings::{S3Settings, S3SettingsError};
-use crate::attachments::{AttachmentBody, AttachmentError, AttachmentStore};
+use crate::attachments::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
-use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::{StreamExt as _, TryStreamExt as _};
 use object_store::path::Path;
 use object_store::{Error, ObjectStoreExt as _};
 use std::io;
-use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::fs::File;
+use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
+use tokio::sync::Semaphore;
+use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-/// Time limit of an upload, with all attempts. Gateways wait 60 s.
+/// Time limit for sending a complete file to the store, with all attempts.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(55);
 /// Time limit until a download begins, with all attempts.
 const DOWNLOAD_START_TIMEOUT: Duration = Duration::from_secs(20);
 /// Time limit of a removal, with all attempts. Gateways wait 5 s.
 const REMOVAL_TIMEOUT: Duration = Duration::from_millis(4_500);
-/// Uploads and downloads at the same time.
-const MAX_CONCURRENT_TRANSFERS: usize = 32;
+/// Bytes of complete files that are in memory while they are sent. A larger file is sent alone.
+const MAX_SENDING_BYTES: u32 = 64 * 1024 * 1024;
 /// The folder within the prefix. It has the same name as in a local folder, so that one can be
 /// copied into the other.
 const FILES_FOLDER: &str = "files";
@@ -31,7 +35,8 @@ const FILES_FOLDER: &str = "files";
 /// Any number of processes may use the same bucket.
 pub struct S3Attachments {
     bucket_client: BucketClient,
-    transfer_permits: Arc<Semaphore>,
+    /// One permit for each byte.
+    sending_bytes: Semaphore,
 }
 
 impl S3Attachments {
@@ -39,7 +44,7 @@ impl S3Attachments {
     pub fn open(settings: &S3Settings) -> Result<Self, S3SettingsError> {
         Ok(Self {
             bucket_client: BucketClient::new(settings)?,
-            transfer_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_TRANSFERS)),
+            sending_bytes: Semaphore::new(MAX_SENDING_BYTES as usize),
         })
     }
 
@@ -50,9 +55,25 @@ impl S3Attachments {
         self.bucket_client.object_key([FILES_FOLDER, site.as_str(), &id_suffix, &id.to_string()])
     }
 
-    async fn acquire_transfer_permit(&self) -> io::Result<OwnedSemaphorePermit> {
-        self.transfer_permits.clone().acquire_owned().await.map_err(io::Error::other)
+    async fn send_complete_file(&self, key: &Path, mut file: File) -> io::Result<()> {
+        let size = file.stream_position().await?;
+        let permits = u32::try_from(size).unwrap_or(u32::MAX).min(MAX_SENDING_BYTES);
+        let _permits = self.sending_bytes.acquire_many(permits).await.map_err(io::Error::other)?;
+        let mut bytes = vec![0; usize::try_from(size).map_err(io::Error::other)?];
+        file.rewind().await?;
+        file.read_exact(&mut bytes).await?;
+        self.bucket_client.store.put(key, bytes.into()).await.map(drop).map_err(io::Error::other)
     }
+}
+
+/// A file without a name, of which nothing remains after a crash.
+fn create_temporary_file() -> io::Result<std::fs::File> {
+    tempfile::tempfile().map_err(|error| {
+        let folder = std::env::temp_dir();
+        let text =
+            format!("cannot create a temporary file in {} (TMPDIR): {error}", folder.display());
+        io::Error::new(error.kind(), text)
+    })
 }
 
 /// Limits the time of a whole operation.
@@ -100,15 +121,12 @@ impl AttachmentStore for S3Attachments {
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        content: IncomingFile<'_>,
     ) -> Result<(), AttachmentError> {
+        let file = spawn_blocking(create_temporary_file).await.map_err(io::Error::other)??;
+        let file = content.write_to_file(file).await?;
         let key = self.object_key(site, id);
-        let upload = with_time_limit(UPLOAD_TIMEOUT, async {
-            let _permit = self.acquire_transfer_permit().await?;
-            self.bucket_client.store.put(&key, bytes.into()).await.map_err(io::Error::other)
-        });
-        upload.await?;
-        Ok(())
+        Ok(with_time_limit(UPLOAD_TIMEOUT, self.send_complete_file(&key, file)).await?)
     }
 
     async fn open_file(
@@ -118,18 +136,15 @@ impl AttachmentStore for S3Attachments {
     ) -> Result<Option<AttachmentBody>, AttachmentError> {
         let key = self.object_key(site, id);
         let download = with_time_limit(DOWNLOAD_START_TIMEOUT, async {
-            let permit = self.acquire_transfer_permit().await?;
             match self.bucket_client.store.get(&key).await {
-                Ok(object) => Ok(Some((object, permit))),
+                Ok(object) => Ok(Some(object)),
                 Err(error) if is_missing_object_error(&error) => Ok(None),
                 Err(error) => Err(io::Error::other(error)),
             }
         });
-        let Some((object, permit)) = download.await? else { return Ok(None) };
+        let Some(object) = download.await? else { return Ok(None) };
         let size_bytes = object.meta.size;
-        let chunks = object.into_stream().map_err(io::Error::other);
-        // The transfer counts until its last piece is read.
-        let chunks = chunks.inspect(move |_| _ = &permit).boxed();
+        let chunks = object.into_stream().map_err(io::Error::other).boxed();
         Ok(Some(AttachmentBody { size_bytes, chunks }))
     }
 

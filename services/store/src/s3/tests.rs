@@ -5,7 +5,7 @@ use super::{
     BucketExamination, BucketStepResult, BucketVersioning, S3Attachments, S3Settings,
     examine_bucket,
 };
-use crate::attachments::AttachmentStore;
+use crate::attachments::{AttachmentStore, IncomingFile};
 use crate::conformance::attachments::AttachmentsSubject;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -74,8 +74,8 @@ fn attachment_id(n: u128) -> AttachmentId {
     AttachmentId::from_uuid(Uuid::from_u128(n))
 }
 
-fn sample_bytes(byte_count: usize) -> Bytes {
-    vec![7; byte_count].into()
+fn sample_bytes(byte_count: usize) -> IncomingFile<'static> {
+    Bytes::from(vec![7; byte_count]).into()
 }
 
 /// The size of a file; `None` if there is none.

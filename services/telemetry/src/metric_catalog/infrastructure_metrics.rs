@@ -41,7 +41,7 @@ pub(super) const METRICS: &[Metric] = &[
     ),
     define_histogram(
         "frontdesk_file_operation_seconds",
-        "Duration of operations on the file storage, including failed ones.",
+        "Duration of file operations, including failed ones. `put` includes the wait for the client.",
     )
     .with_labels(&[FILE_OPERATION]),
     define_counter(

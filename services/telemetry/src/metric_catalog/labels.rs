@@ -31,7 +31,7 @@ pub(super) const CLOSE_REASON: MetricLabel = define_metric_label(
 );
 
 pub(super) const ERASED_KIND: MetricLabel =
-    define_metric_label("kind", &["conversations", "attachments"]);
+    define_metric_label("kind", &["conversations", "attachments", "unsent_attachments"]);
 
 pub(super) const GATEWAY_SIGN_IN_OUTCOME: MetricLabel =
     define_metric_label("outcome", &["ok", "refused", "limited"]);

@@ -3,6 +3,7 @@
 import { type Decoder, decodeJson } from "./decoder";
 import { type Attachment, decodeAttachment } from "./event-decoders";
 import { decodeServerError, decodeToken, type Token } from "./frame-decoders";
+import { TransferQueue } from "./transfer-queue";
 
 /** A refused or failed call. `status` is 0 when there was no readable answer. */
 export class HttpError extends Error {
@@ -31,6 +32,10 @@ const FILE_TRANSFER_TIMEOUT_MS = 300_000;
 /** A person would rather read an error than wait longer than this for each retry. */
 const MAX_RETRY_WAIT_MS = 3_000;
 const MAX_ATTEMPTS = 4;
+
+// A gateway allows one person 4 uploads and 16 downloads at once. The rest is left to other tabs.
+const uploads = new TransferQueue(2);
+const downloads = new TransferQueue(4);
 
 /** Sends a request, and repeats it when a limit refuses it for a short time. */
 async function sendHttpRequest(
@@ -127,20 +132,23 @@ export async function uploadAttachment(
   conversationId: string,
   file: File,
 ): Promise<Attachment> {
-  const response = await sendHttpRequest(
-    `${origin}/v1/conversations/${encodeURIComponent(conversationId)}/attachments`,
-    {
-      method: "POST",
-      headers: {
-        ...authorizationHeader(token),
-        "Content-Type": file.type || "application/octet-stream",
-        "X-File-Name": encodeURIComponent(file.name),
-      },
-      body: file,
-    },
-    FILE_TRANSFER_TIMEOUT_MS,
+  const url = `${origin}/v1/conversations/${encodeURIComponent(conversationId)}/attachments`;
+  const headers = {
+    ...authorizationHeader(token),
+    "Content-Type": file.type || "application/octet-stream",
+    "X-File-Name": encodeURIComponent(file.name),
+  };
+  const response = await uploads.runInTurn(() =>
+    sendHttpRequest(url, { method: "POST", headers, body: file }, FILE_TRANSFER_TIMEOUT_MS),
   );
   return decodeResponse(response, decodeAttachment);
+}
+
+function downloadBlob(url: string, token: string): Promise<Blob> {
+  const headers = authorizationHeader(token);
+  return downloads.runInTurn(async () =>
+    (await sendHttpRequest(url, { headers }, FILE_TRANSFER_TIMEOUT_MS)).blob(),
+  );
 }
 
 export async function downloadAttachment(
@@ -149,9 +157,7 @@ export async function downloadAttachment(
   attachmentId: string,
 ): Promise<Blob> {
   const url = `${origin}/v1/attachments/${encodeURIComponent(attachmentId)}`;
-  return (
-    await sendHttpRequest(url, { headers: authorizationHeader(token) }, FILE_TRANSFER_TIMEOUT_MS)
-  ).blob();
+  return downloadBlob(url, token);
 }
 
 export async function downloadTranscript(
@@ -162,9 +168,7 @@ export async function downloadTranscript(
 ): Promise<Blob> {
   const id = encodeURIComponent(conversationId);
   const url = `${origin}/v1/conversations/${id}/transcript?format=${format}`;
-  return (
-    await sendHttpRequest(url, { headers: authorizationHeader(token) }, FILE_TRANSFER_TIMEOUT_MS)
-  ).blob();
+  return downloadBlob(url, token);
 }
 
 /** The address of the live connection on the same host. */

@@ -153,7 +153,7 @@ const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 33] = [
 ];
 
 /// The requests that gateways send to the desk.
-const DESK_CALL_AUDITS: [(&str, AuditRequirement); 16] = [
+const DESK_CALL_AUDITS: [(&str, AuditRequirement); 17] = [
     ("find_site_by_widget_key", NOT_LOGGED_NO_EFFECT),
     ("find_site_config", NOT_LOGGED_NO_EFFECT),
     ("list_site_configs", NOT_LOGGED_NO_EFFECT),
@@ -167,6 +167,7 @@ const DESK_CALL_AUDITS: [(&str, AuditRequirement); 16] = [
     ("record_audit_entry", NotLogged("accesses the audit log itself")),
     ("read_audit_page", NotLogged("accesses the audit log itself")),
     ("add_attachment_record", NotLogged("the gateway logs the request that needs it")),
+    ("advance_attachment_record", NotLogged("the gateway logs the request that needs it")),
     ("find_attachment_record", NotLogged("the gateway logs the request that needs it")),
     ("list_attachment_records", NotLogged("the gateway logs the request that needs it")),
     ("remove_attachment_records", NotLogged("the gateway logs the request that needs it")),

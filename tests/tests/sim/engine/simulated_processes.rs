@@ -15,8 +15,8 @@ use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_core::time::Timestamp;
 use frontdesk_gateway::{
-    AttachmentBlobs, DirectDeliveryFallbackBus, Gateway, GatewayDeps, GatewaySettings, TokenKey,
-    count_presence_rejoins,
+    AttachmentBlobs, DirectDeliveryFallbackBus, FileChunks, Gateway, GatewayDeps, GatewaySettings,
+    TokenKey, count_presence_rejoins,
 };
 use frontdesk_presence::{
     FounderSettings, GrpcTransport, MemoryDisk, PresenceGroup, PresenceService, PresenceSettings,
@@ -341,16 +341,16 @@ impl AttachmentBlobs for NoAttachmentBlobs {
         &self,
         _: &SiteId,
         _: AttachmentId,
-        _: Bytes,
+        _: FileChunks<'_>,
     ) -> std::result::Result<(), ApiError> {
         Err(ApiError::Unimplemented(String::new()))
     }
 
-    async fn read_file(
+    async fn open_file(
         &self,
         _: &SiteId,
         _: AttachmentId,
-    ) -> std::result::Result<Option<Bytes>, ApiError> {
+    ) -> std::result::Result<Option<FileChunks<'static>>, ApiError> {
         Ok(None)
     }
 

@@ -4,6 +4,7 @@ use super::{DeskSubject, HARD_TO_ENCODE_TEXTS, add_sites, sample_attachment_reco
 use crate::desk::{AttachmentListQuery, DeskStoreError};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::site::AttachmentRecord;
+use frontdesk_core::site::AttachmentState::{Discarded, Pending, Sent, Uploaded};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 
@@ -94,4 +95,55 @@ pub async fn attachment_records_are_listed_and_removed(subject: &mut dyn DeskSub
     assert_eq!(desk.remove_attachment_records(&site, &[first.id]).await, Ok(()));
     assert_eq!(desk.list_attachment_records(&site, in_conversation).await, Ok(vec![]));
     assert_eq!(desk.find_attachment_record(&site, second.id).await, Ok(Some(second)));
+}
+
+/// A file is either sent or discarded, never both.
+pub async fn attachment_record_advances_only_from_expected_state(subject: &mut dyn DeskSubject) {
+    let desk = subject.desk_store();
+    add_sites(&*desk, &["one", "two"]).await;
+    let in_state = |state| AttachmentRecord { state, ..sample_attachment_record("one", 1) };
+    let missing = Err(DeskStoreError::Missing("attachment"));
+    assert_eq!(desk.advance_attachment_record(in_state(Uploaded), Pending).await, missing);
+    let pending = AttachmentRecord {
+        file_name: String::new(),
+        media_type: String::new(),
+        size_bytes: 0,
+        created_at: Timestamp::ZERO,
+        ..in_state(Pending)
+    };
+    assert_eq!(desk.add_attachment_record(pending.clone()).await, Ok(()));
+    let of_other_site = AttachmentRecord { site: site_id("two"), ..in_state(Uploaded) };
+    assert_eq!(desk.advance_attachment_record(of_other_site, Pending).await, missing);
+    assert_eq!(desk.advance_attachment_record(in_state(Sent), Uploaded).await, missing);
+    for (previous, next) in [(Pending, Uploaded), (Uploaded, Sent), (Uploaded, Sent)] {
+        assert_eq!(desk.advance_attachment_record(in_state(next), previous).await, Ok(()));
+    }
+    assert_eq!(desk.advance_attachment_record(in_state(Discarded), Uploaded).await, missing);
+    let found = desk.find_attachment_record(&pending.site, pending.id).await;
+    assert_eq!(found, Ok(Some(in_state(Sent))));
+}
+
+/// Pending uploads are not among the files of a conversation, and sent files are not unsent.
+pub async fn attachment_lists_depend_on_state(subject: &mut dyn DeskSubject) {
+    let desk = subject.desk_store();
+    add_sites(&*desk, &["one", "two"]).await;
+    let conversation = ConversationId::from_uuid(Uuid::from_u128(7));
+    for (n, state) in (1_u64..).zip([Pending, Sent, Uploaded, Discarded]) {
+        let created_at = Timestamp::from_millis(n);
+        let sample = sample_attachment_record("one", n.into());
+        let record = AttachmentRecord { conversation, created_at, state, ..sample };
+        assert_eq!(desk.add_attachment_record(record).await, Ok(()));
+    }
+    let unsent_before =
+        |millis, limit| AttachmentListQuery::UnsentBefore(Timestamp::from_millis(millis), limit);
+    for (site, query, expected) in [
+        ("one", AttachmentListQuery::InConversation(conversation), vec![Sent, Uploaded, Discarded]),
+        ("one", unsent_before(9, 9), vec![Pending, Uploaded, Discarded]),
+        ("one", unsent_before(4, 9), vec![Pending, Uploaded]),
+        ("one", unsent_before(9, 1), vec![Pending]),
+        ("two", unsent_before(9, 9), vec![]),
+    ] {
+        let found = desk.list_attachment_records(&site_id(site), query).await.expect("listed");
+        assert_eq!(found.iter().map(|record| record.state).collect::<Vec<_>>(), expected);
+    }
 }

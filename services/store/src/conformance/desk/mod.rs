@@ -22,7 +22,9 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::{AgentAccount, AttachmentRecord, QueueConfig, SiteConfig};
+use frontdesk_core::site::{
+    AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
+};
 use frontdesk_core::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -69,6 +71,8 @@ macro_rules! desk_conformance {
             attachment_records_are_visible_only_in_their_site,
             all_attachment_record_fields_survive_crash,
             attachment_records_are_listed_and_removed,
+            attachment_record_advances_only_from_expected_state,
+            attachment_lists_depend_on_state,
             repeated_audit_entry_is_stored_once,
             audit_entries_are_paged_newest_first,
             audit_entries_are_filtered_by_each_condition,
@@ -167,6 +171,7 @@ fn sample_attachment_record(site: &str, n: u128) -> AttachmentRecord {
         media_type: "application/pdf".into(),
         size_bytes: 1_234,
         created_at: Timestamp::from_millis(1_700_000_000_123),
+        state: AttachmentState::Sent,
     }
 }
 

@@ -2,55 +2,46 @@
 //! them. Large installations use an object store instead (`s3`), and can still read the older files
 //! from here.
 //!
-//! A file is written in one transaction on a connection of its own. An upload that is interrupted
-//! at any point leaves nothing behind.
+//! Each piece is a statement of its own, so a slow upload holds no connection and no transaction.
 
 #[cfg(test)]
 mod tests;
 
-use super::connection_pool::{PostgresConnection, PostgresPool};
-use super::connection_target::ConnectionTarget;
+use super::connection_pool::PostgresPool;
 use super::error::{PostgresOpenError, StatementError};
 use super::schema_migration::migrate_schema;
 use super::settings::PostgresSettings;
-use crate::attachments::{AttachmentBody, AttachmentError, AttachmentStore};
+use crate::attachments::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::stream::{BoxStream, StreamExt as _, try_unfold};
 use std::io;
-use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::timeout;
-use uuid::Uuid;
 
-/// Shared by all downloads.
+/// Shared by all downloads and removals.
 const DOWNLOAD_CONNECTIONS: u8 = 2;
-/// Uploads at the same time. Each has a connection of its own.
-const MAX_CONCURRENT_UPLOADS: usize = 4;
-/// Bytes of a piece. A download holds no more than this in memory.
+/// Shared by all uploads. Downloads thus never wait for a commit of theirs.
+const UPLOAD_CONNECTIONS: u8 = 4;
+/// Bytes of a piece. An upload or a download holds one piece in memory.
 const PIECE_BYTES: usize = 256 * 1024;
 
-const BEGIN_TRANSACTION: &str = "BEGIN ISOLATION LEVEL READ COMMITTED";
-const INSERT_PIECE: &str = "INSERT INTO attachment_bytes (id, site, body, piece, bytes)
-    VALUES ($1, $2, $3, $4, $5)";
-const UPSERT_FILE: &str = "INSERT INTO attachment_files (id, site, body, size)
-    VALUES ($1, $2, $3, $4)
-    ON CONFLICT (id, site) DO UPDATE SET body = excluded.body, size = excluded.size";
-/// Sees everything that others had committed before `UPSERT_FILE` locked the file's row.
-const DELETE_OTHER_BODIES: &str =
-    "DELETE FROM attachment_bytes WHERE id = $1 AND site = $2 AND body <> $3";
-const COMMIT_TRANSACTION: &str = "COMMIT";
-const SELECT_FILE: &str = "SELECT body, size FROM attachment_files WHERE id = $1 AND site = $2";
-const SELECT_PIECE: &str = "SELECT bytes FROM attachment_bytes
-    WHERE id = $1 AND site = $2 AND body = $3 AND piece = $4";
-const DELETE_FILE: &str = "DELETE FROM attachment_files WHERE id = $1 AND site = $2";
+const INSERT_PIECE: &str =
+    "INSERT INTO attachment_bytes (id, site, piece, bytes) VALUES ($1, $2, $3, $4)";
+/// Inserts nothing if a removal has deleted pieces during the upload.
+const INSERT_FILE_IF_COMPLETE: &str = "INSERT INTO attachment_files (id, site, size)
+    SELECT $1::uuid, $2::text, coalesce(sum(octet_length(bytes)), 0)
+    FROM attachment_bytes WHERE id = $1 AND site = $2 HAVING count(*) = $3
+    RETURNING size";
+const SELECT_FILE: &str = "SELECT size FROM attachment_files WHERE id = $1 AND site = $2";
+const SELECT_PIECE: &str =
+    "SELECT bytes FROM attachment_bytes WHERE id = $1 AND site = $2 AND piece = $3";
+const DELETE_FILE: &str = "WITH file AS (DELETE FROM attachment_files WHERE id = $1 AND site = $2)
+    DELETE FROM attachment_bytes WHERE id = $1 AND site = $2";
 
 /// Any number of processes may use the same database.
 pub struct PostgresAttachments {
-    settings: PostgresSettings,
-    connection_target: ConnectionTarget,
     download_pool: PostgresPool,
-    upload_permits: Semaphore,
+    upload_pool: PostgresPool,
 }
 
 impl PostgresAttachments {
@@ -58,38 +49,57 @@ impl PostgresAttachments {
     pub async fn open(settings: &PostgresSettings) -> Result<Self, PostgresOpenError> {
         migrate_schema(settings).await?;
         Ok(Self {
-            settings: settings.clone(),
-            connection_target: settings.connection_target()?,
             download_pool: PostgresPool::new(settings, DOWNLOAD_CONNECTIONS)?,
-            upload_permits: Semaphore::new(MAX_CONCURRENT_UPLOADS),
+            upload_pool: PostgresPool::new(settings, UPLOAD_CONNECTIONS)?,
         })
-    }
-
-    async fn acquire_upload_permit(&self) -> io::Result<SemaphorePermit<'_>> {
-        match timeout(self.settings.answer_timeout(), self.upload_permits.acquire()).await {
-            Ok(permit) => permit.map_err(io::Error::other),
-            Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, "too many uploads at once")),
-        }
     }
 }
 
-/// After a failure the connection must be dropped, because it is still in a transaction.
-async fn write_file(
-    connection: &PostgresConnection,
-    site: &SiteId,
+/// An upload between two pieces.
+struct AttachmentUpload<'a> {
+    pool: &'a PostgresPool,
+    site: &'a SiteId,
     id: AttachmentId,
-    bytes: &[u8],
-) -> Result<(), StatementError> {
-    let (site, id, body_id) = (site.as_str(), id.as_uuid(), Uuid::now_v7());
-    connection.query_rows(BEGIN_TRANSACTION, &[]).await?;
-    for (piece_number, piece) in (0_i32..).zip(bytes.chunks(PIECE_BYTES)) {
-        connection.query_rows(INSERT_PIECE, &[&id, &site, &body_id, &piece_number, &piece]).await?;
+    next_piece: i32,
+    /// The bytes of the next piece that have arrived.
+    piece: Vec<u8>,
+}
+
+impl AttachmentUpload<'_> {
+    async fn write_chunk(&mut self, mut chunk: &[u8]) -> io::Result<()> {
+        while !chunk.is_empty() {
+            let (fitting, rest) = chunk.split_at(chunk.len().min(PIECE_BYTES - self.piece.len()));
+            self.piece.extend_from_slice(fitting);
+            if self.piece.len() == PIECE_BYTES {
+                self.insert_piece().await?;
+            }
+            chunk = rest;
+        }
+        Ok(())
     }
-    let size = i64::try_from(bytes.len()).unwrap_or(i64::MAX);
-    connection.query_rows(UPSERT_FILE, &[&id, &site, &body_id, &size]).await?;
-    connection.query_rows(DELETE_OTHER_BODIES, &[&id, &site, &body_id]).await?;
-    connection.query_rows(COMMIT_TRANSACTION, &[]).await?;
-    Ok(())
+
+    async fn insert_piece(&mut self) -> io::Result<()> {
+        let (site, id) = (self.site.as_str(), self.id.as_uuid());
+        let inserted =
+            self.pool.query_rows(INSERT_PIECE, &[&id, &site, &self.next_piece, &self.piece]).await;
+        inserted.map_err(statement_error_to_io_error)?;
+        self.next_piece += 1;
+        self.piece.clear();
+        Ok(())
+    }
+
+    async fn complete_file(mut self) -> io::Result<()> {
+        if !self.piece.is_empty() {
+            self.insert_piece().await?;
+        }
+        let (site, id, pieces) =
+            (self.site.as_str(), self.id.as_uuid(), i64::from(self.next_piece));
+        let inserted = self.pool.query_row(INSERT_FILE_IF_COMPLETE, &[&id, &site, &pieces]).await;
+        match inserted.map_err(statement_error_to_io_error)? {
+            Some(_) => Ok(()),
+            None => Err(io::Error::other("the file was removed during its upload")),
+        }
+    }
 }
 
 fn statement_error_to_io_error(failure: StatementError) -> io::Error {
@@ -101,7 +111,6 @@ struct AttachmentDownload {
     pool: PostgresPool,
     site: SiteId,
     id: AttachmentId,
-    body_id: Uuid,
     next_piece: i32,
     /// Bytes that have not been read yet.
     remaining_bytes: u64,
@@ -113,10 +122,9 @@ impl AttachmentDownload {
             return Ok(None);
         }
         let (site, id) = (self.site.as_str(), self.id.as_uuid());
-        let found =
-            self.pool.query_row(SELECT_PIECE, &[&id, &site, &self.body_id, &self.next_piece]).await;
+        let found = self.pool.query_row(SELECT_PIECE, &[&id, &site, &self.next_piece]).await;
         let Some(row) = found.map_err(statement_error_to_io_error)? else {
-            // The file was removed or replaced meanwhile.
+            // The file was removed meanwhile.
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof));
         };
         let bytes = Bytes::copy_from_slice(row.get(0));
@@ -140,14 +148,14 @@ impl AttachmentStore for PostgresAttachments {
         &self,
         site: &SiteId,
         id: AttachmentId,
-        bytes: Bytes,
+        mut content: IncomingFile<'_>,
     ) -> Result<(), AttachmentError> {
-        let _permit = self.acquire_upload_permit().await?;
-        let connection = PostgresConnection::connect(&self.connection_target, &self.settings)
-            .await
-            .map_err(io::Error::other)?;
-        write_file(&connection, site, id, &bytes).await.map_err(statement_error_to_io_error)?;
-        Ok(())
+        let pool = &self.upload_pool;
+        let mut upload = AttachmentUpload { pool, site, id, next_piece: 0, piece: Vec::new() };
+        while let Some(chunk) = content.next_chunk().await? {
+            upload.write_chunk(&chunk).await?;
+        }
+        Ok(upload.complete_file().await?)
     }
 
     async fn open_file(
@@ -158,16 +166,10 @@ impl AttachmentStore for PostgresAttachments {
         let found =
             self.download_pool.query_row(SELECT_FILE, &[&id.as_uuid(), &site.as_str()]).await;
         let Some(row) = found.map_err(statement_error_to_io_error)? else { return Ok(None) };
-        let (body_id, size_bytes) = (row.get(0), row.get::<_, i64>(1).cast_unsigned());
+        let size_bytes = row.get::<_, i64>(0).cast_unsigned();
         let (pool, site) = (self.download_pool.clone(), site.clone());
-        let download = AttachmentDownload {
-            pool,
-            site,
-            id,
-            body_id,
-            next_piece: 0,
-            remaining_bytes: size_bytes,
-        };
+        let download =
+            AttachmentDownload { pool, site, id, next_piece: 0, remaining_bytes: size_bytes };
         Ok(Some(AttachmentBody { size_bytes, chunks: download.into_piece_stream() }))
     }
 

@@ -12,12 +12,12 @@ use super::error::{PostgresOpenError, StatementError};
 use super::schema_migration::migrate_schema;
 use super::settings::PostgresSettings;
 use crate::desk::{AttachmentListQuery, DeskStore, DeskStoreError, Versioned};
-use crate::sql_common::role_name;
+use crate::sql_common::{attachment_state_name, role_name};
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
 use frontdesk_core::oidc_identity::OidcIdentity;
-use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
+use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use std::collections::BTreeMap;
 use tokio_postgres::Row;
 use uuid::Uuid;
@@ -52,17 +52,25 @@ const INCREMENT_GENERATION: &str = "UPDATE accounts SET generation = generation 
 const SELECT_GENERATIONS: &str = "SELECT id, generation FROM accounts
     WHERE site = $1 AND generation > 0";
 const INSERT_ATTACHMENT: &str = "INSERT INTO attachments
-    (id, site, conversation, name, media_type, size, created_at)
-    VALUES ($1, $2, $3, $4, $5, $6, $7)";
+    (id, site, conversation, name, media_type, size, created_at, state)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8)";
+const ADVANCE_ATTACHMENT: &str = "UPDATE attachments
+    SET name = $3, media_type = $4, size = $5, created_at = $6, state = $7
+    WHERE id = $1 AND site = $2 AND state IN ($7, $8) RETURNING id";
 const SELECT_ATTACHMENT_BY_ID: &str =
-    "SELECT id, site, conversation, name, media_type, size, created_at
+    "SELECT id, site, conversation, name, media_type, size, created_at, state
     FROM attachments WHERE site = $1 AND id = $2";
 const SELECT_ATTACHMENTS_BY_CONVERSATION: &str =
-    "SELECT id, site, conversation, name, media_type, size, created_at
-    FROM attachments WHERE site = $1 AND conversation = $2 ORDER BY created_at, id";
+    "SELECT id, site, conversation, name, media_type, size, created_at, state
+    FROM attachments WHERE site = $1 AND conversation = $2 AND state <> 'pending'
+    ORDER BY created_at, id";
 const SELECT_ATTACHMENTS_BEFORE: &str =
-    "SELECT id, site, conversation, name, media_type, size, created_at
+    "SELECT id, site, conversation, name, media_type, size, created_at, state
     FROM attachments WHERE site = $1 AND created_at < $2 ORDER BY created_at, id LIMIT $3";
+const SELECT_UNSENT_ATTACHMENTS_BEFORE: &str =
+    "SELECT id, site, conversation, name, media_type, size, created_at, state
+    FROM attachments WHERE site = $1 AND created_at < $2 AND state <> 'sent'
+    ORDER BY created_at, id LIMIT $3";
 const DELETE_ATTACHMENTS: &str = "DELETE FROM attachments WHERE site = $1 AND id = ANY($2)";
 
 /// Any number of processes may use the same database.
@@ -351,6 +359,7 @@ impl DeskStore for PostgresDesk {
             &attachment.media_type,
             &i64::from(attachment.size_bytes),
             &attachment.created_at.as_millis().cast_signed(),
+            &attachment_state_name(attachment.state),
         ];
         match self.pool.query_rows(INSERT_ATTACHMENT, params).await {
             Ok(_) => Ok(()),
@@ -361,6 +370,25 @@ impl DeskStore for PostgresDesk {
             }
             Err(failure) => Err(map_constraint_violation(failure, "attachment id")),
         }
+    }
+
+    async fn advance_attachment_record(
+        &self,
+        attachment: AttachmentRecord,
+        previous_state: AttachmentState,
+    ) -> Result<(), DeskStoreError> {
+        let params: QueryParams<'_> = &[
+            &attachment.id.as_uuid(),
+            &attachment.site.as_str(),
+            &attachment.file_name,
+            &attachment.media_type,
+            &i64::from(attachment.size_bytes),
+            &attachment.created_at.as_millis().cast_signed(),
+            &attachment_state_name(attachment.state),
+            &attachment_state_name(previous_state),
+        ];
+        let changed = self.query_row(ADVANCE_ATTACHMENT, params).await?;
+        changed.map(drop).ok_or(DeskStoreError::Missing("attachment"))
     }
 
     async fn find_attachment_record(
@@ -391,6 +419,11 @@ impl DeskStore for PostgresDesk {
                 let before_ms = before.as_millis().cast_signed();
                 self.query_rows(SELECT_ATTACHMENTS_BEFORE, &[&site, &before_ms, &i64::from(limit)])
                     .await?
+            }
+            AttachmentListQuery::UnsentBefore(before, limit) => {
+                let params: QueryParams<'_> =
+                    &[&site, &before.as_millis().cast_signed(), &i64::from(limit)];
+                self.query_rows(SELECT_UNSENT_ATTACHMENTS_BEFORE, params).await?
             }
         };
         found.iter().map(row_decoding::attachment_from_row).collect()

@@ -1,7 +1,7 @@
 //! Reads rows of the desk's tables. Each function names the columns that a row must begin with.
 
 use crate::desk::{DeskStoreError, Versioned};
-use crate::sql_common::role_from_name;
+use crate::sql_common::{attachment_state_from_name, role_from_name};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
 use frontdesk_core::time::Timestamp;
@@ -39,7 +39,7 @@ pub(super) fn token_generation_from_row(row: &Row, column: usize) -> Result<u32,
     u32::try_from(row.get::<_, i64>(column)).map_err(damaged_error)
 }
 
-/// Columns: `id, site, conversation, name, media_type, size, created_at`.
+/// Columns: `id, site, conversation, name, media_type, size, created_at, state`.
 pub(super) fn attachment_from_row(row: &Row) -> Result<AttachmentRecord, DeskStoreError> {
     Ok(AttachmentRecord {
         id: AttachmentId::from_uuid(row.get(0)),
@@ -49,5 +49,6 @@ pub(super) fn attachment_from_row(row: &Row) -> Result<AttachmentRecord, DeskSto
         media_type: row.get(4),
         size_bytes: u32::try_from(row.get::<_, i64>(5)).map_err(damaged_error)?,
         created_at: Timestamp::from_millis(row.get::<_, i64>(6).cast_unsigned()),
+        state: attachment_state_from_name(row.get(7)),
     })
 }

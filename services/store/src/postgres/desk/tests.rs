@@ -13,7 +13,7 @@ use frontdesk_core::ids::{AgentId, AttachmentId, AuditId, ConversationId};
 use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
+use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
@@ -110,6 +110,7 @@ fn sample_attachment(n: u128) -> AttachmentRecord {
         media_type: String::new(),
         size_bytes: 0,
         created_at: Timestamp::ZERO,
+        state: AttachmentState::Sent,
     }
 }
 

@@ -34,7 +34,7 @@ impl BackupFixture {
         let attachments = LocalAttachments::open(folder.path().join("attachments")).unwrap();
         let file = AttachmentId::from_uuid(Uuid::from_u128(9));
         attachments
-            .store_file(&"demo".parse().unwrap(), file, Bytes::from_static(b"file"))
+            .store_file(&"demo".parse().unwrap(), file, Bytes::from_static(b"file").into())
             .await
             .unwrap();
         Self { journal, _desk: SqliteDesk::open(&folder).unwrap(), temp }

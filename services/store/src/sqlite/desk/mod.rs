@@ -20,7 +20,7 @@ use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
 use frontdesk_core::oidc_identity::OidcIdentity;
-use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
+use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use rusqlite::Connection;
 use rusqlite::ffi::{
     SQLITE_CONSTRAINT_FOREIGNKEY, SQLITE_CONSTRAINT_PRIMARYKEY, SQLITE_CONSTRAINT_UNIQUE,
@@ -283,6 +283,17 @@ impl DeskStore for SqliteDesk {
     ) -> Result<(), DeskStoreError> {
         self.run_change_on_thread(move |connection| {
             attachments::add_attachment_record(connection, &attachment)
+        })
+        .await
+    }
+
+    async fn advance_attachment_record(
+        &self,
+        attachment: AttachmentRecord,
+        previous_state: AttachmentState,
+    ) -> Result<(), DeskStoreError> {
+        self.run_change_on_thread(move |connection| {
+            attachments::advance_attachment_record(connection, &attachment, previous_state)
         })
         .await
     }

@@ -54,10 +54,12 @@ CREATE TABLE attachments (
     name TEXT NOT NULL,
     media_type TEXT NOT NULL,
     size INTEGER NOT NULL,
-    created_at INTEGER NOT NULL
+    created_at INTEGER NOT NULL,
+    state TEXT NOT NULL CHECK (state IN ('pending', 'uploaded', 'sent', 'discarded'))
 ) WITHOUT ROWID;
 
 CREATE INDEX attachments_of_conversation ON attachments (conversation);
+CREATE INDEX unsent_attachments ON attachments (site, created_at, id) WHERE state <> 'sent';
 
 CREATE TABLE audit (
     id BLOB PRIMARY KEY,

@@ -65,7 +65,7 @@ async fn failed_removal_of_attachment_records_can_be_repeated() {
     let insert_record = format!(
         "INSERT INTO sites VALUES ('one', 1, '', '');
         INSERT INTO attachments
-            VALUES (zeroblob(16), 'one', zeroblob(16), '{FILE_NAME}', '', 1, 1)"
+            VALUES (zeroblob(16), 'one', zeroblob(16), '{FILE_NAME}', '', 1, 1, 'sent')"
     );
     subject.execute_sql(&insert_record).await.unwrap();
     let site: SiteId = "one".parse().unwrap();
