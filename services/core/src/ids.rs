@@ -206,6 +206,9 @@ impl FromStr for ClientMsgId {
             "is empty"
         } else if s.len() > Self::MAX_BYTES {
             "is longer than 64 bytes"
+        } else if s.contains(char::is_control) {
+            // PostgreSQL cannot store U+0000 in a text column.
+            "contains a control character"
         } else {
             return Ok(Self(Arc::from(s)));
         };
@@ -294,6 +297,14 @@ mod tests {
         let longest = "x".repeat(ClientMsgId::MAX_BYTES);
         assert!(read("m1").is_ok() && read(&longest).is_ok());
         assert!(read("").is_err() && read(&format!("{longest}x")).is_err());
+    }
+
+    #[test]
+    fn message_ids_with_control_characters_are_refused() {
+        for id in ["a\0b", "a\n", "\u{7f}", "\u{85}"] {
+            assert!(id.parse::<ClientMsgId>().is_err(), "{id:?}");
+        }
+        assert!("ä 1/😀".parse::<ClientMsgId>().is_ok());
     }
 
     #[test]

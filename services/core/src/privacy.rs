@@ -1,6 +1,7 @@
 //! How long a site keeps data of its visitors, and the text to which visitors agree.
 
-use crate::conversation::{ConversationPhase, ConversationSummary, LocalizedText};
+use crate::conversation::{ConversationPhase, ConversationSummary, ErasedReason, LocalizedText};
+use crate::ids::{ConversationId, Seq, SiteId};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -37,8 +38,28 @@ pub struct ConsentText {
     pub link: Arc<str>,
 }
 
+/// A conversation whose erasure has been decided but is not finished. The journal stores it, so
+/// that the erasure continues after a failure or a crash.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingErasure {
+    pub conversation: ConversationId,
+    pub site: SiteId,
+    pub reason: ErasedReason,
+    /// The stored events up to this one have lost their content.
+    pub erased_up_to: Seq,
+}
+
+impl PendingErasure {
+    /// An erasure that has not begun.
+    pub fn of_conversation(summary: &ConversationSummary, reason: ErasedReason) -> Self {
+        let (conversation, site) = (summary.id, summary.site.clone());
+        Self { conversation, site, reason, erased_up_to: Seq::ZERO }
+    }
+}
+
 /// Where the bytes of erased data may still be, although nothing reads them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ErasedDataRemnants {
     /// In no file.
     None,

@@ -6,17 +6,18 @@ use bytes::Bytes;
 use frontdesk_core::conversation::{
     Command, CommandOutcome, ContactDetails, Conversation, ConversationSummary, Event, StartRequest,
 };
-use frontdesk_core::ids::{ConversationId, NodeId, SiteId, VisitorId};
+use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::statistics::RecordBuilder;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::encode_event;
+use frontdesk_proto::convert::event_to_proto;
 use frontdesk_rpc::{
     ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner,
-    ConversationPageStart, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, Sessions, StatisticsRecordPage,
+    ConversationPageStart, ConversationSummaryPage, EventPage, EventPageQuery, GatewayAttachReply,
+    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use uuid::Uuid;
@@ -35,6 +36,9 @@ impl Clock for TestClock {
 pub(crate) struct FakeSessions {
     pub(crate) clock: Arc<TestClock>,
     conversations: Mutex<BTreeMap<ConversationId, (Conversation, Vec<Event>)>>,
+    pub(crate) pending_erasures: Mutex<BTreeMap<ConversationId, PendingErasure>>,
+    /// Conversations whose events cannot be erased.
+    pub(crate) damaged_conversations: Mutex<BTreeSet<ConversationId>>,
 }
 
 impl FakeSessions {
@@ -136,16 +140,8 @@ impl ConversationOwner for FakeSessions {
 
     async fn detach_gateway(&self, _: &NodeId, _: ConversationId) {}
 
-    async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
-        let events = self.conversation_events(query.conversation);
-        let page = |event: &Event| EventPageEntry {
-            seq: event.seq,
-            previous_seq: event.previous_visible_seq(Audience::Internal),
-            encoded_event: encode_event(event),
-        };
-        let events =
-            events.iter().filter(|event| event.seq > query.exclusive_start).map(page).collect();
-        Ok(EventPage { events, has_more: false })
+    async fn read_event_page(&self, _: EventPageQuery) -> Result<EventPage, ApiError> {
+        Err(ApiError::Unimplemented("read_event_page".into()))
     }
 
     fn send_hint_to_gateways(&self, _: ConversationId, _: bool, _: Bytes) {}
@@ -173,6 +169,76 @@ impl Sessions for FakeSessions {
         };
         found.truncate(limit as usize);
         Ok(found)
+    }
+
+    async fn list_changed_conversation_summaries(
+        &self,
+        _: Option<SiteId>,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<ConversationSummaryPage, ApiError> {
+        let mut summaries = self.conversations_changed_since(from);
+        summaries.truncate(limit.min(2) as usize);
+        let next_page = summaries.last().map(|summary| ConversationPageStart {
+            changed_since: summary.last_event_at,
+            after_id: Some(summary.id),
+        });
+        Ok(ConversationSummaryPage { summaries, next_page })
+    }
+
+    /// Returns one event at a time.
+    async fn scan_event_page(
+        &self,
+        id: ConversationId,
+        _: Audience,
+        after: Seq,
+    ) -> Result<ScannedEventPage, ApiError> {
+        let next = self.conversation_events(id).into_iter().find(|event| event.seq > after);
+        let events = next.iter().map(event_to_proto).collect();
+        Ok(ScannedEventPage { events, next_page: next.map(|event| event.seq) })
+    }
+
+    async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {
+        let mut pending = self.pending_erasures.lock().unwrap();
+        for erasure in erasures {
+            pending.entry(erasure.conversation).or_insert(erasure);
+        }
+        Ok(())
+    }
+
+    async fn list_pending_erasures(
+        &self,
+        after: Option<ConversationId>,
+        limit: u32,
+    ) -> Result<Vec<PendingErasure>, ApiError> {
+        let pending = self.pending_erasures.lock().unwrap();
+        let later = pending.values().filter(|erasure| Some(erasure.conversation) > after);
+        Ok(later.take(limit as usize).cloned().collect())
+    }
+
+    /// Erases one event at a time.
+    async fn erase_next_events(
+        &self,
+        id: ConversationId,
+        after: Seq,
+    ) -> Result<Option<Seq>, ApiError> {
+        if self.damaged_conversations.lock().unwrap().contains(&id) {
+            return Err(ApiError::Internal("damaged".into()));
+        }
+        let mut conversations = self.conversations.lock().unwrap();
+        let events = &mut conversations.get_mut(&id).unwrap().1;
+        Ok(events.get_mut(after.get() as usize).map(|event| {
+            *event = event.clone().with_content_erased();
+            event.seq
+        }))
+    }
+
+    async fn finish_erasures(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, ApiError> {
+        self.pending_erasures.lock().unwrap().retain(|id, _| !conversations.contains(id));
+        Ok(ErasedDataRemnants::None)
     }
 
     /// Returns two at a time, so that there are several pages.

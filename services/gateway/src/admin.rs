@@ -5,8 +5,10 @@ use crate::audit;
 use crate::auth;
 use crate::connection_table::ConnectionCredentials;
 use crate::conversation_follower::{load_history_page, start_conversation_follower};
+use crate::expensive_queries::begin_expensive_query;
 use crate::file_transfers::DownloadPlace;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
 use crate::recorded_arrivals::stream_recorded_conversations;
 use crate::request_handlers::common::{history_event_to_push, resolve_page_limit};
@@ -73,6 +75,15 @@ impl GrpcAdminService {
             UserRole::Supervisor => Ok(caller),
             _ => Err(Status::permission_denied("only a supervisor may do this")),
         }
+    }
+
+    async fn authenticate_and_begin_expensive_query<T>(
+        &self,
+        request: &Request<T>,
+    ) -> Result<(Principal, LimitPermit), Status> {
+        let principal = self.authenticate_supervisor(request).await?;
+        let permit = begin_expensive_query(&self.shared, &principal, peer_of_request(request));
+        Ok((principal, permit.map_err(|e| error_to_client_grpc_status(&e))?))
     }
 
     /// Records in the audit log that the caller reads a conversation, then returns it.
@@ -299,7 +310,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::GetStatisticsRequest>,
     ) -> Result<Response<v1::GetStatisticsResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let (principal, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
         let report = self
             .shared
             .deps
@@ -313,7 +324,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ListAuditEntriesRequest>,
     ) -> Result<Response<v1::ListAuditEntriesResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let (principal, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
         let answer =
             audit::list_audit_entries(&self.shared, &principal, request.into_inner()).await;
         answer.map(Response::new).map_err(|e| error_to_client_grpc_status(&e))
@@ -323,7 +334,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ListRecordedArrivalsRequest>,
     ) -> Result<Response<Self::ListRecordedArrivalsStream>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let (principal, permit) = self.authenticate_and_begin_expensive_query(&request).await?;
         let v1::ListRecordedArrivalsRequest { from, to } = request.get_ref();
         let (action, details) = (AuditAction::READ_ARRIVALS, json!({ "from": from, "to": to }));
         audit::record_principal_action_if_supervisor(
@@ -342,7 +353,7 @@ impl AdminService for GrpcAdminService {
         tasks::spawn_tracked(
             &self.shared.tasks,
             "gateway.recorded_arrivals",
-            stream_recorded_conversations(shared, principal, request.into_inner(), pages),
+            stream_recorded_conversations(shared, principal, request.into_inner(), pages, permit),
         );
         Ok(Response::new(ReceiverStream::new(stream)))
     }
@@ -394,7 +405,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::EraseVisitorRequest>,
     ) -> Result<Response<v1::EraseVisitorResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let (principal, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
         let author = audit::audit_author(&self.shared, &principal, peer_of_request(&request));
         let v1::EraseVisitorRequest { visitor, dry_run } = request.into_inner();
         let author = author.filter(|_| !dry_run);

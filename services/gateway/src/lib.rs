@@ -22,6 +22,7 @@ mod deps;
 mod direct_delivery;
 mod dispatch;
 mod drain;
+mod expensive_queries;
 mod file_transfers;
 mod following;
 mod frame_queue;

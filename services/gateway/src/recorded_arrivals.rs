@@ -1,6 +1,7 @@
 //! Streams recorded conversations to a supervisor, page by page as `desk` reads them.
 
 use crate::gateway_state::GatewayState;
+use crate::limiter::LimitPermit;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::v1;
@@ -22,6 +23,7 @@ pub(crate) async fn stream_recorded_conversations(
     principal: Principal,
     request: v1::ListRecordedArrivalsRequest,
     pages: RecordedConversationPageSender,
+    _query_permit: LimitPermit,
 ) {
     let result = tokio::select! {
         result = send_recorded_conversation_pages(&shared, &principal, &request, &pages) => result,

@@ -1,16 +1,18 @@
 //! Streams all stored data of a visitor to a supervisor.
 
 use crate::audit;
+use crate::expensive_queries::begin_expensive_query;
 use crate::file_transfers::open_attachment;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::peer_address::PeerAddress;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord, read_all_events};
+use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord};
 use frontdesk_telemetry::tasks;
 use futures::TryStreamExt as _;
 use serde_json::json;
@@ -31,6 +33,7 @@ pub(crate) async fn export_visitor(
     visitor: &str,
     pages: ExportPageSender,
 ) -> Result<(), ApiError> {
+    let permit = begin_expensive_query(shared, principal, peer)?;
     let found =
         shared.deps.visitor_data.find_visitor_conversations(&principal.site, visitor).await?;
     for (visitor, conversations) in &found {
@@ -48,6 +51,7 @@ pub(crate) async fn export_visitor(
     let (state, stopping) = (shared.clone(), shared.stopping.clone());
     // The task ends when the caller disconnects or the gateway stops.
     tasks::spawn_tracked(&shared.tasks, "gateway.export", async move {
+        let _permit = permit;
         let send_all = async {
             for summary in found.into_values().flatten() {
                 if let Err(error) = send_conversation_pages(&state, &summary, &pages).await {
@@ -82,15 +86,14 @@ async fn send_conversation_pages(
         ..summary_to_conversation_state(summary, Audience::Internal)
     };
     send(v1::ExportVisitorPage { conversation: Some(state), ..Default::default() }).await?;
-    let as_visitor = Principal {
-        site: summary.site.clone(),
-        role: UserRole::Visitor,
-        id: summary.visitor.id,
-        name: summary.visitor.name.clone(),
-    };
-    let events = read_all_events(&*shared.deps.sessions, summary.id, Some(as_visitor)).await?;
-    for page in events.chunks(EVENTS_PER_PAGE) {
-        send(v1::ExportVisitorPage { events: page.to_vec(), ..Default::default() }).await?;
+    let mut next_page = Some(Seq::ZERO);
+    while let Some(after) = next_page {
+        let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Public, after);
+        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        for events in page.events.chunks(EVENTS_PER_PAGE) {
+            send(v1::ExportVisitorPage { events: events.to_vec(), ..Default::default() }).await?;
+        }
+        next_page = page.next_page;
     }
     let filter = AttachmentFilter::InConversation(summary.id);
     let files = shared.deps.desk.list_attachment_records(&summary.site, filter);
@@ -139,6 +142,7 @@ mod tests {
     use super::*;
     use crate::testing::{GatewayFixture, end_code, test_principal, test_supervisor_id};
     use frontdesk_core::ids::VisitorId;
+    use frontdesk_core::principal::UserRole;
     use frontdesk_rpc::Sessions as _;
     use std::time::Duration;
     use tokio::time::sleep;

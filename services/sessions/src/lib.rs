@@ -7,7 +7,9 @@
 mod actor_map;
 mod change_notifier;
 mod conversation_lists;
+mod erasure;
 mod error;
+mod event_scan;
 mod mailboxes;
 mod metrics;
 mod service;

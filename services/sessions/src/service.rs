@@ -3,6 +3,7 @@
 
 use crate::change_notifier::ChangeNotifier;
 use crate::conversation_lists::list_query_from_filter;
+use crate::erasure::remove_content_from_page;
 use crate::error::SessionsStartError;
 use crate::mailboxes::{PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
@@ -18,14 +19,14 @@ use frontdesk_bus::Bus;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::privacy::ErasedDataRemnants;
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
     ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
-    EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, Sessions,
-    ShardHost, StatisticsRecordPage, with_deadline,
+    EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    ScannedEventPage, Sessions, ShardHost, StatisticsRecordPage, with_deadline,
 };
 use frontdesk_store::journal::{Journal, JournalError, Record, RecordPageQuery};
 use frontdesk_telemetry::{tasks, traces};
@@ -311,7 +312,7 @@ pub(crate) async fn with_journal_timeout<T>(
         .await
 }
 
-fn journal_error_to_api_error(error: JournalError) -> ApiError {
+pub(crate) fn journal_error_to_api_error(error: JournalError) -> ApiError {
     match error {
         JournalError::Damaged(_) => ApiError::Internal(error.to_string()),
         JournalError::Fenced { .. } | JournalError::Unavailable(_) => {
@@ -372,7 +373,7 @@ impl ConversationOwner for SessionsService {
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
         let audience = reader_audience(query.principal.as_ref());
-        self.read_summary(query.conversation, query.principal, false).await?;
+        let summary = self.read_summary(query.conversation, query.principal, false).await?;
         let read = RecordPageQuery {
             conversation: query.conversation,
             audience,
@@ -381,15 +382,12 @@ impl ConversationOwner for SessionsService {
             max_bytes: MAX_PAGE_BYTES,
             backwards: query.backwards,
         };
-        let page = with_journal_timeout(self.journal.read_record_page(read)).await?;
+        let mut page = with_journal_timeout(self.journal.read_record_page(read)).await?;
+        if summary.erased {
+            remove_content_from_page(&mut page).map_err(journal_error_to_api_error)?;
+        }
         let events = page.records.into_iter().map(|r| record_to_page_event(r, audience)).collect();
         Ok(EventPage { events, has_more: page.has_more })
-    }
-
-    async fn scrub_erased_data(&self) -> Result<ErasedDataRemnants, ApiError> {
-        // No time limit: the caller waits until the journal is done, and message senders wait for a
-        // part of it.
-        self.journal.scrub_erased_data().await.map_err(journal_error_to_api_error)
     }
 
     fn send_hint_to_gateways(
@@ -437,5 +435,42 @@ impl Sessions for SessionsService {
         limit: u32,
     ) -> Result<StatisticsRecordPage, ApiError> {
         self.read_statistics_page(site, from, limit).await
+    }
+
+    async fn scan_event_page(
+        &self,
+        conversation: ConversationId,
+        audience: Audience,
+        after: Seq,
+    ) -> Result<ScannedEventPage, ApiError> {
+        self.read_scanned_page(conversation, audience, after).await
+    }
+
+    async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {
+        with_journal_timeout(self.journal.add_pending_erasures(erasures)).await
+    }
+
+    async fn list_pending_erasures(
+        &self,
+        after: Option<ConversationId>,
+        limit: u32,
+    ) -> Result<Vec<PendingErasure>, ApiError> {
+        with_journal_timeout(self.journal.list_pending_erasures(after, limit)).await
+    }
+
+    async fn erase_next_events(
+        &self,
+        conversation: ConversationId,
+        after: Seq,
+    ) -> Result<Option<Seq>, ApiError> {
+        self.run_erasure_step(conversation, after).await
+    }
+
+    async fn finish_erasures(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, ApiError> {
+        // The journal has its own time limit, because it may have to wait for a backup.
+        self.journal.finish_erasures(conversations).await.map_err(journal_error_to_api_error)
     }
 }

@@ -77,7 +77,7 @@ impl SessionsService {
                 max_bytes: MAX_PAGE_BYTES,
                 backwards: false,
             };
-            let page = with_journal_timeout(self.journal.read_record_page(query)).await?;
+            let page = with_journal_timeout(self.journal.scan_record_page(query)).await?;
             for stored in &page.records {
                 match decode_event(&stored.payload, stored.previous_public_seq) {
                     Ok(event) => record_builder.apply_event(&event),

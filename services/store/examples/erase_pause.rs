@@ -1,16 +1,17 @@
 //! Measures how long appends wait while a conversation is erased from a large SQLite journal and
 //! its files are scrubbed.
 //!
-//! `erase_pause [MEGABYTES] [FOLDER]` fills a journal with records of 400 bytes. Then it appends
-//! one record after the other to a conversation while another one is erased. It prints the duration
-//! of the erasure, and of the appends before and during it.
+//! `erase_pause [MEGABYTES] [FOLDER] [LARGE_MEGABYTES]` fills a journal with records of 400 bytes.
+//! Then it appends one record after the other to a conversation while another one is erased: a small
+//! one, or one with `LARGE_MEGABYTES`. It prints the duration of the erasure, and of the appends
+//! before and during it.
 
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::shard::ShardId;
 use frontdesk_store::journal::{
-    Append, AppendOutcome, ConversationErasure, Journal, Record, Snapshot,
+    Append, AppendOutcome, Journal, JournalError, PayloadReplacement, Record,
 };
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use futures::future::join_all;
@@ -25,6 +26,9 @@ const RECORDS_PER_CONVERSATION: u32 = 40;
 const CONCURRENT_CONVERSATIONS: usize = 64;
 /// Appends before the erasure begins.
 const APPENDS_BEFORE_ERASURE: usize = 500;
+/// The records of the large conversation, and how many of them `sessions` erases in one step.
+const LARGE_PAYLOAD_BYTES: usize = 32 * 1024;
+const LARGE_RECORDS_PER_STEP: u32 = 16;
 
 fn new_append(conversation: ConversationId, head: u32, records: u32) -> Append {
     let record = |seq: u32| Record {
@@ -48,7 +52,7 @@ fn new_append(conversation: ConversationId, head: u32, records: u32) -> Append {
 fn require_ok(outcome: &AppendOutcome) -> Result<(), String> {
     match outcome {
         AppendOutcome::Ok => Ok(()),
-        other => Err(format!("append or erasure failed: {other:?}")),
+        other => Err(format!("append failed: {other:?}")),
     }
 }
 
@@ -67,6 +71,22 @@ async fn fill_journal(journal: &SqliteJournal, bytes: usize) -> Result<Conversat
         }
     }
     Ok(ids[ids.len() / 2])
+}
+
+/// Returns the conversation and its number of steps.
+async fn add_large_conversation(
+    journal: &SqliteJournal,
+    bytes: usize,
+) -> Result<(ConversationId, u32), String> {
+    let id = ConversationId::from_uuid(Uuid::now_v7());
+    let payload = Bytes::from(vec![b'x'; LARGE_PAYLOAD_BYTES]);
+    let steps = (bytes / LARGE_PAYLOAD_BYTES) as u32 / LARGE_RECORDS_PER_STEP;
+    for step in 0..steps {
+        let mut append = new_append(id, step * LARGE_RECORDS_PER_STEP, LARGE_RECORDS_PER_STEP);
+        append.records.iter_mut().for_each(|record| record.payload = payload.clone());
+        require_ok(&journal.append(append).await)?;
+    }
+    Ok((id, steps))
 }
 
 fn print_durations(label: &str, mut durations: Vec<Duration>) {
@@ -88,11 +108,18 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
     let megabytes: usize = arguments.next().map_or(Ok(200), |text| text.parse())?;
     let folder = arguments.next().unwrap_or_else(|| "erase_pause.tmp".into());
+    let large_megabytes: Option<usize> = arguments.next().map(|text| text.parse()).transpose()?;
     let journal = SqliteJournal::open(&DataFolder::lock(&folder)?)?;
     journal
         .claim_shards(&ShardId::all().map(|shard| (shard, Epoch::new(1))).collect::<Vec<_>>())
         .await?;
-    let erased_conversation = fill_journal(&journal, megabytes * 1_000_000).await?;
+    let small_conversation = fill_journal(&journal, megabytes * 1_000_000).await?;
+    let ((conversation, steps), records_per_step) = match large_megabytes {
+        Some(megabytes) => {
+            (add_large_conversation(&journal, megabytes * 1_000_000).await?, LARGE_RECORDS_PER_STEP)
+        }
+        None => ((small_conversation, 1), RECORDS_PER_CONVERSATION),
+    };
     let size = std::fs::metadata(std::path::Path::new(&folder).join("journal.db"))?.len();
     println!("journal size: {} MB", size / 1_000_000);
 
@@ -106,21 +133,14 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     let erasing = async {
         let started_at = Instant::now();
-        let erasure = ConversationErasure {
-            append: new_append(erased_conversation, RECORDS_PER_CONVERSATION, 1),
-            replacement_payloads: vec![
-                Bytes::from_static(b"blank");
-                RECORDS_PER_CONVERSATION as usize
-            ],
-            snapshot: Snapshot {
-                seq: Seq::new(RECORDS_PER_CONVERSATION + 1),
-                payload: Bytes::from_static(b"blank"),
-            },
-        };
-        require_ok(&journal.erase_conversation(erasure).await)?;
+        for step in 0..steps {
+            let after = Seq::new(step * records_per_step);
+            let payloads = vec![Bytes::from_static(b"blank"); records_per_step as usize];
+            journal.replace_payloads(PayloadReplacement { conversation, after, payloads }).await?;
+        }
         let erased_after = started_at.elapsed();
-        journal.scrub_erased_data().await.map_err(|error| error.to_string())?;
-        Ok::<_, String>((erased_after, started_at.elapsed()))
+        journal.finish_erasures(vec![conversation]).await?;
+        Ok::<_, JournalError>((erased_after, started_at.elapsed()))
     };
     tokio::pin!(erasing);
     let (erased_after, scrubbed_after) = loop {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::privacy::ErasedDataRemnants;
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
@@ -98,16 +98,21 @@ impl AppendOutcome {
     }
 }
 
-/// Replaces the payloads of a conversation and appends some events. The previous payloads are
-/// removed everywhere.
+/// One step of an erasure: new payloads for consecutive records. Positions, audiences and keys stay
+/// unchanged. The step delays appends, so the caller keeps it small.
 #[derive(Debug, Clone)]
-pub struct ConversationErasure {
-    /// The events that follow. Nothing changes unless this append is accepted.
-    pub append: Append,
-    /// New payloads of all earlier events, in order.
-    pub replacement_payloads: Vec<Bytes>,
-    /// Replaces the present snapshot. It includes the last event of `append`.
-    pub snapshot: Snapshot,
+pub struct PayloadReplacement {
+    pub conversation: ConversationId,
+    /// The first payload belongs to the record after this one.
+    pub after: Seq,
+    pub payloads: Vec<Bytes>,
+}
+
+impl PayloadReplacement {
+    /// The last record that gets a new payload.
+    pub fn last_seq(&self) -> Seq {
+        Seq::new(self.after.get().saturating_add(self.payloads.len() as u32))
+    }
 }
 
 /// Why a claim or a read failed.
@@ -218,6 +223,17 @@ pub enum ConversationListQuery {
     },
 }
 
+impl ConversationListQuery {
+    /// Whether the list is a part of a long query, see `Journal::scan_record_page`.
+    pub(crate) fn belongs_to_long_query(&self) -> bool {
+        matches!(self, Self::ChangedSince { .. })
+    }
+}
+
+fn erasure_unsupported_error() -> JournalError {
+    JournalError::Unavailable("this journal does not support erasure".into())
+}
+
 #[async_trait]
 pub trait Journal: Send + Sync + 'static {
     /// Raises the epochs of shards, all or none. This must happen before anything of them is read.
@@ -231,16 +247,33 @@ pub trait Journal: Send + Sync + 'static {
     /// full, the answer is `Unavailable` at once.
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome>;
 
-    /// Replaces all payloads of a conversation and appends to it, all or nothing. Readers see the
-    /// state before or after. Nobody else may append to the conversation meanwhile.
-    async fn erase_conversation(&self, _: ConversationErasure) -> AppendOutcome {
-        AppendOutcome::Unavailable("this journal does not support erasure".into())
+    /// Stores that these erasures must be done. An erasure that is already pending stays as it is.
+    async fn add_pending_erasures(&self, _: Vec<PendingErasure>) -> Result<(), JournalError> {
+        Err(erasure_unsupported_error())
     }
 
-    /// Removes the bytes of erased data from all files that the journal controls. Returns where
-    /// such bytes may still be. Appends may have to wait for this.
-    async fn scrub_erased_data(&self) -> Result<ErasedDataRemnants, JournalError> {
-        Ok(ErasedDataRemnants::UntilVacuum)
+    /// At most `limit` pending erasures of all sites, in the order of their conversations' ids.
+    async fn list_pending_erasures(
+        &self,
+        _after: Option<ConversationId>,
+        _limit: u32,
+    ) -> Result<Vec<PendingErasure>, JournalError> {
+        Ok(Vec::new())
+    }
+
+    /// Replaces payloads and advances the conversation's pending erasure, all or nothing. Repeating
+    /// it is harmless, so it needs no epoch.
+    async fn replace_payloads(&self, _: PayloadReplacement) -> Result<(), JournalError> {
+        Err(erasure_unsupported_error())
+    }
+
+    /// Removes all replaced payloads, summaries and snapshots from the files that the journal
+    /// controls. Then removes these pending erasures. Returns where replaced bytes may still be.
+    async fn finish_erasures(
+        &self,
+        _: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, JournalError> {
+        Err(erasure_unsupported_error())
     }
 
     /// `None` if the conversation has no events.
@@ -250,6 +283,12 @@ pub trait Journal: Send + Sync + 'static {
     ) -> Result<Option<StoredConversation>, JournalError>;
 
     async fn read_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError>;
+
+    /// Like `read_record_page`, as a part of a long query such as statistics or an export. Long
+    /// queries have their own readers, so that they never delay the loading of a conversation.
+    async fn scan_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
+        self.read_record_page(query).await
+    }
 
     /// The conversation as lists show it. Its `head_seq`, `public_head_seq`, `last_event_at` and
     /// read cursors may be older than the journal.

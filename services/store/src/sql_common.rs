@@ -2,7 +2,7 @@
 //! The codes belong to the stored format.
 
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES};
-use frontdesk_core::conversation::ConversationPhase;
+use frontdesk_core::conversation::{ConversationPhase, ErasedReason};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::AttachmentState;
 
@@ -21,6 +21,22 @@ pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
         ConversationPhase::Offered(_) => PHASE_OFFERED,
         ConversationPhase::Assigned { .. } => PHASE_ASSIGNED,
         ConversationPhase::Closed { .. } => PHASE_CLOSED,
+    }
+}
+
+/// The name of an erasure's reason in its column.
+pub(crate) fn erased_reason_name(reason: ErasedReason) -> &'static str {
+    match reason {
+        ErasedReason::Request => "request",
+        ErasedReason::Retention => "retention",
+    }
+}
+
+/// The reason with this name in its column.
+pub(crate) fn erased_reason_from_name(name: &str) -> ErasedReason {
+    match name == erased_reason_name(ErasedReason::Retention) {
+        true => ErasedReason::Retention,
+        false => ErasedReason::Request,
     }
 }
 

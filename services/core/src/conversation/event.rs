@@ -85,7 +85,8 @@ pub enum ClosedReason {
 }
 
 /// Why a conversation was erased.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ErasedReason {
     Request,
     /// The site's retention period has ended.

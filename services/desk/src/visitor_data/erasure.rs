@@ -1,14 +1,13 @@
-//! Erases a visitor's data, or one conversation with its files.
+//! Erases a visitor's data on request, and deletes files.
 
 use super::{MAX_FAILURES, VisitorDataService};
 use crate::audit_log;
 use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
-use frontdesk_core::principal::Origin;
-use frontdesk_core::privacy::ErasedDataRemnants;
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, AttachmentFilter, CommandEnvelope, Desk as _};
+use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
 use frontdesk_store::attachments::measure_file_operation;
 
 impl VisitorDataService {
@@ -25,14 +24,12 @@ impl VisitorDataService {
             visitor_ids: found.keys().map(ToString::to_string).collect(),
             ..Default::default()
         };
-        let Some(author) = author else {
-            for summary in found.values().flatten() {
-                response.conversation_count += u32::from(!summary.erased);
-                response.attachment_count +=
-                    self.list_conversation_files(site, summary.id).await?.len() as u32;
-            }
-            return Ok(response);
-        };
+        for summary in found.values().flatten() {
+            response.conversation_count += u32::from(!summary.erased);
+            response.attachment_count +=
+                self.list_conversation_files(site, summary.id).await?.len() as u32;
+        }
+        let Some(author) = author else { return Ok(response) };
         for (visitor, conversations) in &found {
             let entry = audit_log::visitor_erasure_audit_entry(
                 site,
@@ -42,42 +39,17 @@ impl VisitorDataService {
             );
             self.desk.write_audit_entry(entry).await?;
         }
-        let (mut result, mut failures) = (Ok(()), 0);
-        for summary in found.into_values().flatten() {
-            // Includes conversations that were erased before, because removing their files may have
-            // failed.
-            let erasure =
-                self.erase_conversation_and_files(site, summary.id, ErasedReason::Request).await;
-            match erasure {
-                Ok(files) => {
-                    response.attachment_count += files;
-                    response.conversation_count += u32::from(!summary.erased);
-                }
-                Err(error) => (result, failures) = (result.and(Err(error)), failures + 1),
-            }
-            if failures == MAX_FAILURES {
-                break;
-            }
-        }
-        response.remains_until_vacuum =
-            self.sessions.scrub_erased_data().await? == ErasedDataRemnants::UntilVacuum;
-        result.map(|()| response)
-    }
-
-    /// Erases a conversation and its files. Returns the number of files.
-    pub(super) async fn erase_conversation_and_files(
-        &self,
-        site: &SiteId,
-        conversation: ConversationId,
-        reason: ErasedReason,
-    ) -> Result<u32, ApiError> {
-        // Erased first, because nothing can be uploaded to an erased conversation.
-        let command = Command::Erase { reason };
-        self.sessions
-            .submit_command(CommandEnvelope { conversation, origin: Origin::System, command })
-            .await?;
-        let files = self.list_conversation_files(site, conversation).await?;
-        self.delete_files_and_records(site, files).await
+        // Includes conversations that are erased already, because their erasure may be unfinished.
+        let erasure = |summary| PendingErasure::of_conversation(summary, ErasedReason::Request);
+        let erasures: Vec<_> = found.values().flatten().map(erasure).collect();
+        self.remember_erasures(&erasures).await?;
+        let remnants = self.run_erasures(&erasures).await.map_err(|error| {
+            ApiError::unavailable(format!(
+                "the erasure is not complete, Frontdesk continues it in the background: {error}"
+            ))
+        })?;
+        response.remains_until_vacuum = remnants == ErasedDataRemnants::UntilVacuum;
+        Ok(response)
     }
 
     pub(super) async fn list_conversation_files(

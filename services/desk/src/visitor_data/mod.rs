@@ -2,6 +2,7 @@
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
 
 mod erasure;
+mod pending_erasures;
 mod retention;
 #[cfg(test)]
 mod tests;
@@ -18,8 +19,7 @@ use frontdesk_store::attachments::AttachmentStore;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Failures after which a list of erasures or deletions ends early, because a store may be
-/// unavailable.
+/// Failures after which a list of deletions ends early, because the store may be unavailable.
 const MAX_FAILURES: u32 = 10;
 
 pub struct VisitorDataService {
@@ -39,6 +39,12 @@ impl VisitorDataService {
         clock: Arc<dyn Clock>,
     ) -> Self {
         Self { desk, sessions, attachment_store, clock }
+    }
+
+    /// Erases expired data and continues unfinished erasures. Never returns. The task may be
+    /// aborted at any time.
+    pub async fn run_background_erasures(&self) {
+        tokio::join!(self.run_retention_checks(), self.resume_erasures_periodically());
     }
 }
 

@@ -1,15 +1,13 @@
 //! Erases data whose retention time is over. Every desk process checks at its own times. Repeating
 //! an erasure is harmless.
 
-use super::{MAX_FAILURES, VisitorDataService};
+use super::VisitorDataService;
 use crate::metrics;
 use frontdesk_core::conversation::ErasedReason;
-use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::privacy::RetentionPeriods;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::privacy::{PendingErasure, RetentionPeriods};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{
-    ApiError, AttachmentFilter, ConversationFilter, ConversationPageStart, Desk as _,
-};
+use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _};
 use rand::RngExt as _;
 use std::collections::HashMap;
 use std::time::Duration;
@@ -22,10 +20,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(60 * 60);
 const FIRST_CHECK_DELAY_SECS: std::ops::Range<u64> = 300..900;
 /// Number of conversations in a page.
 const CONVERSATIONS_PER_PAGE: u32 = 200;
-/// Maximum number of conversations erased in one check: 10 s at 5 ms each.
-const MAX_ERASED_PER_CHECK: u32 = 2_000;
-/// Pause after each erasure, so that other work can continue.
-const PAUSE_AFTER_ERASURE: Duration = Duration::from_millis(5);
+/// The check of a site ends after this many conversations, so that the other sites get their turn.
+const MAX_ERASED_PER_CHECK: usize = 2_000;
 /// Maximum number of attachment lists processed in one check.
 const MAX_FILE_LISTS_PER_CHECK: usize = 10;
 
@@ -33,8 +29,8 @@ const MAX_FILE_LISTS_PER_CHECK: usize = 10;
 pub(super) type RetentionProgress = HashMap<SiteId, ConversationPageStart>;
 
 impl VisitorDataService {
-    /// Checks all sites once an hour. Never returns. The task may be aborted at any time.
-    pub async fn run_retention_checks(&self) {
+    /// Checks all sites once an hour. Never returns.
+    pub(super) async fn run_retention_checks(&self) {
         let mut progress = RetentionProgress::new();
         let first_delay = rand::rng().random_range(FIRST_CHECK_DELAY_SECS);
         sleep(Duration::from_secs(first_delay)).await;
@@ -80,61 +76,32 @@ impl VisitorDataService {
         };
         let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
         let next_check_start = progress.entry(site.clone()).or_insert(first_page);
-        let mut page_start = *next_check_start;
-        let (mut erased, mut failures) = (0, 0);
+        let mut erased = 0;
         while erased < MAX_ERASED_PER_CHECK {
-            let filter = ConversationFilter::ChangedSince(page_start);
-            let list = self
+            let (site, from) = (Some(site.clone()), *next_check_start);
+            let page = self
                 .sessions
-                .list_conversation_summaries(Some(site.clone()), filter, CONVERSATIONS_PER_PAGE)
+                .list_changed_conversation_summaries(site, from, CONVERSATIONS_PER_PAGE)
                 .await?;
-            for summary in &list {
-                if summary.last_event_at > cutoff {
-                    return Ok(());
-                }
-                if retention.requires_erasure(summary, now) {
-                    if let Err(error) = self.erase_expired_conversation(site, summary.id).await {
-                        tracing::warn!(
-                            event = "desk.retention_failed",
-                            conversation = %summary.id,
-                            %error,
-                            "failed to erase expired conversation, retrying in an hour"
-                        );
-                        failures += 1;
-                        if failures == MAX_FAILURES {
-                            return Ok(());
-                        }
-                    } else {
-                        metrics::count_erased_expired_data("conversations", 1);
-                        erased += 1;
-                    }
-                    sleep(PAUSE_AFTER_ERASURE).await;
-                }
-                page_start = ConversationPageStart {
-                    changed_since: summary.last_event_at,
-                    after_id: Some(summary.id),
-                };
-                // The next check begins with the first failure.
-                if failures == 0 {
-                    *next_check_start = page_start;
-                }
+            let old_count = page.summaries.partition_point(|s| s.last_event_at <= cutoff);
+            let old = &page.summaries[..old_count];
+            let erasures: Vec<_> = old
+                .iter()
+                .filter(|summary| retention.requires_erasure(summary, now))
+                .map(|summary| PendingErasure::of_conversation(summary, ErasedReason::Retention))
+                .collect();
+            self.remember_erasures(&erasures).await?;
+            // An erasure that fails stays pending, so the next check need not find it again.
+            if let Some(last) = old.last() {
+                let (changed_since, after_id) = (last.last_event_at, Some(last.id));
+                *next_check_start = ConversationPageStart { changed_since, after_id };
             }
-            if (list.len() as u32) < CONVERSATIONS_PER_PAGE {
-                return Ok(());
+            self.run_erasures_and_log_failure(&erasures).await;
+            erased += erasures.len();
+            if page.next_page.is_none() || old_count < page.summaries.len() {
+                break;
             }
         }
-        Ok(())
-    }
-
-    async fn erase_expired_conversation(
-        &self,
-        site: &SiteId,
-        conversation: ConversationId,
-    ) -> Result<(), ApiError> {
-        // The files go first, because later checks skip erased conversations.
-        let files = self.list_conversation_files(site, conversation).await?;
-        self.delete_files_and_records(site, files).await?;
-        self.erase_conversation_and_files(site, conversation, ErasedReason::Retention).await?;
         Ok(())
     }
 

@@ -172,15 +172,55 @@ async fn failed_retention_is_repeated_and_blocks_no_other_data() {
     fixture.configure_retention("{ closed: 10d, attachments: 10d }").await;
     sessions.clock.0.store(12 * DAY_MS, Ordering::Relaxed);
     let mut progress = RetentionProgress::new();
-    for (locked_file, expected_erasures) in [(Some(files[0]), 0), (None, 1)] {
+    for locked_file in [Some(files[0]), None] {
         *fixture.files.locked_file.lock().unwrap() = locked_file;
         let result = fixture.service.erase_expired_data(&mut progress).await;
         assert_eq!(result.is_err(), locked_file.is_some());
-        assert_eq!(fixture.count_erasures(first), expected_erasures);
+        assert_eq!(fixture.count_erasures(first), 1);
         assert_eq!(fixture.has_file(files[0]).await, locked_file.is_some());
         assert_eq!(fixture.count_erasures(second), 1);
         assert!(!fixture.has_file(files[1]).await && !fixture.has_file(files[2]).await);
     }
+}
+
+#[tokio::test]
+async fn retention_skips_failing_conversations_and_resumes_them() {
+    let fixture = VisitorDataFixture::new().await;
+    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    sessions.clock.0.store(DAY_MS, Ordering::Relaxed);
+    let chats = [(); 13].map(|()| sessions.start_conversation(visitor, "ada@shop.example"));
+    chats.iter().for_each(|chat| sessions.close_conversation(*chat, visitor));
+    sessions.damaged_conversations.lock().unwrap().extend(&chats[..12]);
+    fixture.configure_retention("{ closed: 10d }").await;
+    sessions.clock.0.store(12 * DAY_MS, Ordering::Relaxed);
+    let has_content = |chat| format!("{:?}", sessions.conversation_events(chat)).contains("ada@");
+
+    fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+    assert!(has_content(chats[0]) && !has_content(chats[12]));
+    assert_eq!(sessions.pending_erasures.lock().unwrap().len(), 12);
+    sessions.damaged_conversations.lock().unwrap().retain(|chat| *chat == chats[0]);
+    fixture.service.resume_pending_erasures().await.unwrap();
+    assert_eq!(chats.into_iter().filter(|chat| has_content(*chat)).collect::<Vec<_>>(), [chats[0]]);
+    assert_eq!(sessions.pending_erasures.lock().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn interrupted_visitor_erasure_is_resumed() {
+    let fixture = VisitorDataFixture::new().await;
+    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let chats = [(); 3].map(|()| sessions.start_conversation(visitor, ""));
+    let file = fixture.upload_file(chats[2]).await;
+    let (site, id) = (demo_site_id(), visitor.to_string());
+    let mut erasure = fixture.service.erase_visitor_data(&site, &id, Some(operator_author()));
+    while fixture.count_erasures(chats[0]) == 0 {
+        assert!(futures::poll!(&mut erasure).is_pending());
+        tokio::task::yield_now().await;
+    }
+    drop(erasure);
+    assert_eq!(fixture.count_erasures(chats[2]), 0);
+    fixture.service.resume_pending_erasures().await.unwrap();
+    assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1, 1]);
+    assert!(!fixture.has_file(file).await && sessions.pending_erasures.lock().unwrap().is_empty());
 }
 
 #[tokio::test]
@@ -222,6 +262,9 @@ async fn failed_visitor_erasure_still_erases_other_conversations() {
     assert!(erased.is_err());
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1]);
     assert!(!fixture.has_file(file).await);
+    *fixture.files.locked_file.lock().unwrap() = None;
+    fixture.service.resume_pending_erasures().await.unwrap();
+    assert!(!fixture.has_file(locked_file).await);
 }
 
 #[tokio::test]

@@ -3,10 +3,11 @@
 
 use super::VisitorDataService;
 use frontdesk_core::conversation::{ContactStatus, ConversationSummary};
-use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::ids::{Seq, SiteId, VisitorId};
+use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_rpc::{ApiError, ConversationFilter, ConversationPageStart, read_all_events};
+use frontdesk_rpc::{ApiError, ConversationFilter, ConversationPageStart};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of conversations of one visitor: 20 MiB at about 1 KiB each.
@@ -92,11 +93,19 @@ impl VisitorDataService {
         if summary.contact_status != ContactStatus::Provided || summary.erased {
             return Ok(false);
         }
-        let events = read_all_events(&*self.sessions, summary.id, None).await?;
-        Ok(events.iter().any(|event| match &event.body {
-            Some(Body::ContactProvided(contact)) => is_same_email(&contact.email, email),
-            _ => false,
-        }))
+        let mut next_page = Some(Seq::ZERO);
+        while let Some(after) = next_page {
+            let page = self.sessions.scan_event_page(summary.id, Audience::Internal, after).await?;
+            let has_email = page.events.iter().any(|event| match &event.body {
+                Some(Body::ContactProvided(contact)) => is_same_email(&contact.email, email),
+                _ => false,
+            });
+            if has_email {
+                return Ok(true);
+            }
+            next_page = page.next_page;
+        }
+        Ok(false)
     }
 }
 

@@ -11,13 +11,14 @@ use frontdesk_core::ids::{AgentId, ConversationId, NodeId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::encode_event;
+use frontdesk_proto::convert::{encode_event, event_to_proto};
 use frontdesk_proto::internal::{
     AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery, delivery::Kind,
 };
 use frontdesk_rpc::{
     ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner,
-    EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, Sessions,
+    EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    ScannedEventPage, Sessions,
 };
 use prost::Message as _;
 use std::cmp::Reverse;
@@ -312,6 +313,18 @@ impl ConversationOwner for InMemorySessions {
 
 #[async_trait]
 impl Sessions for InMemorySessions {
+    async fn scan_event_page(
+        &self,
+        conversation: ConversationId,
+        audience: Audience,
+        after: Seq,
+    ) -> Result<ScannedEventPage, ApiError> {
+        let state = self.state.lock().unwrap();
+        let is_on_page = |e: &&Event| e.seq > after && audience.may_see_event(e.body.audience());
+        let events = state.conversations[&conversation].1.iter().filter(is_on_page);
+        Ok(ScannedEventPage { events: events.map(event_to_proto).collect(), next_page: None })
+    }
+
     async fn read_conversation_summary(
         &self,
         conversation: ConversationId,

@@ -33,7 +33,7 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     // Aborted below. Unfinished work is safe to repeat.
     let retention = visitor_data.clone();
     let retention =
-        tasks::spawn("desk.retention", async move { retention.run_retention_checks().await });
+        tasks::spawn("desk.retention", async move { retention.run_background_erasures().await });
     let roles = LocalRoles::default()
         .add_process(Arc::new(process.build_process_info_service()))
         .add_desk(desk, Arc::new(statistics), visitor_data);

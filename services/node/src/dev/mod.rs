@@ -277,7 +277,7 @@ async fn start_roles(
     let retention = visitor_data.clone();
     // Aborted in `stop_roles_and_storage`.
     let retention =
-        tasks::spawn("desk.retention", async move { retention.run_retention_checks().await });
+        tasks::spawn("desk.retention", async move { retention.run_background_erasures().await });
     let sweep = AttachmentSweep::new(desk.clone(), storage.files.clone(), storage.clock.clone());
     let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());
     let (queueing, queueing_tasks) = frontdesk_queueing::start_queueing(

@@ -138,7 +138,8 @@ pub(super) fn check_connection_pools(
     let connections_of_role = |role, each: u8| {
         i32::try_from(count_processes(role)).unwrap_or(i32::MAX).saturating_mul(i32::from(each))
     };
-    let needed = connections_of_role(NodeRole::Sessions, other.saturating_add(append))
+    let journal = append.saturating_add(PostgresSettings::LONG_QUERY_CONNECTIONS);
+    let needed = connections_of_role(NodeRole::Sessions, other.saturating_add(journal))
         + connections_of_role(NodeRole::Gateway, other)
         + connections_of_role(NodeRole::Desk, other);
     let usage = format!("all processes together need {needed} of {max_connections} connections");
@@ -305,9 +306,9 @@ mod tests {
             _ => 0,
         };
         let settings = PostgresSettings::default();
-        // Four connections to append, four others, and four of the gateway.
-        assert_eq!(check_connection_pools(&settings, count, 22).verdict, DoctorVerdict::Ok);
-        assert_eq!(check_connection_pools(&settings, count, 21).verdict, DoctorVerdict::Warn);
+        // Four connections to append, two for long queries, four others, and four of the gateway.
+        assert_eq!(check_connection_pools(&settings, count, 24).verdict, DoctorVerdict::Ok);
+        assert_eq!(check_connection_pools(&settings, count, 23).verdict, DoctorVerdict::Warn);
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
-pub use paging::{OpenConversationPager, read_all_events};
+pub use paging::OpenConversationPager;
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 pub use presence_backend::{PresenceBackend, refusal_to_default_error};
 pub use process::{ProcessCalls, ProcessInfo};
@@ -35,7 +35,7 @@ pub use routing::{ConversationObserver, Routing, RoutingExplanation};
 pub use sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
     ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, Sessions, StatisticsRecordPage,
+    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
 };
 pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, UnbindIdentitiesResult};
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};

@@ -1,19 +1,13 @@
 //! Reads long lists page by page. A single call for a whole list would exceed any deadline at some
 //! size.
 
-use super::{ConversationPageStart, EventPageQuery, Sessions};
+use super::{ConversationPageStart, Sessions};
 use crate::ApiError;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::principal::Principal;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::v1;
-use prost::Message as _;
 
 /// Conversations in a page: about 500 KiB, read and sent in about 20 ms.
 const CONVERSATIONS_PER_PAGE: u32 = 500;
-/// Events in a page.
-const EVENTS_PER_PAGE: u32 = 200;
 /// Paging ends at conversations that were changed more than this after its start. Otherwise it
 /// might never end on a busy system. The value exceeds the clock difference between nodes.
 const PAGING_END_MARGIN: Millis = Millis::from_secs(5);
@@ -55,36 +49,5 @@ impl OpenConversationPager {
     /// Whether the list was read to its end, so that no open conversation is missing.
     pub fn is_complete(&self) -> bool {
         self.is_complete
-    }
-}
-
-/// Reads all events of a conversation that `principal` may see. `None` stands for the system, which
-/// sees everything.
-pub async fn read_all_events(
-    sessions: &dyn Sessions,
-    conversation: ConversationId,
-    principal: Option<Principal>,
-) -> Result<Vec<v1::Event>, ApiError> {
-    let (mut events, mut after) = (Vec::new(), Seq::ZERO);
-    loop {
-        let principal = principal.clone();
-        let query = EventPageQuery {
-            conversation,
-            principal,
-            exclusive_start: after,
-            limit: EVENTS_PER_PAGE,
-            backwards: false,
-        };
-        let page = sessions.read_event_page(query).await?;
-        for stored in &page.events {
-            after = stored.seq;
-            let event = v1::Event::decode(&*stored.encoded_event);
-            events.push(event.map_err(|e| {
-                ApiError::Internal(format!("cannot decode event {}: {e}", stored.seq))
-            })?);
-        }
-        if !page.has_more {
-            return Ok(events);
-        }
     }
 }

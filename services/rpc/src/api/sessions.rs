@@ -12,11 +12,12 @@ use frontdesk_core::ids::{
 };
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::privacy::ErasedDataRemnants;
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::statistics::ConversationRecord;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
+use frontdesk_proto::v1;
 use futures::future::{BoxFuture, FutureExt as _};
 use serde::{Deserialize, Serialize};
 use std::pin::Pin;
@@ -118,6 +119,14 @@ pub struct EventPage {
     pub has_more: bool,
 }
 
+/// Events in ascending order, for an export or a search.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct ScannedEventPage {
+    pub events: Vec<v1::Event>,
+    /// The next page begins after this event. `None` after the last page.
+    pub next_page: Option<Seq>,
+}
+
 /// Selects conversations to list. Unless stated otherwise, those with the newest activity come
 /// first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -205,12 +214,6 @@ pub trait ConversationOwner: Send + Sync + 'static {
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError>;
 
-    /// Removes the bytes of erased conversations from this process's files. Returns where they may
-    /// still exist: files of a database server are outside its control.
-    async fn scrub_erased_data(&self) -> Result<ErasedDataRemnants, ApiError> {
-        Ok(ErasedDataRemnants::UntilVacuum)
-    }
-
     /// Sends an encoded `ServerFrame` push to the gateways attached to a conversation. It may be
     /// lost. `staff_only` hides it from the visitor.
     fn send_hint_to_gateways(
@@ -275,5 +278,37 @@ role_calls! {
             from: ConversationPageStart,
             limit: u32,
         ) -> StatisticsRecordPage => any_sessions_node_route();
+
+        /// Reads the events after `after` as a part of a long query. It checks no permissions and
+        /// does not load the conversation into memory.
+        async fn scan_event_page(
+            conversation: ConversationId,
+            audience: Audience,
+            after: Seq,
+        ) -> ScannedEventPage => any_sessions_node_route();
+
+        /// Stores that these erasures must be done. They stay pending until `finish_erasures`.
+        async fn add_pending_erasures(
+            erasures: Vec<PendingErasure>,
+        ) -> () => any_sessions_node_route();
+
+        /// At most `limit` pending erasures of all sites, in the order of their conversations' ids.
+        async fn list_pending_erasures(
+            after: Option<ConversationId>,
+            limit: u32,
+        ) -> Vec<PendingErasure> => any_sessions_node_route();
+
+        /// Removes the content of a few stored events after `after`. The conversation must have
+        /// accepted `Command::Erase`. Returns `after` for the next call; `None` if nothing is left.
+        async fn erase_next_events(
+            conversation: ConversationId,
+            after: Seq,
+        ) -> Option<Seq> => any_sessions_node_route();
+
+        /// Removes all erased bytes from the journal's files, then removes these pending erasures.
+        /// Returns where the bytes may still be: the files of a database server are out of reach.
+        async fn finish_erasures(
+            conversations: Vec<ConversationId>,
+        ) -> ErasedDataRemnants => any_sessions_node_route();
     }
 }

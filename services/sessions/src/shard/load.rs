@@ -2,7 +2,6 @@
 
 use super::JOURNAL_TIMEOUT;
 use super::active_conversation::{EncodedEvent, PendingAppend, access_change_from_event};
-use super::erase::AnsweredErasure;
 use crate::shard_requests::DeferredReply;
 use frontdesk_core::conversation::{Conversation, Event};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
@@ -43,8 +42,6 @@ pub(super) struct LoadResult {
     pub(super) unsettled_appends: Vec<PendingAppend>,
     pub(super) last_published: Option<Seq>,
     pub(super) result: Result<LoadedConversation, JournalError>,
-    /// Set when this load belongs to an erasure.
-    pub(super) erasure: Option<AnsweredErasure>,
 }
 
 pub(super) struct LoadedConversation {
@@ -63,7 +60,7 @@ struct StoredSnapshot<T> {
 }
 
 /// Encodes a snapshot; `None` when that fails.
-pub(super) fn encode_snapshot(conversation: &Conversation) -> Option<Snapshot> {
+pub(crate) fn encode_snapshot(conversation: &Conversation) -> Option<Snapshot> {
     let stored = StoredSnapshot { format: SNAPSHOT_FORMAT, state: conversation };
     let payload = serde_json::to_vec(&stored).ok()?;
     Some(Snapshot { seq: conversation.head_seq(), payload: payload.into() })
@@ -86,7 +83,7 @@ pub(super) async fn load_conversation(
     let too_slow =
         |_| Err(JournalError::Unavailable("the journal did not answer within 5 s".into()));
     let result = loaded.unwrap_or_else(too_slow);
-    LoadResult { conversation, unsettled_appends: appends, last_published, result, erasure: None }
+    LoadResult { conversation, unsettled_appends: appends, last_published, result }
 }
 
 async fn replay_and_find_unpublished(
@@ -118,7 +115,7 @@ async fn replay_and_find_unpublished(
     Ok(loaded)
 }
 
-pub(super) async fn replay_conversation(
+pub(crate) async fn replay_conversation(
     journal: &dyn Journal,
     id: ConversationId,
 ) -> Result<(Option<Conversation>, Seq), JournalError> {
@@ -187,7 +184,7 @@ fn apply_records(state: &mut Option<Conversation>, page: &RecordPage) -> Result<
     Ok(())
 }
 
-pub(super) fn decode_record(record: &Record) -> Result<Event, JournalError> {
+pub(crate) fn decode_record(record: &Record) -> Result<Event, JournalError> {
     decode_event(&record.payload, record.previous_public_seq)
         .map_err(|error| damaged_record_error(record, error))
 }
@@ -196,7 +193,7 @@ fn damaged_record_error(record: &Record, problem: impl std::fmt::Display) -> Jou
     JournalError::Damaged(format!("event {}: {problem}", record.seq))
 }
 
-pub(super) async fn read_records_after(
+async fn read_records_after(
     journal: &dyn Journal,
     conversation: ConversationId,
     after: Seq,
@@ -213,7 +210,7 @@ pub(super) async fn read_records_after(
 }
 
 /// The events after `after` up to `head`. These are few: at most those that were in flight.
-pub(super) async fn read_events_between(
+async fn read_events_between(
     journal: &dyn Journal,
     id: ConversationId,
     after: Seq,

@@ -6,7 +6,6 @@
 
 mod active_conversation;
 mod commit;
-mod erase;
 mod head_beacons;
 mod load;
 mod outgoing;
@@ -34,6 +33,7 @@ use frontdesk_rpc::{ApiError, Clock};
 use frontdesk_store::journal::{Journal, ReadCursors};
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
+pub(crate) use load::{decode_record, encode_snapshot, replay_conversation};
 use outgoing::OutgoingBatches;
 pub(crate) use run_requests::reader_audience;
 use std::collections::{BTreeSet, HashMap};

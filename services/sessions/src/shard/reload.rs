@@ -117,22 +117,8 @@ impl Shard {
     }
 
     pub(super) fn handle_load_result(&mut self, load_result: LoadResult) {
-        let LoadResult { conversation: id, unsettled_appends, last_published, result, erasure } =
+        let LoadResult { conversation: id, unsettled_appends, last_published, result } =
             load_result;
-        self.handle_loaded_conversation(id, unsettled_appends, last_published, result);
-        if let Some((pending_command, answer)) = erasure {
-            // Sending fails when the caller no longer waits, which is fine here.
-            drop(pending_command.answer.send(answer));
-        }
-    }
-
-    fn handle_loaded_conversation(
-        &mut self,
-        id: ConversationId,
-        unsettled_appends: Vec<PendingAppend>,
-        last_published: Option<Seq>,
-        result: Result<LoadedConversation, JournalError>,
-    ) {
         if result.is_ok() && std::mem::take(&mut self.load_failure_logged) {
             info!(shard = self.id.get(), "conversations can be loaded again");
         }

@@ -4,7 +4,6 @@ use super::Shard;
 use super::active_conversation::{
     ActiveConversation, EncodedEvent, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
 };
-use super::erase::is_erase_command;
 use super::load::UnsettledAppends;
 use crate::actor_map::{ActorState, TooManyWaiting};
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
@@ -33,12 +32,6 @@ impl Shard {
             self.queue_hint_for_gateways(id, staff_only, None, encoded_frame);
             return;
         }
-        let request = match request {
-            ShardRequest::Command(pending_command) if is_erase_command(&pending_command) => {
-                return self.start_erasure(id, pending_command, now);
-            }
-            request => request,
-        };
         let actor_state = match &request {
             // Being listed must not keep a conversation in memory.
             ShardRequest::ReadSummary { only_in_memory: true, .. } => self.actors.peek_actor(id),

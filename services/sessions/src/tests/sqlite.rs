@@ -8,7 +8,8 @@ use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_bus::{Bus as _, LocalBus, Subscription, SubscriptionItem};
 use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary, ErasedReason};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::principal::{Audience, Origin, Principal};
+use frontdesk_core::privacy::PendingErasure;
 use frontdesk_core::shard::ShardId;
 use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
@@ -16,6 +17,7 @@ use frontdesk_rpc::{
     ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner as _,
     EventPageQuery, GatewayAttachRequest, Sessions as _, SystemClock,
 };
+use frontdesk_store::journal::{Journal as _, RecordPageQuery};
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use futures::future::join_all;
 use prost::Message as _;
@@ -209,9 +211,61 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     };
     let page = sessions.read_event_page(query).await.unwrap();
     assert_eq!(page.events.len(), 204);
+    assert!(!page.events.iter().any(|event| contains_message_text(&event.encoded_event)));
+    let scanned = sessions.scan_event_page(id, Audience::Public, Seq::ZERO).await.unwrap();
+    assert!(!scanned.events.iter().any(|event| contains_message_text(&event.encode_to_vec())));
+    sessions.stop().await;
+}
+
+fn contains_message_text(bytes: &[u8]) -> bool {
     let message_text = b"text of";
-    let contains_text =
-        |bytes: &[u8]| bytes.windows(message_text.len()).any(|window| window == message_text);
-    assert!(!page.events.iter().any(|event| contains_text(&event.encoded_event)));
+    bytes.windows(message_text.len()).any(|window| window == message_text)
+}
+
+#[tokio::test]
+async fn erasure_works_in_steps_and_continues_after_a_crash() {
+    let temp = tempfile::tempdir().unwrap();
+    let open_journal =
+        || Arc::new(SqliteJournal::open(&DataFolder::lock(temp.path()).unwrap()).unwrap());
+    let (bus, journal) = (Arc::new(LocalBus::new()), open_journal());
+    let sessions = start_sessions(&journal, &bus, 1).await;
+    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    submit_as_client(&sessions, id, &visitor, start_command()).await.unwrap();
+    let keys: Vec<String> = (0..300).map(|n| format!("m{n}")).collect();
+    join_all(keys.iter().map(|key| send_as_visitor(&sessions, id, key))).await;
+    let too_early = sessions.erase_next_events(id, Seq::ZERO).await;
+    assert!(matches!(too_early, Err(ApiError::InvalidState(_))), "{too_early:?}");
+    let summary = sessions.read_conversation_summary(id, None).await.unwrap();
+    let erasure = PendingErasure::of_conversation(&summary, ErasedReason::Request);
+    sessions.add_pending_erasures(vec![erasure.clone()]).await.unwrap();
+    let (origin, command) = (Origin::System, Command::Erase { reason: erasure.reason });
+    sessions.submit_command(CommandEnvelope { conversation: id, origin, command }).await.unwrap();
+    let erased_up_to = sessions.erase_next_events(id, Seq::ZERO).await.unwrap().unwrap();
+    sessions.stop().await;
+    drop((sessions, journal));
+
+    let journal = open_journal();
+    let sessions = start_sessions(&journal, &bus, 2).await;
+    let pending = sessions.list_pending_erasures(None, 10).await.unwrap();
+    assert_eq!(pending, [PendingErasure { erased_up_to, ..erasure }]);
+    let mut next = Some(erased_up_to);
+    while let Some(after) = next {
+        next = sessions.erase_next_events(id, after).await.unwrap();
+    }
+    sessions.finish_erasures(vec![id]).await.unwrap();
+    assert_eq!(sessions.list_pending_erasures(None, 10).await.unwrap(), []);
+    let query = RecordPageQuery {
+        conversation: id,
+        audience: Audience::Internal,
+        exclusive_start: Seq::ZERO,
+        limit: 999,
+        max_bytes: usize::MAX,
+        backwards: false,
+    };
+    assert_eq!(journal.read_record_page(query).await.unwrap().records.len(), 304);
+    for entry in std::fs::read_dir(temp.path()).unwrap() {
+        let path = entry.unwrap().path();
+        assert!(!contains_message_text(&std::fs::read(&path).unwrap()), "{}", path.display());
+    }
     sessions.stop().await;
 }

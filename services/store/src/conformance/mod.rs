@@ -24,7 +24,7 @@ pub use reads::*;
 pub use reference_model::journal_agrees_with_model;
 
 #[cfg(test)]
-pub(crate) use sample_data::sample_summary;
+pub(crate) use sample_data::{all_records_query, sample_summary};
 
 use crate::journal::Journal;
 use async_trait::async_trait;
@@ -89,7 +89,7 @@ macro_rules! journal_conformance {
             lists_contain_saved_read_cursors,
             refused_append_changes_no_summary,
             erasure_replaces_payloads_and_keeps_seqs,
-            refused_erasure_changes_nothing,
+            pending_erasures_are_kept_until_finished,
             all_data_survives_orderly_close,
             all_data_survives_crash,
             answered_appends_survive_crash,

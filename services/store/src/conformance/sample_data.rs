@@ -88,7 +88,7 @@ pub(super) async fn read_all_seqs(journal: &dyn Journal, conversation: Conversat
 }
 
 /// All records in order, as the staff sees them.
-pub(super) fn all_records_query(conversation: ConversationId) -> RecordPageQuery {
+pub(crate) fn all_records_query(conversation: ConversationId) -> RecordPageQuery {
     RecordPageQuery {
         conversation,
         audience: Audience::Internal,

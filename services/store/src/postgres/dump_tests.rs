@@ -6,7 +6,7 @@ use super::test_database::create_empty_database;
 use super::test_server::postgres_command;
 use super::{PostgresJournal, PostgresSettings};
 use crate::journal::{
-    Append, AppendOutcome, ConversationErasure, Journal, Record, RecordPageQuery, Snapshot,
+    Append, AppendOutcome, Journal, PayloadReplacement, Record, RecordPageQuery, Snapshot,
 };
 use bytes::Bytes;
 use frontdesk_core::conversation::{ContactStatus, ConversationSummary};
@@ -128,16 +128,19 @@ async fn erased_text_is_in_no_table() {
     let text_in_hex: String = ERASED_TEXT.bytes().map(|byte| format!("{byte:02x}")).collect();
     let before = dump_tables(&settings);
     assert!(before.contains(ERASED_TEXT) && before.contains(&text_in_hex));
-    let erasure = ConversationErasure {
-        append: single_record_append(50, 3, ""),
-        replacement_payloads: vec![Bytes::from_static(b"blank"); 3],
-        snapshot: Snapshot { seq: Seq::new(4), payload: Bytes::from_static(b"blank") },
-    };
     let connection = PostgresConnection::connect(&settings.connection_target().unwrap(), &settings)
         .await
         .unwrap();
     connection.execute_sql_batch("ANALYZE").await.unwrap();
-    assert_eq!(journal.erase_conversation(erasure).await, AppendOutcome::Ok);
+    assert_eq!(journal.append(single_record_append(50, 3, "")).await, AppendOutcome::Ok);
+    let (conversation, blank) = (CONVERSATION_ID, Bytes::from_static(b"blank"));
+    let payloads = vec![blank.clone(); 3];
+    let replacement = PayloadReplacement { conversation, after: Seq::ZERO, payloads };
+    journal.replace_payloads(replacement).await.unwrap();
+    journal
+        .save_snapshot(conversation, Snapshot { seq: Seq::new(4), payload: blank })
+        .await
+        .unwrap();
     let after = dump_tables(&settings);
     assert!(!after.contains(ERASED_TEXT) && !after.contains(&text_in_hex), "{after}");
     // A dump does not contain the planner's statistics, so they are checked separately.

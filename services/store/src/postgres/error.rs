@@ -3,6 +3,10 @@
 use tokio_postgres::Error;
 use tokio_postgres::error::{Severity, SqlState};
 
+/// The classes of SQLSTATE that a single value can cause: invalid data, a violated constraint, an
+/// exceeded size, and an exception of a trigger.
+const VALUE_ERROR_CLASSES: [&str; 4] = ["22", "23", "54", "P0"];
+
 /// Why the database cannot be used at all.
 #[derive(Debug, thiserror::Error)]
 pub enum PostgresOpenError {
@@ -82,6 +86,10 @@ pub(super) enum StatementError {
     /// rolled it back.
     #[error("{0}")]
     NotApplied(String),
+    /// The server has refused a value of the statement, and would refuse it again. Nothing was
+    /// changed.
+    #[error("{0}")]
+    ValueRefused(String),
     /// There was no answer, so it is unknown whether anything was changed.
     #[error("{0}")]
     OutcomeUnknown(String),
@@ -103,6 +111,8 @@ impl StatementError {
             return Self::OutcomeUnknown(error.to_string());
         };
         let constraint_name = || db_error.constraint().unwrap_or("a row").to_owned();
+        let code = db_error.code().code();
+        let message_and_code = || format!("{} ({code})", db_error.message());
         match db_error.parsed_severity() {
             // The session has ended, perhaps after the commit.
             Some(Severity::Fatal | Severity::Panic) => {
@@ -114,7 +124,10 @@ impl StatementError {
             _ if *db_error.code() == SqlState::FOREIGN_KEY_VIOLATION => {
                 Self::MissingReference(constraint_name())
             }
-            _ => Self::NotApplied(format!("{} ({})", db_error.message(), db_error.code().code())),
+            _ if VALUE_ERROR_CLASSES.iter().any(|class| code.starts_with(class)) => {
+                Self::ValueRefused(message_and_code())
+            }
+            _ => Self::NotApplied(message_and_code()),
         }
     }
 }

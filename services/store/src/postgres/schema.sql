@@ -62,6 +62,14 @@ CREATE TABLE read_cursors (
     PRIMARY KEY (conversation, shard)
 ) PARTITION BY HASH (shard);
 
+-- Conversations whose erasure is not finished. The events up to erased_up_to have no content.
+CREATE TABLE pending_erasures (
+    conversation uuid PRIMARY KEY,
+    site text NOT NULL,
+    reason text NOT NULL,
+    erased_up_to bigint NOT NULL
+);
+
 DO $$
 BEGIN
     FOR n IN 0..7 LOOP
@@ -175,51 +183,6 @@ BEGIN
             waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
             summary = excluded.summary;
     END IF;
-END $$;
-
--- Replaces the payloads of a conversation's events and appends more events, all or nothing. If that
--- is refused, returns the reason as append_group does, with kind 1 or 2.
-CREATE FUNCTION erase_conversation(
-    c_shard smallint, c_epoch bigint, c_id uuid, c_head bigint, c_payload bytea[],
-    r_seq bigint[], r_prev bigint[], r_internal boolean[], r_payload bytea[],
-    s_phase smallint, s_agent uuid, s_last_agent uuid, s_waiting bigint, s_updated bigint,
-    s_summary text, n_seq bigint, n_payload bytea
-) RETURNS TABLE (kind smallint, detail bigint) LANGUAGE plpgsql AS $$
-DECLARE
-    present_head bigint;
-BEGIN
-    -- Waits for running appends. Later appends see the changes of this function.
-    PERFORM pg_advisory_xact_lock(17491, c_shard::integer);
-
-    RETURN QUERY
-        SELECT 1::smallint, o.epoch FROM shards o WHERE o.shard = c_shard AND o.epoch > c_epoch;
-    IF FOUND THEN
-        RETURN;
-    END IF;
-
-    SELECT coalesce(max(e.seq), 0) INTO present_head
-    FROM events e WHERE e.shard = c_shard AND e.conversation = c_id;
-    IF present_head <> c_head THEN
-        RETURN QUERY SELECT 2::smallint, present_head;
-        RETURN;
-    END IF;
-
-    UPDATE events e SET payload = p.payload
-    FROM unnest(c_payload) WITH ORDINALITY AS p (payload, seq)
-    WHERE e.shard = c_shard AND e.conversation = c_id AND e.seq = p.seq;
-
-    INSERT INTO events (shard, conversation, seq, prev_public, internal, payload)
-    SELECT c_shard, c_id, r.seq, r.prev, r.internal, r.payload
-    FROM unnest(r_seq, r_prev, r_internal, r_payload) AS r (seq, prev, internal, payload);
-
-    UPDATE conversations c SET phase = s_phase, agent = s_agent, last_agent = s_last_agent,
-        waiting_since = s_waiting, updated_at = s_updated, summary = s_summary
-    WHERE c.shard = c_shard AND c.id = c_id;
-
-    INSERT INTO snapshots AS s (shard, conversation, seq, payload)
-    VALUES (c_shard, c_id, n_seq, n_payload)
-    ON CONFLICT (conversation, shard) DO UPDATE
-        SET seq = excluded.seq, payload = excluded.payload;
 END $$;
 
 -- The desk's tables, and the bytes of uploaded files.

@@ -68,6 +68,9 @@ impl fmt::Debug for PostgresSettings {
 }
 
 impl PostgresSettings {
+    /// Connections of a journal for long queries, in addition to the configured ones.
+    pub const LONG_QUERY_CONNECTIONS: u8 = 2;
+
     pub(super) fn connection_target(&self) -> Result<ConnectionTarget, PostgresOpenError> {
         let (mut config, tls) = connection_target::parse_connection_url(self)?;
         config

@@ -20,11 +20,12 @@ const CHECKPOINTER_CACHE_KIB: i64 = 64;
 /// for ever.
 const MAX_IDLE_WAL_BYTES: i64 = 64 * 1024 * 1024;
 
-/// How long one attempt to truncate the log may block all writers.
-const WAL_TRUNCATE_BUSY_TIMEOUT: Duration = Duration::from_millis(50);
-/// The pause between two attempts, and their number. Together they take at least 5 s.
-const WAL_TRUNCATE_RETRY_DELAY: Duration = Duration::from_millis(20);
-const MAX_WAL_TRUNCATE_ATTEMPTS: usize = 250;
+/// How long the first and the last attempts to truncate the log wait for readers. Nothing is
+/// written meanwhile.
+const FIRST_WAL_READER_WAIT: Duration = Duration::from_millis(3);
+const MAX_WAL_READER_WAIT: Duration = Duration::from_millis(24);
+/// The pause after an attempt is this many times its wait, so the attempts delay 1 % of the writes.
+const WAL_TRUNCATE_PAUSE_FACTOR: u32 = 100;
 
 /// The format of a file.
 #[derive(Debug)]
@@ -66,26 +67,28 @@ pub(super) fn open_checkpoint_connection(path: &Path) -> Result<Connection, Sqli
     Ok(connection)
 }
 
-/// Writes the file again and empties the log, so that nothing remains in unused pages. This takes
-/// as long as writing the whole file.
-pub(super) fn vacuum_and_truncate_wal(connection: &Connection) -> rusqlite::Result<()> {
-    connection.execute_batch("VACUUM")?;
-    let mut attempts = 0;
+/// Repeats an attempt to truncate the log until it succeeds or `time_limit` is over. Each attempt
+/// gets the `reader_wait` for `truncate_wal`.
+pub(super) async fn retry_wal_truncation<E, F: Future<Output = Result<(), E>>>(
+    time_limit: Duration,
+    attempt: impl Fn(Duration) -> F,
+) -> Result<(), E> {
+    let deadline = tokio::time::Instant::now() + time_limit;
+    let mut reader_wait = FIRST_WAL_READER_WAIT;
     loop {
-        attempts += 1;
-        match truncate_wal(connection) {
-            Err(_) if attempts < MAX_WAL_TRUNCATE_ATTEMPTS => {
-                std::thread::sleep(WAL_TRUNCATE_RETRY_DELAY)
-            }
+        match attempt(reader_wait).await {
+            Err(_) if tokio::time::Instant::now() < deadline => {}
             result => return result,
         }
+        tokio::time::sleep(reader_wait * WAL_TRUNCATE_PAUSE_FACTOR).await;
+        reader_wait = (reader_wait * 2).min(MAX_WAL_READER_WAIT);
     }
 }
 
-/// Copies the rest of the log into the file and empties the log. Fails if a reader uses the log
-/// for more than a moment.
-pub(super) fn truncate_wal(connection: &Connection) -> rusqlite::Result<()> {
-    connection.busy_timeout(WAL_TRUNCATE_BUSY_TIMEOUT)?;
+/// Copies the rest of the log into the file and empties the log, which contains earlier versions of
+/// pages. Fails if a reader uses the log for longer than `reader_wait`.
+pub(super) fn truncate_wal(connection: &Connection, reader_wait: Duration) -> rusqlite::Result<()> {
+    connection.busy_timeout(reader_wait)?;
     let result = connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0));
     connection.busy_timeout(BUSY_TIMEOUT)?;
     let busy: i64 = result?;
@@ -97,6 +100,19 @@ pub(super) fn truncate_wal(connection: &Connection) -> rusqlite::Result<()> {
         code,
         Some("a reader still uses the write-ahead log".to_owned()),
     ))
+}
+
+/// Makes SQLite overwrite replaced rows, removed rows and freed pages with zeros.
+///
+/// This alone does not erase a row. When SQLite moves rows between the pages of a table, it leaves
+/// copies in the unused parts of these pages. A table with visitor data must therefore be one of
+/// these kinds:
+/// - Its rows never move: they are added at the end, never grow and are never deleted.
+/// - It is emptied completely before an erasure counts as finished.
+/// - A page of padding comes before the data. The data is then on overflow pages, which are never
+///   copied.
+pub(super) fn overwrite_removed_data(connection: &Connection) -> rusqlite::Result<()> {
+    connection.pragma_update_and_check(None, "secure_delete", true, |_| Ok(()))
 }
 
 fn open_existing_file(path: &Path, cache_kib: i64) -> Result<Connection, SqliteOpenError> {
@@ -123,6 +139,10 @@ fn configure_writer_connection(
 ) -> rusqlite::Result<()> {
     configure_connection(connection, WRITER_CACHE_KIB)?;
     connection.pragma_update(None, "page_size", format.page_size_bytes)?;
+    if connection.pragma_query_value(None, "page_count", |row| row.get::<_, i64>(0))? == 0 {
+        // Allows the file to shrink in small steps.
+        connection.pragma_update(None, "auto_vacuum", "incremental")?;
+    }
     let mode: String =
         connection.pragma_update_and_check(None, "journal_mode", "wal", |row| row.get(0))?;
     if mode != "wal" {
@@ -131,9 +151,7 @@ fn configure_writer_connection(
         )));
     }
     connection.pragma_update(None, "synchronous", "full")?;
-    // Overwrites replaced and removed data in place. Freed pages are not overwritten, because every
-    // record would then be written once more.
-    connection.pragma_update_and_check(None, "secure_delete", "fast", |_| Ok(()))?;
+    overwrite_removed_data(connection)?;
     connection.pragma_update(None, "wal_autocheckpoint", format.auto_checkpoint_pages)?;
     connection.pragma_update_and_check(None, "journal_size_limit", MAX_IDLE_WAL_BYTES, |_| Ok(()))
 }

@@ -90,7 +90,7 @@ impl PostgresDesk {
             &i64::from(query.limit),
         ];
         let rows = self
-            .pool
+            .audit_reader_pool
             .query_rows(SELECT_AUDIT_ENTRIES, params)
             .await
             .map_err(statement_error_to_desk_error)?;

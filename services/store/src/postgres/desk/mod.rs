@@ -76,13 +76,18 @@ const DELETE_ATTACHMENTS: &str = "DELETE FROM attachments WHERE site = $1 AND id
 /// Any number of processes may use the same database.
 pub struct PostgresDesk {
     pool: PostgresPool,
+    /// For pages of the audit log, because a filter may read many entries.
+    audit_reader_pool: PostgresPool,
 }
 
 impl PostgresDesk {
     /// Creates or updates the tables.
     pub async fn open(settings: &PostgresSettings) -> Result<Self, PostgresOpenError> {
         migrate_schema(settings).await?;
-        Ok(Self { pool: PostgresPool::new(settings, DESK_CONNECTIONS)? })
+        Ok(Self {
+            pool: PostgresPool::new(settings, DESK_CONNECTIONS)?,
+            audit_reader_pool: PostgresPool::new(settings, 1)?,
+        })
     }
 
     /// The version of a site; 0 if there is none.

@@ -25,6 +25,7 @@ const DUPLICATE_CODE: i16 = 3;
 /// Appends of one conversation, one after the other.
 pub(super) struct ConversationBatch<'a> {
     first_append: &'a Append,
+    append_count: usize,
     records: Vec<&'a Record>,
     latest_summary: Option<(&'a ConversationSummary, &'a str)>,
 }
@@ -41,6 +42,7 @@ impl<'a> ConversationBatch<'a> {
         };
         Self {
             first_append: &queued_appends[0].append,
+            append_count: queued_appends.len(),
             records: queued_appends
                 .iter()
                 .flat_map(|queued_append| &queued_append.append.records)
@@ -75,7 +77,7 @@ impl BatchAppender {
         &self,
         batches: Vec<ConversationBatch<'_>>,
     ) -> Result<Vec<RefusedBatch>, AppendOutcome> {
-        let is_single = batches.len() == 1;
+        let is_single = matches!(&batches[..], [batch] if batch.append_count == 1);
         let ids: Vec<ConversationId> =
             batches.iter().map(|batch| batch.first_append.conversation).collect();
         match self.execute_append(batches).await {
@@ -88,8 +90,12 @@ impl BatchAppender {
                     outcome: Some(AppendOutcome::SeqConflict { head }),
                 }])
             }
-            Err(StatementError::AlreadyExists(_)) => {
-                // Each batch is tried alone, to find the one whose row already existed.
+            Err(
+                StatementError::AlreadyExists(_)
+                | StatementError::MissingReference(_)
+                | StatementError::ValueRefused(_),
+            ) if !is_single => {
+                // Each append is tried alone, so that only the one with the refused row fails.
                 Ok((0..ids.len())
                     .map(|batch_index| RefusedBatch { batch_index, outcome: None })
                     .collect())

@@ -8,7 +8,7 @@
 mod append_group;
 mod append_statement;
 mod append_worker;
-mod erase_statement;
+mod erase_statements;
 mod read_queries;
 #[cfg(test)]
 mod tests;
@@ -18,14 +18,15 @@ use super::error::{PostgresOpenError, StatementError};
 use super::schema_migration::migrate_schema;
 use super::settings::PostgresSettings;
 use crate::journal::{
-    Append, AppendOutcome, ConversationErasure, ConversationListQuery, DedupKey, Journal,
-    JournalError, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
+    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError,
+    PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
 use crate::sql_common;
 use append_worker::{AppendWorker, QueuedAppend};
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -57,6 +58,8 @@ const UPSERT_READ_CURSORS: &str =
 /// Dropping it without `close` refuses all waiting appends.
 pub struct PostgresJournal {
     pool: PostgresPool,
+    /// For long queries and the steps of erasures.
+    long_query_pool: PostgresPool,
     append_queues: Mutex<Vec<mpsc::Sender<QueuedAppend>>>,
     worker_tasks: Mutex<Vec<JoinHandle<()>>>,
 }
@@ -79,6 +82,7 @@ impl PostgresJournal {
         }
         Ok(Self {
             pool,
+            long_query_pool: PostgresPool::new(settings, PostgresSettings::LONG_QUERY_CONNECTIONS)?,
             append_queues: Mutex::new(append_queues),
             worker_tasks: Mutex::new(worker_tasks),
         })
@@ -172,8 +176,39 @@ impl Journal for PostgresJournal {
         async move { outcome_receiver.await.unwrap_or_else(|_| journal_ended()) }.boxed()
     }
 
-    async fn erase_conversation(&self, erasure: ConversationErasure) -> AppendOutcome {
-        erase_statement::erase_conversation(&self.pool, &erasure).await
+    async fn add_pending_erasures(
+        &self,
+        erasures: Vec<PendingErasure>,
+    ) -> Result<(), JournalError> {
+        erase_statements::add_pending_erasures(&self.pool, &erasures)
+            .await
+            .map_err(statement_error_to_journal_error)
+    }
+
+    async fn list_pending_erasures(
+        &self,
+        after: Option<ConversationId>,
+        limit: u32,
+    ) -> Result<Vec<PendingErasure>, JournalError> {
+        erase_statements::list_pending_erasures(&self.pool, after, limit)
+            .await
+            .map_err(statement_error_to_journal_error)
+    }
+
+    async fn replace_payloads(&self, replacement: PayloadReplacement) -> Result<(), JournalError> {
+        erase_statements::replace_payloads(&self.long_query_pool, &replacement)
+            .await
+            .map_err(statement_error_to_journal_error)
+    }
+
+    async fn finish_erasures(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, JournalError> {
+        erase_statements::remove_pending_erasures(&self.pool, &conversations)
+            .await
+            .map_err(statement_error_to_journal_error)?;
+        Ok(ErasedDataRemnants::UntilVacuum)
     }
 
     async fn load_conversation(
@@ -187,6 +222,12 @@ impl Journal for PostgresJournal {
 
     async fn read_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
         read_queries::read_record_page(&self.pool, &query)
+            .await
+            .map_err(statement_error_to_journal_error)
+    }
+
+    async fn scan_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
+        read_queries::read_record_page(&self.long_query_pool, &query)
             .await
             .map_err(statement_error_to_journal_error)
     }
@@ -205,7 +246,8 @@ impl Journal for PostgresJournal {
         query: ConversationListQuery,
         limit: u32,
     ) -> Result<Vec<Arc<ConversationSummary>>, JournalError> {
-        read_queries::list_conversation_summaries(&self.pool, &query, limit)
+        let pool = if query.belongs_to_long_query() { &self.long_query_pool } else { &self.pool };
+        read_queries::list_conversation_summaries(pool, &query, limit)
             .await
             .map_err(statement_error_to_journal_error)
     }

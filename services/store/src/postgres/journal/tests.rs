@@ -2,7 +2,7 @@
 
 use super::PostgresJournal;
 use crate::conformance::{JournalShutdown, JournalSubject};
-use crate::journal::{Append, AppendOutcome, Journal, Record};
+use crate::journal::{Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, Record};
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::schema_migration::migrate_schema;
 use crate::postgres::test_server::TestPostgresServer;
@@ -12,6 +12,7 @@ use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::shard::ShardId;
+use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, LazyLock};
@@ -110,6 +111,42 @@ fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> 
 
 fn new_conversation_id() -> ConversationId {
     ConversationId::from_uuid(Uuid::now_v7())
+}
+
+/// The appends are queued before the worker runs, so they form one group.
+#[tokio::test]
+async fn refused_value_fails_only_its_own_append() {
+    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let journal = open_journal(&PostgresSettings { append_connections: 1, ..settings }).await;
+    for has_bystander in [true, false] {
+        let id = new_conversation_id();
+        let mut refused = single_record_append(id, 1, 1);
+        let key = DedupKey { sender: Uuid::nil(), client_msg_id: "a\0b".into() };
+        refused.records[0].dedup_key = Some(key);
+        let mut appends = vec![single_record_append(id, 1, 0), refused];
+        appends.extend(has_bystander.then(|| single_record_append(new_conversation_id(), 1, 0)));
+        let mut outcomes = join_all(appends.into_iter().map(|append| journal.append(append))).await;
+        assert!(matches!(outcomes.remove(1), AppendOutcome::Unavailable(_)));
+        assert!(outcomes.iter().all(|outcome| *outcome == AppendOutcome::Ok), "{outcomes:?}");
+    }
+}
+
+#[tokio::test]
+async fn long_queries_have_their_own_connections() {
+    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let mut journal = PostgresJournal::open(&settings).await.unwrap();
+    let unreachable = PostgresSettings { url: "postgresql://x@127.0.0.1:1/x".into(), ..settings };
+    journal.pool = PostgresPool::new(&unreachable, 1).unwrap();
+    let site = "one".parse().unwrap();
+    let list = ConversationListQuery::ChangedSince {
+        site,
+        changed_since: Timestamp::ZERO,
+        after_id: None,
+    };
+    assert!(journal.list_conversation_summaries(list, 1).await.is_ok());
+    let page = crate::conformance::all_records_query(new_conversation_id());
+    assert!(journal.scan_record_page(page.clone()).await.is_ok());
+    assert!(journal.read_record_page(page).await.is_err());
 }
 
 #[tokio::test]

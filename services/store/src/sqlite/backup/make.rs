@@ -5,6 +5,7 @@ use super::files::{self, PartialFolder};
 use super::manifest::{self, BackupDatabaseInfo, BackupManifest};
 use super::{BackupError, database_error, file_error};
 use crate::attachments::COMPLETE_FILES_FOLDER;
+use crate::sqlite::database_file::overwrite_removed_data;
 use crate::sqlite::{desk, journal};
 use frontdesk_core::time::Timestamp;
 use rusqlite::config::DbConfig;
@@ -85,6 +86,8 @@ fn copy_database(from: &Path, to: &Path) -> Result<(), BackupError> {
     source
         .set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true)
         .map_err(database_error(from))?;
+    // The copy inherits this setting. Without it, a restored file would have stale copies of rows.
+    overwrite_removed_data(&source).map_err(database_error(from))?;
     let name = to.to_str().ok_or_else(|| BackupError::Usage {
         path: to.to_owned(),
         reason: "is not valid UTF-8, which SQLite requires",

@@ -3,7 +3,6 @@
 use super::{StatementResult, map_constraint_violation};
 use crate::desk::{AttachmentListQuery, DeskStoreError};
 use crate::sql_common::{attachment_state_from_name, attachment_state_name};
-use crate::sqlite::database_file::vacuum_and_truncate_wal;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
 use frontdesk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_core::time::Timestamp;
@@ -110,18 +109,21 @@ pub(super) fn list_attachment_records(
     }
 }
 
-/// Writes the database file again, so that nothing remains in unused pages. The rows are deleted
-/// last: if writing fails, the caller still finds them and tries again.
-pub(super) fn remove_attachment_records(
+/// Returns the number of records that exist.
+pub(super) fn clear_attachment_records(
     connection: &mut Connection,
     site: &SiteId,
     ids: &[AttachmentId],
-) -> rusqlite::Result<()> {
-    if execute_for_each(connection, CLEAR_ATTACHMENT, site, ids)? > 0 {
-        vacuum_and_truncate_wal(connection)?;
-        execute_for_each(connection, DELETE_ATTACHMENT, site, ids)?;
-    }
-    Ok(())
+) -> rusqlite::Result<usize> {
+    execute_for_each(connection, CLEAR_ATTACHMENT, site, ids)
+}
+
+pub(super) fn delete_attachment_records(
+    connection: &mut Connection,
+    site: &SiteId,
+    ids: &[AttachmentId],
+) -> rusqlite::Result<usize> {
+    execute_for_each(connection, DELETE_ATTACHMENT, site, ids)
 }
 
 /// Returns the number of changed rows.

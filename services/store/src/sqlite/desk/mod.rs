@@ -1,4 +1,5 @@
 //! The desk's tables on SQLite. They are small and seldom written, so one thread does all the work.
+//! Only pages of the audit log have another thread, because a filter may read many entries.
 
 mod accounts;
 mod attachments;
@@ -12,7 +13,9 @@ mod tests;
 pub(in crate::sqlite) use schema::{DESK_FILE_NAME, NEWEST_DESK_FORMAT};
 
 use super::data_folder::DataFolder;
-use super::database_file::open_writer_connection;
+use super::database_file::{
+    open_reader_connection, open_writer_connection, retry_wal_truncation, truncate_wal,
+};
 use super::error::{SqliteOpenError, is_data_corruption};
 use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool};
 use crate::desk::{AttachmentListQuery, DeskStore, DeskStoreError, Versioned};
@@ -26,15 +29,21 @@ use rusqlite::ffi::{
     SQLITE_CONSTRAINT_FOREIGNKEY, SQLITE_CONSTRAINT_PRIMARYKEY, SQLITE_CONSTRAINT_UNIQUE,
 };
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// Calls that may wait: 1,024 at 50 µs are 50 ms.
 const MAX_WAITING_CALLS: usize = 1024;
+/// Attachment records that one transaction removes: 400 KiB of pages.
+const REMOVALS_PER_TRANSACTION: usize = 100;
+/// How long a removal tries to empty the log. A backup may be reading it.
+const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The desk's tables in `desk.db` of the data folder. Dropping it completes all waiting calls.
 /// Answered calls are on stable storage in any case.
 #[derive(Debug)]
 pub struct SqliteDesk {
     database_thread: DatabaseThreadPool,
+    audit_reader_thread: DatabaseThreadPool,
     /// Keeps the folder locked until the thread has ended.
     _folder: DataFolder,
 }
@@ -53,16 +62,37 @@ impl SqliteDesk {
         connection
             .pragma_update(None, "foreign_keys", true)
             .map_err(|source| SqliteOpenError::Sqlite { path: path.clone(), source })?;
-        let database_thread =
-            DatabaseThreadPool::start_threads("desk-store", vec![connection], MAX_WAITING_CALLS)
-                .map_err(|source| SqliteOpenError::Folder { path, source })?;
-        Ok(Self { database_thread, _folder: folder.clone() })
+        let start_thread = |name, connection| {
+            DatabaseThreadPool::start_threads(name, vec![connection], MAX_WAITING_CALLS)
+                .map_err(|source| SqliteOpenError::Folder { path: path.clone(), source })
+        };
+        Ok(Self {
+            database_thread: start_thread("desk-store", connection)?,
+            audit_reader_thread: start_thread("desk-audit", open_reader_connection(&path)?)?,
+            _folder: folder.clone(),
+        })
     }
 
     /// Completes all waiting calls and ends the thread. Later calls are `Unavailable`. This
     /// function blocks, so call it on a blocking thread.
     pub fn close(&self) {
         self.database_thread.finish_tasks_and_stop();
+        self.audit_reader_thread.finish_tasks_and_stop();
+    }
+
+    /// Other calls run between the transactions. Returns the number of changed records.
+    async fn change_attachments_in_steps(
+        &self,
+        site: &SiteId,
+        ids: &[AttachmentId],
+        change: fn(&mut Connection, &SiteId, &[AttachmentId]) -> rusqlite::Result<usize>,
+    ) -> Result<usize, DeskStoreError> {
+        let mut changed = 0;
+        for ids in ids.chunks(REMOVALS_PER_TRANSACTION) {
+            let (site, ids) = (site.clone(), ids.to_vec());
+            changed += self.run_change_on_thread(move |c| change(c, &site, &ids).map(Ok)).await?;
+        }
+        Ok(changed)
     }
 
     async fn run_change_on_thread<T, F>(&self, work: F) -> Result<T, DeskStoreError>
@@ -327,11 +357,16 @@ impl DeskStore for SqliteDesk {
         site: &SiteId,
         ids: &[AttachmentId],
     ) -> Result<(), DeskStoreError> {
-        let (site, ids) = (site.clone(), ids.to_vec());
-        self.run_change_on_thread(move |connection| {
-            attachments::remove_attachment_records(connection, &site, &ids).map(Ok)
-        })
-        .await
+        // The rows are deleted last. If the log keeps their names, the caller still finds the rows
+        // and tries again.
+        let clear = attachments::clear_attachment_records;
+        if self.change_attachments_in_steps(site, ids, clear).await? > 0 {
+            let truncate = |wait| self.run_query_on_thread(move |c| truncate_wal(c, wait));
+            retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, truncate).await?;
+            let delete = attachments::delete_attachment_records;
+            self.change_attachments_in_steps(site, ids, delete).await?;
+        }
+        Ok(())
     }
 
     async fn add_audit_entry(&self, entry: AuditEntry) -> Result<(), DeskStoreError> {
@@ -343,7 +378,9 @@ impl DeskStore for SqliteDesk {
         &self,
         query: AuditQuery,
     ) -> Result<Vec<AuditEntry>, DeskStoreError> {
-        self.run_query_on_thread(move |connection| audit::list_audit_entries(connection, &query))
+        self.audit_reader_thread
+            .run_task(move |connection| audit::list_audit_entries(connection, &query))
             .await
+            .map_err(task_error_to_desk_error)
     }
 }

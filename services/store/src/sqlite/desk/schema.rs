@@ -17,7 +17,8 @@ pub(in crate::sqlite) const NEWEST_DESK_FORMAT: u32 = DESK_FORMAT.migrations.len
 
 /// An account is linked to at most one identity of each provider. No entry of the audit log can be
 /// changed, removed or replaced. Replacing needs a trigger of its own, because `INSERT OR REPLACE`
-/// removes a row without running the trigger for removals.
+/// removes a row without running the trigger for removals. `overwrite_removed_data` explains the
+/// column `padding`.
 const CREATE_DESK_TABLES: &str = "
 CREATE TABLE sites (
     id TEXT PRIMARY KEY,
@@ -48,15 +49,16 @@ CREATE TABLE identity_bindings (
 ) WITHOUT ROWID;
 
 CREATE TABLE attachments (
-    id BLOB PRIMARY KEY,
+    id BLOB NOT NULL UNIQUE,
     site TEXT NOT NULL REFERENCES sites (id),
     conversation BLOB NOT NULL,
-    name TEXT NOT NULL,
     media_type TEXT NOT NULL,
     size INTEGER NOT NULL,
     created_at INTEGER NOT NULL,
-    state TEXT NOT NULL CHECK (state IN ('pending', 'uploaded', 'sent', 'discarded'))
-) WITHOUT ROWID;
+    state TEXT NOT NULL CHECK (state IN ('pending', 'uploaded', 'sent', 'discarded')),
+    padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
+    name TEXT NOT NULL
+);
 
 CREATE INDEX attachments_of_conversation ON attachments (conversation);
 CREATE INDEX unsent_attachments ON attachments (site, created_at, id) WHERE state <> 'sent';

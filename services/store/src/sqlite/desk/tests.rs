@@ -5,8 +5,8 @@ use crate::conformance::desk::DeskSubject;
 use crate::desk::{DeskStore, DeskStoreError};
 use crate::sqlite::DataFolder;
 use async_trait::async_trait;
+use frontdesk_core::audit::AuditQuery;
 use frontdesk_core::ids::{AttachmentId, SiteId};
-use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use std::sync::Arc;
 use tempfile::TempDir;
 use uuid::Uuid;
@@ -56,37 +56,43 @@ async fn a_closed_desk_is_unavailable() {
     assert!(matches!(desk.list_sites().await, Err(DeskStoreError::Unavailable(_))));
 }
 
-/// `VACUUM` attaches a temporary database, so the test makes it fail by refusing that.
 #[tokio::test]
+async fn busy_audit_reader_delays_no_other_call() {
+    let temp = tempfile::tempdir().unwrap();
+    let desk = open_desk(&temp);
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let slow_page = desk.audit_reader_thread.run_task(move |_| Ok(released.recv()));
+    let mut page = desk.list_audit_entries(AuditQuery::query_for_site("one".parse().unwrap()));
+    assert!(futures::poll!(&mut page).is_pending());
+    assert!(desk.list_sites().await.is_ok());
+    assert!(futures::poll!(&mut page).is_pending());
+    drop(release);
+    assert!(slow_page.await.is_ok() && page.await.is_ok());
+}
+
+/// A backup that reads the log makes the removal fail.
+#[tokio::test(start_paused = true)]
 async fn failed_removal_of_attachment_records_can_be_repeated() {
     const FILE_NAME: &str = "Mlog7Qx";
     let subject = SqliteDeskSubject::new();
     let desk = subject.desk.clone().unwrap();
     let insert_record = format!(
         "INSERT INTO sites VALUES ('one', 1, '', '');
-        INSERT INTO attachments
+        INSERT INTO attachments (id, site, conversation, name, media_type, size, created_at, state)
             VALUES (zeroblob(16), 'one', zeroblob(16), '{FILE_NAME}', '', 1, 1, 'sent')"
     );
     subject.execute_sql(&insert_record).await.unwrap();
     let site: SiteId = "one".parse().unwrap();
     let ids = [AttachmentId::from_uuid(Uuid::nil())];
-    let allow_vacuum = async |is_allowed: bool| {
-        desk.run_change_on_thread(move |connection| {
-            let authorize = move |context: AuthContext<'_>| match context.action {
-                AuthAction::Attach { .. } if !is_allowed => Authorization::Deny,
-                _ => Authorization::Allow,
-            };
-            connection.authorizer(Some(authorize)).map(Ok)
-        })
-        .await
-        .unwrap();
-    };
-
-    allow_vacuum(false).await;
+    let backup =
+        rusqlite::Connection::open(subject.temp.path().join(super::schema::DESK_FILE_NAME))
+            .unwrap();
+    backup.execute_batch("BEGIN").unwrap();
+    backup.query_row("SELECT id FROM sites", [], |_| Ok(())).unwrap();
     assert!(desk.remove_attachment_records(&site, &ids).await.is_err());
     let record = desk.find_attachment_record(&site, ids[0]).await.unwrap();
     assert!(record.is_some(), "the caller must find the record again");
-    allow_vacuum(true).await;
+    backup.execute_batch("COMMIT").unwrap();
     assert_eq!(desk.remove_attachment_records(&site, &ids).await, Ok(()));
     assert_eq!(desk.find_attachment_record(&site, ids[0]).await, Ok(None));
     for entry in std::fs::read_dir(subject.temp.path()).unwrap() {

@@ -86,8 +86,6 @@ pub(super) struct CheckpointScheduler {
     shared: Arc<SharedCheckpointState>,
     /// Pages at which the next checkpoint begins. Higher after a failure.
     start_at_pages: u32,
-    /// Pages at which the writer waits for the thread.
-    writer_waits_at_pages: u32,
 }
 
 /// Starts the thread with a connection of its own. It follows the commits of `writer_connection`.
@@ -105,11 +103,8 @@ pub(super) fn start_checkpoint_thread(
         Ok(())
     };
     writer_connection.wal_hook(Some(store_wal_pages)).map_err(std::io::Error::other)?;
-    let scheduler = CheckpointScheduler {
-        shared: shared.clone(),
-        start_at_pages: limits.start_at_pages,
-        writer_waits_at_pages: limits.writer_waits_at_pages,
-    };
+    let scheduler =
+        CheckpointScheduler { shared: shared.clone(), start_at_pages: limits.start_at_pages };
     let shared_with_thread = shared.clone();
     let thread =
         std::thread::Builder::new().name("journal-checkpoint".into()).spawn(move || {
@@ -131,11 +126,12 @@ impl Drop for CheckpointThread {
 }
 
 impl CheckpointScheduler {
-    /// Called when the log contains the whole file. The writer must not wait until all of it is
-    /// copied.
-    pub(super) fn raise_wait_limit_after_vacuum(&mut self) {
-        let pages = self.shared.wal_pages.load(Ordering::Relaxed);
-        self.writer_waits_at_pages = pages.saturating_add(self.shared.limits.writer_waits_at_pages);
+    /// Begins a checkpoint although the log is small.
+    pub(super) fn begin_checkpoint(&self) {
+        let phase = *self.shared.phase.lock();
+        if phase == CheckpointPhase::Idle {
+            self.shared.set_phase(CheckpointPhase::Copying);
+        }
     }
 
     /// Whether the thread is copying, and much may be left.
@@ -147,20 +143,16 @@ impl CheckpointScheduler {
     /// if it is time.
     pub(super) fn checkpoint_if_due(&mut self, connection: &Connection) {
         let pages = self.shared.wal_pages.load(Ordering::Relaxed);
-        if pages < self.start_at_pages {
-            return;
-        }
         let mut phase = *self.shared.phase.lock();
-        if phase == CheckpointPhase::Idle {
+        if phase == CheckpointPhase::Idle && pages >= self.start_at_pages {
             phase = CheckpointPhase::Copying;
             self.shared.set_phase(phase);
         }
-        if phase == CheckpointPhase::Copying && pages >= self.writer_waits_at_pages {
+        if phase == CheckpointPhase::Copying && pages >= self.shared.limits.writer_waits_at_pages {
             phase = self.shared.wait_while_in_phase(CheckpointPhase::Copying);
         }
         if phase == CheckpointPhase::WriterMustFinish {
-            (self.start_at_pages, self.writer_waits_at_pages) =
-                (self.shared.limits.start_at_pages, self.shared.limits.writer_waits_at_pages);
+            self.start_at_pages = self.shared.limits.start_at_pages;
             if run_passive_checkpoint(connection).is_none_or(|left| left > 0) {
                 // A reader still needs the log, or the disk is full. Do not try again with every
                 // commit.
@@ -226,6 +218,20 @@ fn run_passive_checkpoint(connection: &Connection) -> Option<i64> {
             None
         }
     }
+}
+
+/// Copies the log on a reader's connection. Returns whether so little is left that the writer can
+/// truncate the log in a moment.
+pub(super) fn copy_wal_before_truncation(connection: &Connection) -> rusqlite::Result<bool> {
+    let copy_wal = || {
+        connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |row| {
+            let (is_busy, pages, copied): (bool, i64, i64) =
+                (row.get(0)?, row.get(1)?, row.get(2)?);
+            Ok(!is_busy && pages - copied <= i64::from(CHECKPOINT_LIMITS.max_remaining_pages))
+        })
+    };
+    // The second pass copies what was written during the first.
+    Ok(copy_wal()? && copy_wal()?)
 }
 
 /// Copies the whole log and empties it. Nobody else may use the file.

@@ -2,8 +2,9 @@
 //! this needs no commits of its own and delays nobody for long.
 //!
 //! One table is filled while the other one is moved and then emptied. When the first is full, the
-//! two change their roles. After a crash both are read again, and records that are already in
-//! `segments` are skipped.
+//! two change their roles. An erasure makes them change early, because it must wait until the old
+//! payloads have left both tables. After a crash both are read again, and records that are already
+//! in `segments` are skipped.
 
 use super::packed_records;
 use super::segments::{self, MAX_SEGMENT_BYTES, MAX_SEGMENT_RECORDS};
@@ -25,6 +26,12 @@ const BATCHES_PER_TABLE: usize = 512;
 /// The fraction if the table that is being filled is already full. This happens only with payloads
 /// of very different sizes.
 const BATCHES_PER_TABLE_WHEN_FULL: usize = 8;
+/// In the size of a batch, this many bytes count as one record. 64 records are then 256 KiB.
+const BYTES_PER_COUNTED_RECORD: usize = 4 * 1024;
+/// Bytes that a group deletes from a moved table: at least the minimum, and a multiple of what it
+/// appends. SQLite overwrites deleted rows, so deleting a whole table would delay the group.
+const MIN_DELETED_BYTES: usize = 128 * 1024;
+const DELETED_PER_APPENDED_BYTE: usize = 4;
 
 /// One of the two `recent` tables.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +67,36 @@ impl RecentTable {
         }
     }
 
+    /// Deletes the oldest groups until they have `bytes`. Returns whether the table is empty.
+    fn delete_oldest_groups(self, connection: &Connection, bytes: usize) -> rusqlite::Result<bool> {
+        let (select_sizes, delete_before) = match self {
+            Self::Zero => (
+                "SELECT id, length(records) FROM recent_0 ORDER BY id",
+                "DELETE FROM recent_0 WHERE id < ?1",
+            ),
+            Self::One => (
+                "SELECT id, length(records) FROM recent_1 ORDER BY id",
+                "DELETE FROM recent_1 WHERE id < ?1",
+            ),
+        };
+        let (mut first_kept_id, mut deleted_bytes) = (None::<i64>, 0);
+        let mut select_sizes = connection.prepare_cached(select_sizes)?;
+        for row in select_sizes.query_map([], |row| Ok((row.get(0)?, row.get::<_, u32>(1)?)))? {
+            let (id, group_bytes) = row?;
+            if deleted_bytes >= bytes {
+                first_kept_id = Some(id);
+                break;
+            }
+            deleted_bytes += group_bytes as usize;
+        }
+        match first_kept_id {
+            Some(id) => connection.prepare_cached(delete_before)?.execute([id])?,
+            // This statement also overwrites the unused part of the table's first page.
+            None => connection.execute(self.delete_all_sql(), [])?,
+        };
+        Ok(first_kept_id.is_none())
+    }
+
     /// The statement that reads all groups, oldest first.
     fn select_all_sql(self) -> &'static str {
         match self {
@@ -79,6 +116,9 @@ pub(super) struct JournalCompaction {
     active_bytes: usize,
     /// Conversations of the other table, each with its last `seq` there.
     pending_conversations: VecDeque<(ConversationId, Seq)>,
+    is_other_table_empty: bool,
+    /// The tables must change their roles although the active one is not full.
+    is_flush_requested: bool,
 }
 
 /// The records that were moved in the open transaction.
@@ -86,6 +126,7 @@ pub(super) struct JournalCompaction {
 pub(super) struct CompactedBatch {
     /// Conversations, each with the last `seq` that is now in `segments`.
     pub(super) conversations: Vec<(ConversationId, Seq)>,
+    has_emptied_table: bool,
 }
 
 impl JournalCompaction {
@@ -113,6 +154,8 @@ impl JournalCompaction {
             active_records,
             active_bytes,
             pending_conversations: VecDeque::new(),
+            is_other_table_empty: true,
+            is_flush_requested: false,
         };
         if are_both_filled {
             compaction.compact_all_records(connection, tail)?;
@@ -132,16 +175,33 @@ impl JournalCompaction {
         Ok(())
     }
 
-    /// Moves the next batch in the open transaction, after `appended_records`. This object does not
-    /// change before `update_after_commit`.
+    /// Asks to remove all groups that are in the two tables now. Each later commit does a part.
+    pub(super) fn request_flush(&mut self) {
+        self.is_flush_requested = true;
+    }
+
+    /// Whether all groups from before the last `request_flush` are removed.
+    pub(super) fn is_flushed(&self) -> bool {
+        !self.is_flush_requested && self.is_other_table_empty
+    }
+
+    /// Moves or deletes the next batch in the open transaction. The batch grows with the group that
+    /// is appended. This object does not change before `update_after_commit`.
     pub(super) fn compact_next_batch(
         &self,
         connection: &Connection,
         tail: &TailCache,
         appended_records: usize,
+        appended_bytes: usize,
     ) -> rusqlite::Result<CompactedBatch> {
         let mut batch = CompactedBatch::default();
+        if self.is_other_table_empty {
+            return Ok(batch);
+        }
         if self.pending_conversations.is_empty() {
+            let bytes = MIN_DELETED_BYTES.max(appended_bytes * DELETED_PER_APPENDED_BYTE);
+            batch.has_emptied_table =
+                self.active_table.other_table().delete_oldest_groups(connection, bytes)?;
             return Ok(batch);
         }
         let batches_per_table = if self.is_active_table_full() {
@@ -150,7 +210,7 @@ impl JournalCompaction {
             BATCHES_PER_TABLE
         };
         let max_records = (self.max_table_records / batches_per_table)
-            .max(appended_records * COMPACTED_PER_APPENDED_RECORD)
+            .max(count_in_batch(appended_records, appended_bytes) * COMPACTED_PER_APPENDED_RECORD)
             .max(1);
         let mut remaining = max_records;
         for &(conversation, up_to) in &self.pending_conversations {
@@ -159,9 +219,6 @@ impl JournalCompaction {
             if remaining == 0 {
                 break;
             }
-        }
-        if self.is_last_batch_of_table(&batch) {
-            connection.execute(self.active_table.other_table().delete_all_sql(), [])?;
         }
         Ok(batch)
     }
@@ -182,7 +239,9 @@ impl JournalCompaction {
                 self.pending_conversations.pop_front();
             }
         }
-        if self.pending_conversations.is_empty() && self.is_active_table_full() {
+        self.is_other_table_empty |= batch.has_emptied_table;
+        if self.is_other_table_empty && (self.is_active_table_full() || self.is_flush_requested) {
+            (self.is_other_table_empty, self.is_flush_requested) = (false, false);
             self.active_table = self.active_table.other_table();
             self.pending_conversations = tail.conversation_heads().into();
             (self.active_records, self.active_bytes) = (0, 0);
@@ -191,11 +250,6 @@ impl JournalCompaction {
 
     fn is_active_table_full(&self) -> bool {
         self.active_records >= self.max_table_records || self.active_bytes >= MAX_RECENT_TABLE_BYTES
-    }
-
-    fn is_last_batch_of_table(&self, batch: &CompactedBatch) -> bool {
-        batch.conversations.len() == self.pending_conversations.len()
-            && batch.conversations.last() == self.pending_conversations.back()
     }
 
     /// Moves all records and empties both tables. Needed after a crash that left both filled.
@@ -231,19 +285,27 @@ fn compact_conversation(
     remaining: &mut usize,
 ) -> rusqlite::Result<Seq> {
     let mut last = Seq::ZERO;
-    while *remaining > 0
-        && let Some(segment) = tail.build_segment_for_compaction(
+    while *remaining > 0 {
+        let Some(segment) = tail.build_segment_for_compaction(
             conversation,
             (last, up_to),
             MAX_SEGMENT_RECORDS,
             MAX_SEGMENT_BYTES,
-        )
-    {
+        ) else {
+            // An erasure may have moved the records already.
+            return Ok(up_to);
+        };
         segments::insert_segment(connection, conversation, &segment)?;
-        *remaining = remaining.saturating_sub(segment.fingerprints.len());
+        let count = count_in_batch(segment.fingerprints.len(), segment.packed_records.len());
+        *remaining = remaining.saturating_sub(count);
         last = segment.last_seq;
     }
     Ok(last)
+}
+
+/// Large records count several times, so that a batch is also bounded in bytes.
+fn count_in_batch(records: usize, bytes: usize) -> usize {
+    records.max(bytes / BYTES_PER_COUNTED_RECORD)
 }
 
 /// The number of records in a file.

@@ -1,119 +1,177 @@
-//! Replaces the payloads of a conversation, in the tables and in the tail. Positions, audiences and
-//! keys stay unchanged.
+//! The statements of an erasure: the table of pending erasures, and new payloads in `segments`.
+//!
+//! The `recent` tables are never rewritten. Their old payloads disappear when compaction empties
+//! them.
 
-use super::packed_records::{self, PackedRecord};
-use super::segments;
-use crate::journal::Snapshot;
+use super::segments::{self, MAX_SEGMENT_BYTES, MAX_SEGMENT_RECORDS};
+use super::tail_cache::{NewSegment, TailCache};
+use crate::journal::PayloadReplacement;
+use crate::sql_common::{erased_reason_from_name, erased_reason_name};
 use crate::sqlite::error::invalid_column_error;
-use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};
-use rusqlite::{Connection, params};
+use frontdesk_core::privacy::PendingErasure;
+use rusqlite::{Connection, Row, params};
+use uuid::Uuid;
 
-/// The new content of a conversation.
-#[derive(Debug)]
-pub(super) struct ReplacementContent {
-    /// For all events, in order.
-    pub(super) payloads: Vec<Bytes>,
-    /// Replaces the present snapshot.
-    pub(super) snapshot: Snapshot,
-}
+/// A row of `segments` with this many bytes of records and fingerprints has no overflow page.
+const MAX_SINGLE_PAGE_SEGMENT_BYTES: usize = 4_000;
 
-impl ReplacementContent {
-    /// Adds a record with its new payload to a group.
-    pub(super) fn pack_with_new_payload(
-        &self,
-        out: &mut Vec<u8>,
-        id: ConversationId,
-        seq: Seq,
-        old: PackedRecord<'_>,
-    ) {
-        let mut record = old.to_record(seq);
-        let index = (seq.get() as usize).checked_sub(1);
-        record.payload = index.and_then(|n| self.payloads.get(n)).cloned().unwrap_or_default();
-        packed_records::pack_record(out, id, &record, old.fingerprint);
-    }
-}
-
-/// The statements of the two tables with packed groups.
-const RECENT_TABLE_STATEMENTS: [(&str, &str); 2] = [
-    ("SELECT id, records FROM recent_0", "UPDATE recent_0 SET records = ?2 WHERE id = ?1"),
-    ("SELECT id, records FROM recent_1", "UPDATE recent_1 SET records = ?2 WHERE id = ?1"),
-];
-const SELECT_SEGMENTS: &str = "SELECT id, first, records FROM segments WHERE conversation = ?1";
+const INSERT_PENDING_ERASURE: &str =
+    "INSERT INTO pending_erasures (conversation, site, reason, erased_up_to)
+    VALUES (?1, ?2, ?3, ?4) ON CONFLICT (conversation) DO NOTHING";
+const SELECT_PENDING_ERASURES: &str = "SELECT conversation, site, reason, erased_up_to
+    FROM pending_erasures WHERE conversation > ?1 ORDER BY conversation LIMIT ?2";
+const ADVANCE_PENDING_ERASURE: &str =
+    "UPDATE pending_erasures SET erased_up_to = max(erased_up_to, ?2) WHERE conversation = ?1";
+const DELETE_PENDING_ERASURE: &str = "DELETE FROM pending_erasures WHERE conversation = ?1";
+/// The segments that contain records after `?2` and up to `?3`.
+const SELECT_SEGMENTS_IN_RANGE: &str = "SELECT id, first, last, fingerprints, records FROM segments
+    WHERE conversation = ?1 AND first <= ?3 AND last > ?2 AND first >=
+        coalesce((SELECT max(first) FROM segments WHERE conversation = ?1 AND first <= ?2 + 1), 0)";
 const UPDATE_SEGMENT: &str = "UPDATE segments SET records = ?2 WHERE id = ?1";
+const ABANDON_SEGMENT: &str = "UPDATE segments
+    SET conversation = NULL, first = 1, last = 0, fingerprints = x'', records = x'' WHERE id = ?1";
 
-/// Replaces the content of a conversation in all tables.
-pub(super) fn replace_stored_payloads(
+pub(super) fn add_pending_erasures(
     connection: &Connection,
-    id: ConversationId,
-    replacement: &ReplacementContent,
+    erasures: &[PendingErasure],
 ) -> rusqlite::Result<()> {
-    for (select, update) in RECENT_TABLE_STATEMENTS {
-        // Few of the many groups contain the conversation, so only those are kept in memory.
-        let mut changed: Vec<(i64, Vec<u8>)> = Vec::new();
-        let mut statement = connection.prepare_cached(select)?;
-        let mut rows = statement.query([])?;
-        while let Some(row) = rows.next()? {
-            let group = row.get_ref(1)?.as_blob().map_err(|e| invalid_column_error(1, e))?;
-            if let Some(group) = replace_payloads_in_group(group, id, replacement)? {
-                changed.push((row.get(0)?, group));
-            }
-        }
-        for (row, group) in changed {
-            connection.prepare_cached(update)?.execute(params![row, group])?;
-        }
-    }
-    let mut rows = connection.prepare_cached(SELECT_SEGMENTS)?;
-    let stored: Vec<(i64, u32, Vec<u8>)> = rows
-        .query_map([id.as_bytes()], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?
-        .collect::<Result<_, _>>()?;
-    for (row, first, records) in stored {
-        let mut group = Vec::new();
-        for record in segments::unpack_segment_with_seqs(first, &records) {
-            let (seq, old) = record.map_err(|e| invalid_column_error(2, e))?;
-            replacement.pack_with_new_payload(&mut group, id, seq, old);
-        }
-        let segment = group_to_segment(&group)?;
-        connection.prepare_cached(UPDATE_SEGMENT)?.execute(params![row, segment])?;
+    let mut insert = connection.prepare_cached(INSERT_PENDING_ERASURE)?;
+    for erasure in erasures {
+        insert.execute(params![
+            erasure.conversation.as_bytes(),
+            erasure.site.as_str(),
+            erased_reason_name(erasure.reason),
+            erasure.erased_up_to.get(),
+        ])?;
     }
     Ok(())
 }
 
-/// The group without the erased payloads. `None` if it does not contain the conversation.
-fn replace_payloads_in_group(
-    group: &[u8],
-    id: ConversationId,
-    replacement: &ReplacementContent,
-) -> rusqlite::Result<Option<Vec<u8>>> {
-    let mut contains_conversation = false;
-    for item in packed_records::unpack_group(group) {
-        contains_conversation |= item.map_err(|e| invalid_column_error(1, e))?.0 == id;
-    }
-    if !contains_conversation {
-        return Ok(None);
-    }
-    let mut out = Vec::with_capacity(group.len());
-    for item in packed_records::unpack_group(group) {
-        let (conversation, seq, old) = item.map_err(|e| invalid_column_error(1, e))?;
-        if conversation == id {
-            replacement.pack_with_new_payload(&mut out, id, seq, old);
-        } else {
-            packed_records::pack_record(
-                &mut out,
-                conversation,
-                &old.to_record(seq),
-                old.fingerprint,
-            );
-        }
-    }
-    Ok(Some(out))
+pub(super) fn list_pending_erasures(
+    connection: &Connection,
+    after: Option<ConversationId>,
+    limit: u32,
+) -> rusqlite::Result<Vec<PendingErasure>> {
+    let after = after.map_or(Uuid::nil(), ConversationId::as_uuid);
+    let erasure_from_row = |row: &Row<'_>| {
+        Ok(PendingErasure {
+            conversation: ConversationId::from_uuid(Uuid::from_bytes(row.get(0)?)),
+            site: row.get::<_, String>(1)?.parse().map_err(|e| invalid_column_error(1, e))?,
+            reason: erased_reason_from_name(&row.get::<_, String>(2)?),
+            erased_up_to: Seq::new(row.get(3)?),
+        })
+    };
+    connection
+        .prepare_cached(SELECT_PENDING_ERASURES)?
+        .query_map(params![after.as_bytes(), limit], erasure_from_row)?
+        .collect()
 }
 
-fn group_to_segment(group: &[u8]) -> rusqlite::Result<Vec<u8>> {
-    let mut segment = Vec::with_capacity(group.len());
-    for item in packed_records::unpack_group(group) {
-        let (_, _, record) = item.map_err(|e| invalid_column_error(2, e))?;
-        segment.extend_from_slice(record.bytes);
+pub(super) fn remove_pending_erasures(
+    connection: &Connection,
+    conversations: &[ConversationId],
+) -> rusqlite::Result<()> {
+    let mut delete = connection.prepare_cached(DELETE_PENDING_ERASURE)?;
+    conversations.iter().try_for_each(|id| delete.execute([id.as_bytes()]).map(drop))
+}
+
+/// Afterwards all records up to the last replaced one are in `segments`. The caller must remove
+/// them from the tail after the commit.
+pub(super) fn replace_payloads(
+    connection: &Connection,
+    tail: &TailCache,
+    replacement: &PayloadReplacement,
+) -> rusqlite::Result<()> {
+    let (conversation, last_seq) = (replacement.conversation, replacement.last_seq());
+    let stored_segments: Vec<StoredSegment> = connection
+        .prepare_cached(SELECT_SEGMENTS_IN_RANGE)?
+        .query_map(
+            params![conversation.as_bytes(), replacement.after.get(), last_seq.get()],
+            StoredSegment::from_row,
+        )?
+        .collect::<Result<_, _>>()?;
+    for segment in stored_segments {
+        segment.overwrite_payloads(connection, replacement)?;
     }
-    Ok(segment)
+    let mut moved_up_to = Seq::ZERO;
+    while let Some(segment) = tail.build_segment_for_compaction(
+        conversation,
+        (moved_up_to, last_seq),
+        MAX_SEGMENT_RECORDS,
+        MAX_SEGMENT_BYTES,
+    ) {
+        moved_up_to = segment.last_seq;
+        let records = repack_records(segment.first_seq, segment.packed_records, replacement)?;
+        let segment = NewSegment { packed_records: &records, ..segment };
+        segments::insert_segment(connection, conversation, &segment)?;
+    }
+    let progress = params![conversation.as_bytes(), last_seq.get()];
+    connection.prepare_cached(ADVANCE_PENDING_ERASURE)?.execute(progress).map(drop)
+}
+
+struct StoredSegment {
+    row_id: i64,
+    first_seq: Seq,
+    last_seq: Seq,
+    fingerprints: Vec<u8>,
+    packed_records: Vec<u8>,
+}
+
+impl StoredSegment {
+    fn from_row(row: &Row<'_>) -> rusqlite::Result<Self> {
+        Ok(Self {
+            row_id: row.get(0)?,
+            first_seq: Seq::new(row.get(1)?),
+            last_seq: Seq::new(row.get(2)?),
+            fingerprints: row.get(3)?,
+            packed_records: row.get(4)?,
+        })
+    }
+
+    /// The row must not take more space on its page than before. Otherwise SQLite would move the
+    /// rows of other conversations and leave copies of them. A row with overflow pages may take
+    /// more space there even when it shrinks, so it is abandoned and added again.
+    fn overwrite_payloads(
+        self,
+        connection: &Connection,
+        replacement: &PayloadReplacement,
+    ) -> rusqlite::Result<()> {
+        let records = repack_records(self.first_seq, &self.packed_records, replacement)?;
+        if records == self.packed_records {
+            return Ok(());
+        }
+        let old_bytes = self.packed_records.len() + self.fingerprints.len();
+        if old_bytes <= MAX_SINGLE_PAGE_SEGMENT_BYTES && records.len() <= self.packed_records.len()
+        {
+            let mut update = connection.prepare_cached(UPDATE_SEGMENT)?;
+            return update.execute(params![self.row_id, records]).map(drop);
+        }
+        connection.prepare_cached(ABANDON_SEGMENT)?.execute([self.row_id])?;
+        let segment = NewSegment {
+            first_seq: self.first_seq,
+            last_seq: self.last_seq,
+            fingerprints: segments::unpack_fingerprints(&self.fingerprints).collect(),
+            packed_records: &records,
+        };
+        segments::insert_segment(connection, replacement.conversation, &segment)
+    }
+}
+
+/// The packed records of a segment, with those new payloads that belong to them.
+fn repack_records(
+    first_seq: Seq,
+    packed_records: &[u8],
+    replacement: &PayloadReplacement,
+) -> rusqlite::Result<Vec<u8>> {
+    let mut repacked = Vec::new();
+    for record in segments::unpack_segment_with_seqs(first_seq.get(), packed_records) {
+        let (seq, record) = record.map_err(|e| invalid_column_error(4, e))?;
+        let index = (seq.get() - 1).checked_sub(replacement.after.get());
+        match index.and_then(|index| replacement.payloads.get(index as usize)) {
+            Some(payload) => record.pack_with_payload(&mut repacked, payload),
+            None => repacked.extend_from_slice(record.bytes),
+        }
+    }
+    Ok(repacked)
 }

@@ -4,7 +4,7 @@
 //! the whole transaction must be rolled back.
 
 use super::dedup_filter::{DedupKeyFilter, KeyFingerprints};
-use super::erase::{self, ReplacementContent};
+use super::erase;
 use super::packed_records;
 use super::segments;
 use super::tail_cache::{TailBounds, TailCache};
@@ -57,8 +57,6 @@ pub(super) struct WriterState {
     /// The records of this group.
     packed_group: Vec<u8>,
     record_count: usize,
-    /// The erasures of this group.
-    replacements: Vec<(ConversationId, Box<ReplacementContent>)>,
 }
 
 impl WriterState {
@@ -80,12 +78,6 @@ impl WriterState {
         self.packed_group.clear();
         self.packed_group.shrink_to(MAX_RETAINED_BUFFER_BYTES);
         self.record_count = 0;
-        self.replacements.clear();
-    }
-
-    /// Whether this group changes earlier records.
-    pub(super) fn has_erasures(&self) -> bool {
-        !self.replacements.is_empty()
     }
 
     /// The number of records that this group appends.
@@ -100,9 +92,6 @@ impl WriterState {
 
     /// Adds the records of this committed group to the tail.
     pub(super) fn add_group_to_tail_cache(&self, tail: &mut TailCache) {
-        for (conversation, replacement) in &self.replacements {
-            tail.replace_payloads(*conversation, replacement);
-        }
         for item in packed_records::unpack_group(&self.packed_group) {
             let (conversation, seq, record) = item.expect("the writer packed this group");
             let bounds = self.tail_bounds.get(&conversation);
@@ -148,7 +137,13 @@ impl<'w> GroupTransaction<'w> {
                     self.put_snapshot(*conversation, snapshot)?;
                 }
                 NonAppendWrite::SaveCursors(cursors) => self.advance_read_cursors(cursors)?,
-                NonAppendWrite::VacuumFile | NonAppendWrite::TruncateWal => {}
+                NonAppendWrite::AddPendingErasures(erasures) => {
+                    erase::add_pending_erasures(self.connection, erasures)?;
+                }
+                NonAppendWrite::RemovePendingErasures(conversations) => {
+                    erase::remove_pending_erasures(self.connection, conversations)?;
+                }
+                NonAppendWrite::AfterCommit(_) => {}
             },
         }
         Ok(())
@@ -156,7 +151,7 @@ impl<'w> GroupTransaction<'w> {
 
     fn apply_append(
         &mut self,
-        job: &mut AppendJob,
+        job: &AppendJob,
         earlier_jobs: &[WriterJob],
     ) -> rusqlite::Result<AppendOutcome> {
         let append = &job.append;
@@ -173,18 +168,6 @@ impl<'w> GroupTransaction<'w> {
             self.find_duplicate_or_remember_keys(append, last_compacted, earlier_jobs)?
         {
             return Ok(AppendOutcome::Duplicate(seq));
-        }
-        if let Some(replacement) = job.replacement.take() {
-            if self.state.tail_bounds.contains_key(&conversation) {
-                // The records that this group appends are already packed, so they cannot be erased
-                // any more.
-                return Ok(AppendOutcome::Unavailable(
-                    "the conversation has appends in the same group".into(),
-                ));
-            }
-            erase::replace_stored_payloads(self.connection, conversation, &replacement)?;
-            self.put_snapshot(conversation, &replacement.snapshot)?;
-            self.state.replacements.push((conversation, replacement));
         }
         let state = &mut *self.state;
         for record in &append.records {

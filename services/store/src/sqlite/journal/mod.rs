@@ -5,6 +5,9 @@ mod checkpoint;
 mod compaction;
 mod dedup_filter;
 mod erase;
+#[cfg(test)]
+mod erase_tests;
+mod file_shrinking;
 #[cfg(feature = "fuzzing")]
 pub(in crate::sqlite) mod fuzzing;
 mod group_transaction;
@@ -25,18 +28,19 @@ pub(in crate::sqlite) use schema::{JOURNAL_FILE_NAME, NEWEST_JOURNAL_FORMAT};
 use super::data_folder::DataFolder;
 use super::database_file::{
     open_checkpoint_connection, open_reader_connection, open_writer_connection,
+    retry_wal_truncation,
 };
 use super::error::{SqliteOpenError, is_data_corruption};
 use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool};
 use crate::journal::{
-    Append, AppendOutcome, ConversationErasure, ConversationListQuery, DedupKey, Journal,
-    JournalError, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
+    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError,
+    PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
 use async_trait::async_trait;
 use checkpoint::{CheckpointLimits, CheckpointThread};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::privacy::ErasedDataRemnants;
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -45,11 +49,12 @@ use parking_lot::Mutex;
 use rusqlite::Connection;
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tail_cache::SharedTailCache;
+use tokio::sync::Semaphore;
 use write_queue::WriteQueue;
 use writer::JournalWriter;
-use writer_jobs::{GroupCommitError, NonAppendWrite, WriterJob};
+use writer_jobs::{GroupCommitError, NonAppendWrite, PostCommitWork, WriterJob};
 
 /// Reader threads. A read of cached pages takes a few tens of microseconds. Two threads therefore
 /// serve tens of thousands per second and leave the other cores free.
@@ -57,9 +62,7 @@ const READER_THREADS: usize = 2;
 /// Reads that may wait. 4,096 pages at 50 µs on two threads take 0.1 s.
 const MAX_WAITING_READS: usize = 4 * 1024;
 
-/// The pause between two attempts to empty the log after the file was written again, and the time
-/// limit. Some gigabytes may have to be copied, or a backup may be reading.
-const WAL_TRUNCATE_RETRY_DELAY: Duration = Duration::from_millis(20);
+/// How long an erasure tries to empty the log. A backup may be reading it.
 const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The journal in `journal.db` of the data folder.
@@ -74,6 +77,10 @@ pub struct SqliteJournal {
     /// `None` once closed.
     checkpoint_thread: Mutex<Option<CheckpointThread>>,
     reader_threads: DatabaseThreadPool,
+    /// One thread, so that long queries together use at most one core.
+    long_query_thread: DatabaseThreadPool,
+    /// Only one step of all erasures is in the write queue, so an append waits for one at most.
+    erasure_turn: Semaphore,
     tail: SharedTailCache,
     /// Keeps the folder locked until the threads have ended.
     _folder: DataFolder,
@@ -120,6 +127,12 @@ impl SqliteJournal {
             MAX_WAITING_READS,
         )
         .map_err(thread_error)?;
+        let long_query_thread = DatabaseThreadPool::start_threads(
+            "journal-scan",
+            vec![open_reader_connection(&path)?],
+            MAX_WAITING_READS,
+        )
+        .map_err(thread_error)?;
         let write_queue = Arc::new(WriteQueue::default());
         let queue_of_writer = write_queue.clone();
         let thread = std::thread::Builder::new()
@@ -131,6 +144,8 @@ impl SqliteJournal {
             writer_thread: Mutex::new(Some(thread)),
             checkpoint_thread: Mutex::new(Some(checkpointer)),
             reader_threads,
+            long_query_thread,
+            erasure_turn: Semaphore::new(1),
             tail,
             _folder: folder.clone(),
         })
@@ -143,6 +158,7 @@ impl SqliteJournal {
         let connection = self.join_writer_thread();
         self.checkpoint_thread.lock().take();
         self.reader_threads.finish_tasks_and_stop();
+        self.long_query_thread.finish_tasks_and_stop();
         if let Some(connection) = connection
             && let Err(e) = checkpoint::checkpoint_and_truncate(&connection)
         {
@@ -180,6 +196,34 @@ impl SqliteJournal {
         let (job, result) = WriterJob::new_non_append(write);
         self.enqueue_job(job);
         result.await.unwrap_or_else(|_| Err(JournalError::Unavailable(WRITER_ENDED.into())))
+    }
+
+    async fn submit_post_commit_work(&self, work: PostCommitWork) -> Result<(), JournalError> {
+        self.submit_non_append_write(NonAppendWrite::AfterCommit(work)).await
+    }
+
+    /// The writer copies only the last pages of the log, so that appends wait only a moment.
+    async fn try_to_truncate_wal(&self, reader_wait: Duration) -> Result<(), JournalError> {
+        let copied = self.long_query_thread.run_task(|c| checkpoint::copy_wal_before_truncation(c));
+        if !copied.await.map_err(task_error_to_journal_error)? {
+            return Err(JournalError::Unavailable("the write-ahead log is still in use".into()));
+        }
+        self.submit_post_commit_work(PostCommitWork::TruncateWal { reader_wait }).await
+    }
+
+    async fn read_record_page_on(
+        &self,
+        threads: &DatabaseThreadPool,
+        query: RecordPageQuery,
+    ) -> Result<RecordPage, JournalError> {
+        let tail_matches = self.tail.read().matching_records(&query);
+        if let Some(page) = read_queries::complete_page_from_tail_cache(&query, &tail_matches) {
+            return Ok(page);
+        }
+        let page = threads.run_task(move |connection| {
+            read_queries::read_page_including_segments(connection, &query, tail_matches)
+        });
+        page.await.map_err(task_error_to_journal_error)
     }
 
     async fn run_on_reader_thread<T, F>(&self, query: F) -> Result<T, JournalError>
@@ -230,24 +274,36 @@ impl Journal for SqliteJournal {
             .boxed()
     }
 
-    async fn erase_conversation(&self, erasure: ConversationErasure) -> AppendOutcome {
-        let (job, outcome) = match WriterJob::new_erasure(erasure) {
-            Ok(queued) => queued,
-            Err(defect) => return AppendOutcome::Unavailable(defect),
-        };
-        self.enqueue_job(job);
-        outcome.await.unwrap_or_else(|_| AppendOutcome::Unknown(WRITER_ENDED.into()))
+    async fn add_pending_erasures(
+        &self,
+        erasures: Vec<PendingErasure>,
+    ) -> Result<(), JournalError> {
+        self.submit_non_append_write(NonAppendWrite::AddPendingErasures(erasures)).await
     }
 
-    async fn scrub_erased_data(&self) -> Result<ErasedDataRemnants, JournalError> {
-        self.submit_non_append_write(NonAppendWrite::VacuumFile).await?;
-        let deadline = Instant::now() + WAL_TRUNCATE_TIMEOUT;
-        while let Err(error) = self.submit_non_append_write(NonAppendWrite::TruncateWal).await {
-            if Instant::now() >= deadline {
-                return Err(error);
-            }
-            tokio::time::sleep(WAL_TRUNCATE_RETRY_DELAY).await;
-        }
+    async fn list_pending_erasures(
+        &self,
+        after: Option<ConversationId>,
+        limit: u32,
+    ) -> Result<Vec<PendingErasure>, JournalError> {
+        self.run_on_reader_thread(move |connection| {
+            erase::list_pending_erasures(connection, after, limit)
+        })
+        .await
+    }
+
+    async fn replace_payloads(&self, replacement: PayloadReplacement) -> Result<(), JournalError> {
+        let _turn = self.erasure_turn.acquire().await.expect("the semaphore is never closed");
+        self.submit_post_commit_work(PostCommitWork::ReplacePayloads(replacement)).await
+    }
+
+    async fn finish_erasures(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, JournalError> {
+        self.submit_post_commit_work(PostCommitWork::FlushRecentTables).await?;
+        retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, |wait| self.try_to_truncate_wal(wait)).await?;
+        self.submit_non_append_write(NonAppendWrite::RemovePendingErasures(conversations)).await?;
         Ok(ErasedDataRemnants::None)
     }
 
@@ -263,14 +319,11 @@ impl Journal for SqliteJournal {
     }
 
     async fn read_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
-        let tail_matches = self.tail.read().matching_records(&query);
-        if let Some(page) = read_queries::complete_page_from_tail_cache(&query, &tail_matches) {
-            return Ok(page);
-        }
-        self.run_on_reader_thread(move |connection| {
-            read_queries::read_page_including_segments(connection, &query, tail_matches)
-        })
-        .await
+        self.read_record_page_on(&self.reader_threads, query).await
+    }
+
+    async fn scan_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
+        self.read_record_page_on(&self.long_query_thread, query).await
     }
 
     async fn load_conversation_summary(
@@ -288,10 +341,14 @@ impl Journal for SqliteJournal {
         query: ConversationListQuery,
         limit: u32,
     ) -> Result<Vec<Arc<ConversationSummary>>, JournalError> {
-        self.run_on_reader_thread(move |connection| {
+        let threads = match query.belongs_to_long_query() {
+            true => &self.long_query_thread,
+            false => &self.reader_threads,
+        };
+        let list = threads.run_task(move |connection| {
             read_queries::list_conversation_summaries(connection, &query, limit)
-        })
-        .await
+        });
+        list.await.map_err(task_error_to_journal_error)
     }
 
     async fn find_seq_by_dedup_key(

@@ -100,6 +100,14 @@ impl<'a> PackedRecord<'a> {
         self.key.is_some_and(|(sender, id)| sender == key.sender && *id == *key.client_msg_id)
     }
 
+    /// Adds the record to a segment, with another payload.
+    pub(super) fn pack_with_payload(&self, segment: &mut Vec<u8>, payload: &[u8]) {
+        let payload_field_bytes = size_of::<u32>() + self.payload.len();
+        segment.extend_from_slice(&self.bytes[..self.bytes.len() - payload_field_bytes]);
+        segment.extend_from_slice(&(payload.len() as u32).to_le_bytes());
+        segment.extend_from_slice(payload);
+    }
+
     /// Copies the record.
     pub(super) fn to_record(self, seq: Seq) -> Record {
         Record {

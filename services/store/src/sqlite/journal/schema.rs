@@ -18,6 +18,9 @@ pub(in crate::sqlite) const NEWEST_JOURNAL_FORMAT: u32 = JOURNAL_FORMAT.migratio
 /// Many records are packed into one row. A group is one row of a `recent` table, so that it changes
 /// only a few pages, however many conversations it contains. `compaction` later moves its records
 /// into `segments`, where each row belongs to one conversation.
+///
+/// `overwrite_removed_data` explains the columns `padding`, and why rows of `segments` are never
+/// deleted. An abandoned row of `segments` has no conversation.
 const CREATE_JOURNAL_TABLES: &str = "
 CREATE TABLE shards (
     shard INTEGER PRIMARY KEY,
@@ -36,7 +39,7 @@ CREATE TABLE recent_1 (
 
 CREATE TABLE segments (
     id INTEGER PRIMARY KEY,
-    conversation BLOB NOT NULL,
+    conversation BLOB,
     first INTEGER NOT NULL,
     last INTEGER NOT NULL,
     fingerprints BLOB NOT NULL,
@@ -46,7 +49,7 @@ CREATE TABLE segments (
 CREATE UNIQUE INDEX segments_of_conversation ON segments (conversation, first, last);
 
 CREATE TABLE conversations (
-    id BLOB PRIMARY KEY,
+    id BLOB NOT NULL UNIQUE,
     site TEXT NOT NULL,
     visitor BLOB NOT NULL,
     queue TEXT NOT NULL,
@@ -55,28 +58,37 @@ CREATE TABLE conversations (
     last_agent BLOB,
     waiting_since INTEGER NOT NULL,
     updated_at INTEGER NOT NULL,
+    padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
     summary TEXT NOT NULL
-) WITHOUT ROWID;
+);
 
-CREATE INDEX conversations_of_site ON conversations (site, updated_at);
-CREATE INDEX conversations_of_visitor ON conversations (site, visitor, updated_at);
-CREATE INDEX conversations_of_agent ON conversations (site, agent, updated_at)
+CREATE INDEX conversations_of_site ON conversations (site, updated_at, id);
+CREATE INDEX conversations_of_visitor ON conversations (site, visitor, updated_at, id);
+CREATE INDEX conversations_of_agent ON conversations (site, agent, updated_at, id)
     WHERE agent IS NOT NULL;
-CREATE INDEX conversations_closed_by ON conversations (site, last_agent, updated_at)
+CREATE INDEX conversations_closed_by ON conversations (site, last_agent, updated_at, id)
     WHERE phase = 3;
-CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since)
+CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since, id)
     WHERE phase < 2;
-CREATE INDEX conversations_open ON conversations (updated_at) WHERE phase < 3;
+CREATE INDEX conversations_open ON conversations (updated_at, id) WHERE phase < 3;
 
 CREATE TABLE snapshots (
-    conversation BLOB PRIMARY KEY,
+    conversation BLOB NOT NULL UNIQUE,
     seq INTEGER NOT NULL,
+    padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
     payload BLOB NOT NULL
-) WITHOUT ROWID;
+);
 
 CREATE TABLE read_cursors (
     conversation BLOB PRIMARY KEY,
     visitor INTEGER NOT NULL,
     agent INTEGER NOT NULL
+) WITHOUT ROWID;
+
+CREATE TABLE pending_erasures (
+    conversation BLOB PRIMARY KEY,
+    site TEXT NOT NULL,
+    reason TEXT NOT NULL,
+    erased_up_to INTEGER NOT NULL
 ) WITHOUT ROWID;
 ";

@@ -116,7 +116,7 @@ pub(super) fn unpack_segment_with_seqs(
     numbered.map(|(seq, packed)| Ok((Seq::new(seq), packed?)))
 }
 
-fn unpack_fingerprints(fingerprints: &[u8]) -> impl Iterator<Item = u32> {
+pub(super) fn unpack_fingerprints(fingerprints: &[u8]) -> impl Iterator<Item = u32> {
     let (prints, _) = fingerprints.as_chunks::<4>();
     prints.iter().map(|print| u32::from_le_bytes(*print))
 }

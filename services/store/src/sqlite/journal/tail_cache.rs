@@ -5,7 +5,6 @@
 //! tail first and the file afterwards. It may then see a record twice that was moved in between,
 //! but it never misses one.
 
-use super::erase::ReplacementContent;
 use super::packed_records::{self, PackedRecord};
 use crate::journal::{DedupKey, Record, RecordPageQuery};
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -164,32 +163,6 @@ impl TailCache {
         tail.packed_records.extend_from_slice(record.bytes);
         let end_offset = tail.removed_bytes + tail.packed_records.len();
         tail.entries.push_back(TailIndexEntry { end_offset, fingerprint: record.fingerprint });
-    }
-
-    /// Replaces the payloads of a conversation.
-    pub(super) fn replace_payloads(
-        &mut self,
-        conversation: ConversationId,
-        replacement: &ReplacementContent,
-    ) {
-        let Some(tail) = self.conversations.get_mut(&conversation) else { return };
-        let mut group = Vec::new();
-        for n in 0..tail.entries.len() {
-            replacement.pack_with_new_payload(
-                &mut group,
-                conversation,
-                tail.seq_at_index(n),
-                tail.packed_record_at(n),
-            );
-        }
-        let mut records = Vec::with_capacity(group.len());
-        let unpacked = packed_records::unpack_group(&group).zip(&mut tail.entries);
-        for (item, entry) in unpacked {
-            let (_, _, record) = item.expect("it was packed above");
-            records.extend_from_slice(record.bytes);
-            entry.end_offset = records.len();
-        }
-        (tail.packed_records, tail.removed_bytes) = (records, 0);
     }
 
     /// Forgets records that are now in `segments`.

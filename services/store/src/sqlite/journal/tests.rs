@@ -1,15 +1,15 @@
 //! Runs the conformance suite, and tests what only SQLite does.
 
 use super::{SqliteJournal, checkpoint, schema};
-use crate::conformance::{JournalShutdown, JournalSubject};
-use crate::journal::{Append, AppendOutcome, ConversationErasure, Journal, Record, Snapshot};
+use crate::conformance::{JournalShutdown, JournalSubject, all_records_query};
+use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, Record};
 use crate::sqlite::{DataFolder, SqliteOpenError};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::privacy::ErasedDataRemnants;
 use frontdesk_core::shard::ShardId;
+use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use rusqlite::Connection;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ impl SqliteJournalSubject {
     }
 }
 
-fn open_journal(
+pub(super) fn open_journal(
     temp: &TempDir,
     max_table_records: usize,
 ) -> Result<SqliteJournal, SqliteOpenError> {
@@ -72,7 +72,7 @@ mod with_tiny_tables {
     crate::journal_conformance!(SqliteJournalSubject::new(6));
 }
 
-fn single_record_append(payload: Bytes) -> Append {
+pub(super) fn single_record_append(payload: Bytes) -> Append {
     let conversation = ConversationId::from_uuid(Uuid::now_v7());
     let record = Record {
         seq: Seq::new(1),
@@ -141,48 +141,25 @@ async fn folder_stays_locked_until_journal_is_dropped() {
     open_journal(&temp, 1_000).unwrap();
 }
 
-/// A backup may read for minutes. Senders do not wait for it, but an erasure does.
 #[tokio::test]
-async fn appends_continue_while_reader_delays_erasure() {
-    const ERASED_TEXT: &[u8] = b"Mlog7Qx";
+async fn long_queries_do_not_delay_loading() {
     let temp = tempfile::tempdir().unwrap();
-    let journal = Arc::new(open_journal(&temp, 1_000).unwrap());
-    let erased_append = single_record_append(Bytes::from_static(ERASED_TEXT));
-    assert_eq!(journal.append(erased_append.clone()).await, AppendOutcome::Ok);
-    let reader = Connection::open(temp.path().join(schema::JOURNAL_FILE_NAME)).unwrap();
-    reader.execute_batch("BEGIN").unwrap();
-    let groups: i64 =
-        reader.query_row("SELECT count(*) FROM recent_0", [], |row| row.get(0)).unwrap();
-    assert_eq!(groups, 1);
-    let mut last_append = single_record_append(Bytes::new());
-    last_append.records[0].seq = Seq::new(2);
-    let last_append =
-        Append { expected_head: Seq::new(1), records: last_append.records, ..erased_append };
-    let empty_snapshot = Snapshot { seq: Seq::new(2), payload: Bytes::new() };
-    let erasure = ConversationErasure {
-        append: last_append,
-        replacement_payloads: vec![Bytes::new()],
-        snapshot: empty_snapshot,
+    let journal = open_journal(&temp, 1_000).unwrap();
+    let id = ConversationId::from_uuid(Uuid::now_v7());
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let slow_query = journal.long_query_thread.run_task(move |_| Ok(released.recv()));
+    let site = "one".parse().unwrap();
+    let list = ConversationListQuery::ChangedSince {
+        site,
+        changed_since: Timestamp::ZERO,
+        after_id: None,
     };
-    assert_eq!(journal.erase_conversation(erasure).await, AppendOutcome::Ok);
-    let scrubbing = tokio::spawn({
-        let journal = journal.clone();
-        async move { journal.scrub_erased_data().await }
-    });
-    for _ in 0..20 {
-        assert_eq!(journal.append(single_record_append(Bytes::new())).await, AppendOutcome::Ok);
-        tokio::task::yield_now().await;
+    let mut list = journal.list_conversation_summaries(list, 1);
+    let mut page = journal.scan_record_page(all_records_query(id));
+    for _ in 0..2 {
+        assert!(futures::poll!(&mut list).is_pending() && futures::poll!(&mut page).is_pending());
+        assert!(journal.load_conversation(id).await.is_ok());
     }
-    assert!(!scrubbing.is_finished(), "the reader still keeps the log");
-    reader.execute_batch("COMMIT").unwrap();
-    assert_eq!(scrubbing.await.unwrap(), Ok(ErasedDataRemnants::None));
-    for entry in std::fs::read_dir(temp.path()).unwrap() {
-        let path = entry.unwrap().path();
-        let bytes = std::fs::read(&path).unwrap();
-        assert!(
-            !bytes.windows(ERASED_TEXT.len()).any(|part| part == ERASED_TEXT),
-            "{}",
-            path.display()
-        );
-    }
+    drop(release);
+    assert!(slow_query.await.is_ok() && list.await.is_ok() && page.await.is_ok());
 }

@@ -4,6 +4,7 @@
 use super::writer_jobs::WriterJob;
 use parking_lot::{Condvar, Mutex};
 use std::collections::VecDeque;
+use std::time::Duration;
 
 /// Waiting jobs. At 100,000 appends a second, this is 80 ms of work. That is longer than a slow
 /// sync, but too short for a client to notice an outage.
@@ -68,15 +69,26 @@ impl WriteQueue {
     }
 
     /// Waits for jobs and moves the next group into `group`, which must be empty. Returns the
-    /// number of jobs that still wait, or `None` once the queue is closed and empty.
-    pub(super) fn wait_and_take_group(&self, group: &mut Vec<WriterJob>) -> Option<usize> {
+    /// number of jobs that still wait, or `None` once the queue is closed and empty. The group
+    /// stays empty if no job arrives within `timeout`.
+    pub(super) fn wait_and_take_group(
+        &self,
+        group: &mut Vec<WriterJob>,
+        timeout: Option<Duration>,
+    ) -> Option<usize> {
         let mut state = self.state.lock();
         while state.waiting_jobs.is_empty() {
             if state.closed {
                 return None;
             }
             state.writer_sleeps = true;
-            self.job_available.wait(&mut state);
+            match timeout {
+                Some(timeout) if self.job_available.wait_for(&mut state, timeout).timed_out() => {
+                    break;
+                }
+                Some(_) => {}
+                None => self.job_available.wait(&mut state),
+            }
         }
         state.writer_sleeps = false;
         let (mut records, mut bytes) = (0, 0);
@@ -159,7 +171,7 @@ mod tests {
         assert_eq!(try_push(&queue, snapshot_job(MAX_WAITING_BYTES - 1024)), None);
         assert_eq!(try_push(&queue, snapshot_job(1024)), Some(PushError::Full));
         let mut group = Vec::new();
-        assert_eq!(queue.wait_and_take_group(&mut group), Some(0));
+        assert_eq!(queue.wait_and_take_group(&mut group, None), Some(0));
         assert_eq!(try_push(&queue, snapshot_job(1024)), None);
     }
 
@@ -172,7 +184,7 @@ mod tests {
         let mut sizes = Vec::new();
         let mut group = Vec::new();
         queue.close();
-        while queue.wait_and_take_group(&mut group).is_some() {
+        while queue.wait_and_take_group(&mut group, None).is_some() {
             sizes.push(group.len());
             group.clear();
         }
@@ -185,6 +197,6 @@ mod tests {
         let queue = WriteQueue::default();
         assert_eq!(try_push(&queue, cursors_job(1)), None);
         assert_eq!(queue.close_and_take_jobs().len(), 1);
-        assert_eq!(queue.wait_and_take_group(&mut Vec::new()), None);
+        assert_eq!(queue.wait_and_take_group(&mut Vec::new(), None), None);
     }
 }

@@ -4,18 +4,20 @@
 
 use super::checkpoint::CheckpointScheduler;
 use super::compaction::{CompactedBatch, JournalCompaction};
+use super::erase;
+use super::file_shrinking::FileShrinking;
 use super::group_transaction::{GroupTransaction, WriterState};
 use super::tail_cache::SharedTailCache;
 use super::write_queue::{MAX_GROUP_RECORDS, MAX_WAITING_JOBS, WriteQueue};
-use super::writer_jobs::{AppendJob, GroupCommitError, NonAppendWrite, WriterJob};
+use super::writer_jobs::{AppendJob, GroupCommitError, NonAppendWrite, PostCommitWork, WriterJob};
 use crate::commit_spans::GroupCommitSpans;
-use crate::journal::{AppendOutcome, JournalError};
+use crate::journal::{AppendOutcome, JournalError, PayloadReplacement};
 use crate::sqlite::database_file::truncate_wal;
 use crate::sqlite::error::is_certainly_not_committed;
 use metrics::{counter, gauge, histogram};
 use rusqlite::Connection;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Closes the queue when the writer ends, for any reason.
 struct CloseQueueOnExit(Arc<WriteQueue>);
@@ -36,6 +38,11 @@ pub(super) struct JournalWriter {
     compaction: JournalCompaction,
     state: WriterState,
     checkpoint_scheduler: CheckpointScheduler,
+    /// Jobs that are answered when the `recent` tables are flushed.
+    waiting_flushes: Vec<WriterJob>,
+    file_shrinking: FileShrinking,
+    /// Whether the last commit succeeded.
+    is_healthy: bool,
 }
 
 impl JournalWriter {
@@ -57,6 +64,9 @@ impl JournalWriter {
             compaction,
             state: WriterState::default(),
             checkpoint_scheduler,
+            waiting_flushes: Vec::new(),
+            file_shrinking: FileShrinking::WaitsForQuiet,
+            is_healthy: true,
         })
     }
 
@@ -64,63 +74,115 @@ impl JournalWriter {
     pub(super) fn run_commit_loop(mut self, queue: Arc<WriteQueue>) -> Connection {
         let queue_guard = CloseQueueOnExit(queue);
         let mut group = Vec::with_capacity(MAX_GROUP_RECORDS);
-        let mut healthy = true;
         gauge!("frontdesk_journal_queue_limit").set(MAX_WAITING_JOBS as f64);
-        while let Some(still_waiting) = queue_guard.0.wait_and_take_group(&mut group) {
+        while let Some(still_waiting) =
+            queue_guard.0.wait_and_take_group(&mut group, self.delay_of_idle_work())
+        {
             gauge!("frontdesk_journal_queue_depth").set(still_waiting as f64);
-            let started_at = Instant::now();
-            let spans = GroupCommitSpans::start_commit_spans(
-                filter_append_jobs(&group).map(|job| &job.append),
-            );
-            let result = self.commit_group(&mut group);
-            spans.finish_commit_spans(
-                filter_append_jobs(&group).count(),
-                result.as_ref().map(drop).map_err(GroupCommitError::as_str),
-            );
-            if let Ok(records) = result {
-                histogram!("frontdesk_journal_commit_seconds").record(started_at.elapsed());
-                histogram!("frontdesk_journal_group_records").record(records as f64);
-                counter!("frontdesk_journal_groups_total").increment(1);
-                counter!("frontdesk_journal_records_total").increment(records as u64);
+            if group.is_empty() {
+                self.do_idle_work();
             } else {
-                counter!("frontdesk_journal_group_failures_total").increment(1);
+                self.file_shrinking.pause_for_jobs();
+                self.commit_and_answer_group(&mut group);
             }
-            log_health_change(&mut healthy, result.as_ref().err());
-            // These jobs may take long, so the other jobs of the group are answered first.
-            let post_commit_jobs: Vec<WriterJob> = match result {
-                Ok(_) => group.extract_if(.., |job| job.has_post_commit_work()).collect(),
-                Err(_) => Vec::new(),
-            };
-            send_results(&mut group, result.map(drop));
-            post_commit_jobs.into_iter().for_each(|job| self.run_post_commit_job(job));
+            if self.compaction.is_flushed() {
+                self.waiting_flushes.drain(..).for_each(WriterJob::send_result);
+            }
             self.checkpoint_scheduler.checkpoint_if_due(&self.connection);
         }
         self.connection
     }
 
+    /// How long the writer waits for jobs before it calls `do_idle_work`.
+    fn delay_of_idle_work(&self) -> Option<Duration> {
+        match self.waiting_flushes.is_empty() {
+            true => self.file_shrinking.delay_of_next_step(),
+            false => Some(Duration::ZERO),
+        }
+    }
+
+    /// Does one small step, so that a job that arrives meanwhile waits only a moment.
+    fn do_idle_work(&mut self) {
+        if self.waiting_flushes.is_empty() {
+            let was_running = self.file_shrinking == FileShrinking::Running;
+            self.file_shrinking.run_next_step(&self.connection);
+            if was_running && self.file_shrinking == FileShrinking::Done {
+                // Only a checkpoint shortens the file.
+                self.checkpoint_scheduler.begin_checkpoint();
+            }
+        } else if let Err(failure) = self.commit_group(&mut []) {
+            self.waiting_flushes.drain(..).for_each(|job| job.send_failure(&failure));
+        }
+    }
+
+    fn commit_and_answer_group(&mut self, group: &mut Vec<WriterJob>) {
+        let started_at = Instant::now();
+        let spans =
+            GroupCommitSpans::start_commit_spans(filter_append_jobs(group).map(|job| &job.append));
+        let result = self.commit_group(group);
+        spans.finish_commit_spans(
+            filter_append_jobs(group).count(),
+            result.as_ref().map(drop).map_err(GroupCommitError::as_str),
+        );
+        if let Ok(records) = result {
+            histogram!("frontdesk_journal_commit_seconds").record(started_at.elapsed());
+            histogram!("frontdesk_journal_group_records").record(records as f64);
+            counter!("frontdesk_journal_groups_total").increment(1);
+            counter!("frontdesk_journal_records_total").increment(records as u64);
+        } else {
+            counter!("frontdesk_journal_group_failures_total").increment(1);
+        }
+        log_health_change(&mut self.is_healthy, result.as_ref().err());
+        let post_commit_jobs: Vec<WriterJob> = match result {
+            Ok(_) => group.extract_if(.., |job| job.has_post_commit_work()).collect(),
+            Err(_) => Vec::new(),
+        };
+        send_results(group, result.map(drop));
+        post_commit_jobs.into_iter().for_each(|job| self.run_post_commit_job(job));
+    }
+
     /// Does the work of a job that follows the commit of its group, and sends the result.
     fn run_post_commit_job(&mut self, mut job: WriterJob) {
-        if let WriterJob::NonAppend(job) = &mut job {
-            job.result = match &job.write {
-                NonAppendWrite::VacuumFile => {
-                    let vacuumed = self.connection.execute_batch("VACUUM");
-                    self.checkpoint_scheduler.raise_wait_limit_after_vacuum();
-                    vacuumed
-                        .map_err(|e| unavailable_error("failed to rewrite the database file", &e))
+        if let WriterJob::NonAppend(non_append) = &mut job
+            && let NonAppendWrite::AfterCommit(work) = &non_append.write
+        {
+            non_append.result = match work {
+                PostCommitWork::ReplacePayloads(replacement) => self
+                    .commit_payload_replacement(replacement)
+                    .map_err(|e| unavailable_error("failed to replace payloads", &e)),
+                PostCommitWork::FlushRecentTables => {
+                    self.compaction.request_flush();
+                    return self.waiting_flushes.push(job);
                 }
-                NonAppendWrite::TruncateWal if self.checkpoint_scheduler.is_copying() => {
+                PostCommitWork::TruncateWal { .. } if self.checkpoint_scheduler.is_copying() => {
                     Err(JournalError::Unavailable(
                         "a checkpoint is still copying the write-ahead log".into(),
                     ))
                 }
-                NonAppendWrite::TruncateWal => truncate_wal(&self.connection)
-                    .map_err(|e| unavailable_error("failed to empty the write-ahead log", &e)),
-                NonAppendWrite::ClaimShards(_)
-                | NonAppendWrite::SaveSnapshot(..)
-                | NonAppendWrite::SaveCursors(_) => Ok(()),
+                PostCommitWork::TruncateWal { reader_wait } => {
+                    truncate_wal(&self.connection, *reader_wait)
+                        .map_err(|e| unavailable_error("failed to empty the write-ahead log", &e))
+                }
             };
         }
         job.send_result();
+    }
+
+    fn commit_payload_replacement(
+        &mut self,
+        replacement: &PayloadReplacement,
+    ) -> rusqlite::Result<()> {
+        execute_statement(&self.connection, "BEGIN IMMEDIATE")
+            .and_then(|()| {
+                erase::replace_payloads(&self.connection, &self.tail.read(), replacement)
+            })
+            .and_then(|()| execute_statement(&self.connection, "COMMIT"))
+            .inspect_err(|_| roll_back_transaction(&self.connection))?;
+        self.tail
+            .write()
+            .remove_compacted_records(replacement.conversation, replacement.last_seq());
+        self.file_shrinking = FileShrinking::WaitsForQuiet;
+        Ok(())
     }
 
     /// Commits the group and returns the number of its records. On success, each job has its own
@@ -145,12 +207,12 @@ impl JournalWriter {
         execute_statement(&self.connection, "BEGIN IMMEDIATE")?;
         let tail = self.tail.read();
         GroupTransaction::new(&self.connection, &tail, &mut self.state).apply_jobs(jobs)?;
-        self.compaction.append_to_active_table(&self.connection, self.state.packed_group())?;
-        if self.state.has_erasures() {
-            // Records would be moved from the tail, which still contains the erased payloads.
-            return Ok(CompactedBatch::default());
-        }
-        self.compaction.compact_next_batch(&self.connection, &tail, self.state.record_count())
+        let (records, group) = (self.state.record_count(), self.state.packed_group());
+        // Compaction comes first. The group then reuses the freed pages, which are written only once.
+        let batch =
+            self.compaction.compact_next_batch(&self.connection, &tail, records, group.len())?;
+        self.compaction.append_to_active_table(&self.connection, group)?;
+        Ok(batch)
     }
 
     /// Makes the committed records visible to readers. Returns their number.

@@ -1,14 +1,15 @@
 //! The jobs of the writer, and the way in which callers get the result.
 
-use super::erase::ReplacementContent;
 use crate::journal::{
-    Append, AppendOutcome, ConversationErasure, JournalError, ReadCursors, Record, Snapshot,
+    Append, AppendOutcome, JournalError, PayloadReplacement, ReadCursors, Record, Snapshot,
 };
 use crate::sql_common;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch};
+use frontdesk_core::privacy::PendingErasure;
 use frontdesk_core::shard::ShardId;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::oneshot;
 
 /// Bytes that each record or write takes besides its payload: keys, ids and the job itself.
@@ -27,8 +28,6 @@ pub(super) struct AppendJob {
     /// Already checked.
     pub(super) append: Append,
     pub(super) summary_json: Option<String>,
-    /// Replaces the earlier events.
-    pub(super) replacement: Option<Box<ReplacementContent>>,
     /// Valid after the commit of the group.
     pub(super) outcome: AppendOutcome,
     reply: oneshot::Sender<AppendOutcome>,
@@ -51,11 +50,22 @@ pub(super) enum NonAppendWrite {
     SaveSnapshot(ConversationId, Snapshot),
     /// Moves cursors forward.
     SaveCursors(Vec<(ConversationId, ReadCursors)>),
-    /// Writes the whole file again after the commit of the group.
-    VacuumFile,
-    /// Empties the log after the commit of the group, unless a checkpoint is still copying it
-    /// or a reader uses it.
-    TruncateWal,
+    AddPendingErasures(Vec<PendingErasure>),
+    RemovePendingErasures(Vec<ConversationId>),
+    AfterCommit(PostCommitWork),
+}
+
+/// Work that the writer does after it has answered the other jobs of the group. Its failure does
+/// not affect them.
+#[derive(Debug)]
+pub(super) enum PostCommitWork {
+    ReplacePayloads(PayloadReplacement),
+    /// Removes the present groups from the `recent` tables. This takes many commits.
+    FlushRecentTables,
+    /// Empties the log, unless a checkpoint is still copying it or a reader uses it for longer.
+    TruncateWal {
+        reader_wait: Duration,
+    },
 }
 
 /// Why a group may not be committed.
@@ -91,40 +101,13 @@ impl WriterJob {
             .transpose()
             .map_err(|e| e.to_string())?;
         let (reply, outcome) = oneshot::channel();
-        let initial_outcome = AppendOutcome::Ok;
-        let job =
-            AppendJob { append, summary_json, replacement: None, outcome: initial_outcome, reply };
+        let job = AppendJob { append, summary_json, outcome: AppendOutcome::Ok, reply };
         Ok((Self::Append(job), outcome))
-    }
-
-    /// An erasure, and the receiver of its outcome.
-    pub(super) fn new_erasure(
-        erasure: ConversationErasure,
-    ) -> Result<(Self, oneshot::Receiver<AppendOutcome>), String> {
-        let ConversationErasure { append, replacement_payloads: payloads, snapshot } = erasure;
-        if payloads.len() != append.expected_head.get() as usize {
-            return Err(format!(
-                "the erasure has {} payloads for {} events",
-                payloads.len(),
-                append.expected_head
-            ));
-        }
-        let (mut job, outcome) = Self::new_append(append)?;
-        if let Self::Append(job) = &mut job {
-            job.replacement = Some(Box::new(ReplacementContent { payloads, snapshot }));
-        }
-        Ok((job, outcome))
     }
 
     /// Whether there is more to do after the commit of the group.
     pub(super) fn has_post_commit_work(&self) -> bool {
-        matches!(
-            self,
-            Self::NonAppend(NonAppendJob {
-                write: NonAppendWrite::VacuumFile | NonAppendWrite::TruncateWal,
-                ..
-            })
-        )
+        matches!(self, Self::NonAppend(NonAppendJob { write: NonAppendWrite::AfterCommit(_), .. }))
     }
 
     /// Another write, and the receiver of its result.
@@ -153,9 +136,9 @@ impl WriterJob {
             Self::Append(job) => job.append.records.len(),
             Self::NonAppend(job) => match &job.write {
                 NonAppendWrite::ClaimShards(claims) => claims.len().max(1),
-                NonAppendWrite::SaveSnapshot(..)
-                | NonAppendWrite::VacuumFile
-                | NonAppendWrite::TruncateWal => 1,
+                NonAppendWrite::SaveSnapshot(..) | NonAppendWrite::AfterCommit(_) => 1,
+                NonAppendWrite::AddPendingErasures(erasures) => erasures.len().max(1),
+                NonAppendWrite::RemovePendingErasures(ids) => ids.len().max(1),
                 NonAppendWrite::SaveCursors(cursors) => cursors.len().max(1),
             },
         }
@@ -166,11 +149,7 @@ impl WriterJob {
         let payload: usize = match self {
             Self::Append(job) => {
                 let records: usize = job.append.records.iter().map(|r| r.payload.len()).sum();
-                let replacement =
-                    job.replacement.iter().flat_map(|replacement| &replacement.payloads);
-                records
-                    + replacement.map(|p| p.len()).sum::<usize>()
-                    + job.summary_json.as_ref().map_or(0, String::len)
+                records + job.summary_json.as_ref().map_or(0, String::len)
             }
             Self::NonAppend(NonAppendJob { write: NonAppendWrite::SaveSnapshot(_, s), .. }) => {
                 s.payload.len()
