@@ -6,6 +6,7 @@
 pub mod audit;
 pub mod conversation;
 pub mod failure_throttle;
+pub mod fair_queue;
 pub mod ids;
 pub mod language;
 pub mod limits;

@@ -5,7 +5,7 @@ use crate::change_notifier::ChangeNotifier;
 use crate::conversation_lists::list_query_from_filter;
 use crate::erasure::remove_content_from_page;
 use crate::error::SessionsStartError;
-use crate::mailboxes::{PostError, ShardMailboxes};
+use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
 use crate::shard::RemovedGateways;

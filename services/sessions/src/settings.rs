@@ -8,9 +8,10 @@ use std::time::Duration;
 #[serde(default, deny_unknown_fields)]
 pub struct SessionsSettings {
     /// Commands that may wait for one shard. At about 400 bytes each, 1,024 commands for each of
-    /// 256 shards take 100 MiB.
+    /// 256 shards take 100 MiB. Sites with few commands share a reserve of the same size.
     pub mailbox_commands: NonZeroUsize,
-    /// Appends of one shard that the journal may process at the same time.
+    /// Appends of one shard that the journal may process at the same time. Above this, the shard
+    /// runs only requests of sites with few appends.
     pub appends_in_flight: NonZeroUsize,
     /// A conversation is removed from memory after this many seconds without a command.
     pub idle_seconds: u64,

@@ -1,8 +1,9 @@
 //! Requests in a shard's mailbox, and answers that wait for a commit.
 
+use crate::mailboxes::MailboxRequest;
 use bytes::Bytes;
 use frontdesk_core::conversation::{CommandError, CommandOutcome, ConversationSummary};
-use frontdesk_core::ids::{ConversationId, NodeId};
+use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::trace_context::TraceContext;
@@ -97,8 +98,8 @@ pub(crate) enum ShardRequest {
     },
 }
 
-impl ShardRequest {
-    pub(crate) fn conversation_id(&self) -> ConversationId {
+impl MailboxRequest for ShardRequest {
+    fn conversation_id(&self) -> ConversationId {
         match self {
             Self::Command(pending_command) => pending_command.envelope.conversation,
             Self::Attach(request, _) => request.conversation,
@@ -108,6 +109,20 @@ impl ShardRequest {
         }
     }
 
+    fn site(&self) -> Option<&SiteId> {
+        match self {
+            Self::Command(pending_command) => match &pending_command.envelope.origin {
+                Origin::Client(principal) => Some(&principal.site),
+                Origin::System => None,
+            },
+            Self::Attach(request, _) => Some(&request.principal.site),
+            Self::ReadSummary { principal, .. } => principal.as_ref().map(|reader| &reader.site),
+            Self::Detach(..) | Self::Hint { .. } => None,
+        }
+    }
+}
+
+impl ShardRequest {
     /// Answers with an error. Requests without an answer are dropped.
     pub(crate) fn answer_with_error(self, error: ApiError) {
         // Sending fails when the caller no longer waits, which is fine here.

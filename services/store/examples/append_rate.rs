@@ -39,6 +39,7 @@ impl BenchmarkConversation {
             payload: Bytes::from_static(&PAYLOAD),
         };
         Append {
+            site: "one".parse().expect("a valid id"),
             shard: ShardId::of_conversation(self.id),
             epoch: Epoch::new(1),
             conversation: self.id,

@@ -39,6 +39,7 @@ fn new_append(conversation: ConversationId, head: u32, records: u32) -> Append {
         payload: Bytes::from(vec![b'x'; PAYLOAD_BYTES]),
     };
     Append {
+        site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(conversation),
         epoch: Epoch::new(1),
         conversation,

@@ -47,6 +47,7 @@ mod tests {
     fn append_with_trace(trace: Option<TraceContext>) -> Append {
         let conversation = ConversationId::from_uuid(Uuid::from_u128(1));
         Append {
+            site: "one".parse().expect("a valid id"),
             shard: ShardId::of_conversation(conversation),
             epoch: Epoch::new(1),
             conversation,

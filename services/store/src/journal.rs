@@ -45,6 +45,8 @@ pub struct Record {
 /// Events of one conversation that are stored together.
 #[derive(Debug, Clone)]
 pub struct Append {
+    /// The sites take turns in the journal's queue.
+    pub site: SiteId,
     /// The conversation's shard.
     pub shard: ShardId,
     /// The epoch under which the sender owns the shard.

@@ -19,6 +19,7 @@ mod visitor_presence;
 
 use crate::actor_map::ActorMap;
 use crate::change_notifier::ChangeNotifier;
+use crate::mailboxes::MailboxReceiver;
 use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
 use crate::shard_requests::ShardRequest;
@@ -27,7 +28,7 @@ use active_conversation::{
     ActiveConversation, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
 };
 use frontdesk_bus::Bus;
-use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq};
+use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
 use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{ApiError, Clock};
 use frontdesk_store::journal::{Journal, ReadCursors};
@@ -36,13 +37,13 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 pub(crate) use load::{decode_record, encode_snapshot, replay_conversation};
 use outgoing::OutgoingBatches;
 pub(crate) use run_requests::reader_audience;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use submit::AppendInFlight;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 use tokio::time::Instant;
 use visitor_presence::VisitorPresence;
 
@@ -51,6 +52,10 @@ const MAX_REQUESTS_PER_TURN: usize = 128;
 /// No requests are taken while this many loads are in flight. One batch may exceed the limit, so a
 /// shard has at most 383.
 const MAX_LOADS_IN_FLIGHT: usize = 256;
+/// When the limit of appends in flight is reached, a site with this fraction of them must wait.
+/// The other sites may add the appends of a few more turns.
+const BUSY_SITE_SHARES: usize = 8;
+const EXTRA_APPENDS_IN_FLIGHT: usize = 4 * MAX_REQUESTS_PER_TURN;
 /// Optional background writes are skipped while this many are in flight.
 const MAX_BACKGROUND_TASKS: usize = 256;
 /// The number of given-up appends whose late answers are still handled.
@@ -77,7 +82,7 @@ pub(crate) struct Shard {
     id: ShardId,
     epoch: Epoch,
     deps: ShardDeps,
-    mailbox: mpsc::Receiver<ShardRequest>,
+    mailbox: MailboxReceiver<ShardRequest>,
     actors: ActorMap<ConversationId, Box<ActiveConversation>, ShardRequest>,
     /// The gateways that follow each conversation. They are stored apart from the conversations, so
     /// that they remain when a conversation is removed from memory.
@@ -126,7 +131,7 @@ impl Shard {
         id: ShardId,
         epoch: Epoch,
         deps: ShardDeps,
-        (mailbox, statistics): (mpsc::Receiver<ShardRequest>, Arc<ShardStatistics>),
+        (mailbox, statistics): (MailboxReceiver<ShardRequest>, Arc<ShardStatistics>),
     ) -> Self {
         deps.metrics.mailbox_limit.increment(deps.settings.mailbox_commands.get() as f64);
         let now = Instant::now();
@@ -163,7 +168,7 @@ impl Shard {
         }
     }
 
-    /// Runs until all senders of the mailbox are dropped, then finishes the work in progress.
+    /// Runs until the mailbox is closed and empty, then finishes the work in progress.
     pub(crate) async fn run_shard(mut self) {
         let mut batch = Vec::new();
         // One timer for the life of the shard. Registering a timer per turn would cost more than
@@ -171,7 +176,7 @@ impl Shard {
         let mut timer = pin!(tokio::time::sleep_until(self.turn_started_at));
         let mut timer_runs = false;
         loop {
-            let can_accept = self.can_accept_requests();
+            let (can_accept, busy_sites) = (self.can_accept_requests(), self.find_busy_sites());
             tokio::select! {
                 biased;
                 Some(finished_append) = self.appends_in_flight.next() => {
@@ -201,7 +206,7 @@ impl Shard {
                     self.outgoing_batches = OutgoingBatches::default();
                     self.run_periodic_sweep();
                 }
-                request_count = self.mailbox.recv_many(&mut batch, MAX_REQUESTS_PER_TURN), if can_accept => {
+                request_count = self.mailbox.receive_batch(&mut batch, MAX_REQUESTS_PER_TURN, &busy_sites), if can_accept => {
                     if request_count == 0 {
                         break;
                     }
@@ -219,8 +224,23 @@ impl Shard {
     }
 
     fn can_accept_requests(&self) -> bool {
-        self.appends_in_flight.len() < self.deps.settings.appends_in_flight.get()
+        let max_appends = self.deps.settings.appends_in_flight.get();
+        self.appends_in_flight.len() < max_appends.saturating_add(EXTRA_APPENDS_IN_FLIGHT)
             && self.loads_in_flight.len() < MAX_LOADS_IN_FLIGHT
+    }
+
+    /// The sites whose requests must wait until the journal has answered more of their appends.
+    fn find_busy_sites(&self) -> Vec<SiteId> {
+        let max_appends = self.deps.settings.appends_in_flight.get();
+        if self.appends_in_flight.len() < max_appends {
+            return Vec::new();
+        }
+        let mut appends_by_site = BTreeMap::<&SiteId, usize>::new();
+        for append in &self.appends_in_flight {
+            *appends_by_site.entry(&append.site).or_default() += 1;
+        }
+        appends_by_site.retain(|_, appends| *appends >= max_appends / BUSY_SITE_SHARES);
+        appends_by_site.into_keys().cloned().collect()
     }
 
     fn handle_request_batch(&mut self, batch: &mut Vec<ShardRequest>) {

@@ -6,6 +6,7 @@ use super::active_conversation::{
 };
 use super::load::UnsettledAppends;
 use crate::actor_map::{ActorState, TooManyWaiting};
+use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use frontdesk_core::conversation::{
     AlarmKind, AppliedCommand, Command, CommandError, CommandOutcome, Conversation,

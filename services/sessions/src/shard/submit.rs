@@ -3,7 +3,7 @@
 use super::Shard;
 use super::active_conversation::{AppendDraft, PendingAppend};
 use super::trace_spans::start_commit_spans;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_store::journal::{Append, AppendOutcome};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -13,6 +13,7 @@ use std::task::{Context, Poll, ready};
 use tokio::time::Instant;
 
 pub(super) struct AppendInFlight {
+    pub(super) site: SiteId,
     conversation: ConversationId,
     number: u64,
     /// The last event before this append.
@@ -71,6 +72,7 @@ impl Shard {
         let summary = changes_summary.then(|| Arc::new(conversation.summary()));
         let spans = start_commit_spans(&mut events, self.epoch);
         let append = Append {
+            site: conversation.site().clone(),
             shard: self.id,
             epoch: self.epoch,
             conversation: id,
@@ -83,6 +85,7 @@ impl Shard {
         self.next_append_number += 1;
         let outcome = self.deps.journal.append(append);
         self.appends_in_flight.push(AppendInFlight {
+            site: conversation.site().clone(),
             conversation: id,
             number,
             previous_seq,

@@ -45,7 +45,7 @@ impl Shard {
         self.detach_removed_gateways();
         self.send_head_beacons();
         self.evict_idle_conversations();
-        self.report_mailbox_depth(self.mailbox.len());
+        self.report_mailbox_depth(self.mailbox.depth());
     }
 
     fn evict_idle_conversations(&mut self) {

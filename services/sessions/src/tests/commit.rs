@@ -7,7 +7,8 @@ use crate::testing::{
 };
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::principal::Origin;
+use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{ApiError, Sessions as _};
 use futures::FutureExt as _;
 
@@ -162,4 +163,28 @@ async fn full_mailbox_returns_unavailable() {
     let replies = futures::future::join_all(replies).await;
     assert!(replies[..2].iter().all(Result::is_ok));
     assert!(replies[2..].iter().all(|r| matches!(r, Err(ApiError::Unavailable { .. }))));
+}
+
+/// The journal answers nothing, so the busy site's appends stay in flight and its mailbox is full.
+#[tokio::test(start_paused = true)]
+async fn busy_site_neither_crowds_out_nor_delays_another_site() {
+    let fixture = SessionsFixture::start().await;
+    let shard = ShardId::of_conversation(conversation_id(0));
+    let mut ids = (0..).map(conversation_id).filter(|id| ShardId::of_conversation(*id) == shard);
+    let mut start_next =
+        |visitor: &Principal| fixture.submit_command(ids.next().unwrap(), visitor, start_command());
+    fixture.journal.hold_appends(true);
+    let mut busy_replies: Vec<_> = (0..100).map(|_| start_next(&test_visitor(1))).collect();
+    run_ready_tasks().await;
+    busy_replies.extend((0..1_024).map(|_| start_next(&test_visitor(1))));
+    run_ready_tasks().await;
+    let refused = start_next(&test_visitor(1)).now_or_never();
+    assert!(matches!(refused, Some(Err(ApiError::Unavailable { .. }))), "{refused:?}");
+
+    let quiet_reply = start_next(&Principal { site: "quiet".parse().unwrap(), ..test_visitor(2) });
+    run_ready_tasks().await;
+    assert_eq!(fixture.journal.lock_state().append_count, 101);
+    fixture.journal.hold_appends(false);
+    assert!(quiet_reply.await.is_ok());
+    assert!(futures::future::join_all(busy_replies).await.iter().all(Result::is_ok));
 }

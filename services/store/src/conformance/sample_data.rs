@@ -55,6 +55,7 @@ pub(super) fn build_append_after_head(
     records: Vec<Record>,
 ) -> Append {
     Append {
+        site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(conversation),
         epoch: Epoch::new(0),
         conversation,

@@ -36,6 +36,7 @@ fn single_record_append(epoch: u64, head: u32, text: &str) -> Append {
         payload: Bytes::copy_from_slice(text.as_bytes()),
     };
     Append {
+        site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(CONVERSATION_ID),
         epoch: Epoch::new(epoch),
         conversation: CONVERSATION_ID,

@@ -1,19 +1,15 @@
 //! An append worker. It takes waiting appends, commits them as a group, answers them, and repeats.
 
 use super::append_group::{AppendGroup, AppendGroupSplit};
+use super::append_queue::AppendQueue;
 use super::append_statement::{BatchAppender, ConversationBatch};
 use crate::journal::{Append, AppendOutcome};
 use crate::postgres::connection_pool::PostgresPool;
 use frontdesk_core::shard::ShardId;
 use metrics::{counter, histogram};
-use std::collections::VecDeque;
-use tokio::sync::{mpsc, oneshot};
+use std::sync::Arc;
+use tokio::sync::oneshot;
 use tokio::time::Instant;
-
-/// For one group. A larger one gains little, and every caller waits for the whole group.
-const MAX_GROUP_APPENDS: usize = 512;
-/// Payload bytes of one group.
-const MAX_GROUP_BYTES: usize = 4 * 1024 * 1024;
 
 /// An append with its waiting caller.
 pub(super) struct QueuedAppend {
@@ -36,7 +32,7 @@ impl QueuedAppend {
         self.append.shard
     }
 
-    fn payload_bytes(&self) -> usize {
+    pub(super) fn payload_bytes(&self) -> usize {
         self.append.records.iter().map(|record| record.payload.len()).sum()
     }
 
@@ -48,63 +44,23 @@ impl QueuedAppend {
 
 pub(super) struct AppendWorker {
     appender: BatchAppender,
-    /// Taken from the queue, but not in a group yet.
-    ungrouped_appends: VecDeque<QueuedAppend>,
 }
 
 impl AppendWorker {
     pub(super) fn new(pool: PostgresPool, connection_index: usize) -> Self {
-        Self {
-            appender: BatchAppender::new(pool, connection_index),
-            ungrouped_appends: VecDeque::new(),
-        }
+        Self { appender: BatchAppender::new(pool, connection_index) }
     }
 
-    /// Runs until all senders are dropped and everything is answered.
-    pub(super) async fn run_append_loop(
-        mut self,
-        mut append_receiver: mpsc::Receiver<QueuedAppend>,
-    ) {
-        let mut received = Vec::with_capacity(MAX_GROUP_APPENDS);
-        loop {
-            if self.ungrouped_appends.is_empty()
-                && append_receiver.recv_many(&mut received, MAX_GROUP_APPENDS).await == 0
-            {
-                return;
-            }
-            while received.len() < MAX_GROUP_APPENDS
-                && let Ok(more) = append_receiver.try_recv()
-            {
-                received.push(more);
-            }
-            self.ungrouped_appends.extend(received.drain(..));
-            let group = self.take_group();
+    /// Runs until the queue is closed and everything is answered.
+    pub(super) async fn run_append_loop(self, queue: Arc<AppendQueue>) {
+        while let Some(group) = queue.wait_and_take_group().await {
             self.commit_group(group).await;
         }
     }
 
-    /// Takes as many appends from the front as fit into one statement.
-    fn take_group(&mut self) -> AppendGroup {
-        let mut group = AppendGroup::default();
-        let mut bytes = 0;
-        while let Some(first) = self.ungrouped_appends.front() {
-            bytes += first.payload_bytes();
-            let is_group_full =
-                group.append_count() >= MAX_GROUP_APPENDS || bytes > MAX_GROUP_BYTES;
-            if (is_group_full && group.append_count() > 0) || !group.can_add_in_order(&first.append)
-            {
-                break;
-            }
-            if let Some(queued_append) = self.ungrouped_appends.pop_front() {
-                group.add_append(queued_append);
-            }
-        }
-        group
-    }
-
     /// Appends a group without its refused batches. Then it tries each of their appends alone,
     /// because its result depends on the appends before it.
-    async fn commit_group(&mut self, mut group: AppendGroup) {
+    async fn commit_group(&self, mut group: AppendGroup) {
         let started_at = Instant::now();
         let (spans, mut outcome) = (group.start_commit_spans(), Ok(()));
         let appends = group.append_count();

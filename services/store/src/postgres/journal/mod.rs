@@ -6,6 +6,7 @@
 //! the server's log.
 
 mod append_group;
+mod append_queue;
 mod append_statement;
 mod append_worker;
 mod erase_statements;
@@ -22,6 +23,7 @@ use crate::journal::{
     PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
 use crate::sql_common;
+use append_queue::AppendQueue;
 use append_worker::{AppendWorker, QueuedAppend};
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
@@ -35,12 +37,10 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use uuid::Uuid;
 
-/// Appends that may wait for one worker. At 10,000 a second, this is 0.4 s.
-const MAX_QUEUED_APPENDS: usize = 4 * 1024;
 /// How long `close` waits for queued appends.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -60,7 +60,7 @@ pub struct PostgresJournal {
     pool: PostgresPool,
     /// For long queries and the steps of erasures.
     long_query_pool: PostgresPool,
-    append_queues: Mutex<Vec<mpsc::Sender<QueuedAppend>>>,
+    append_queues: Vec<Arc<AppendQueue>>,
     worker_tasks: Mutex<Vec<JoinHandle<()>>>,
 }
 
@@ -69,29 +69,26 @@ impl PostgresJournal {
     pub async fn open(settings: &PostgresSettings) -> Result<Self, PostgresOpenError> {
         migrate_schema(settings).await?;
         let pool = PostgresPool::new(settings, settings.other_connections)?;
+        let long_query_pool =
+            PostgresPool::new(settings, PostgresSettings::LONG_QUERY_CONNECTIONS)?;
         let append_pool = PostgresPool::new(settings, settings.append_connections)?;
         let (mut append_queues, mut worker_tasks) = (Vec::new(), Vec::new());
         for worker_number in 0..append_pool.pool_size() {
-            let (sender, receiver) = mpsc::channel(MAX_QUEUED_APPENDS);
-            append_queues.push(sender);
-            // The task ends when the senders are dropped.
+            let queue = Arc::new(AppendQueue::new());
+            append_queues.push(queue.clone());
+            // The task ends when its queue is closed.
             worker_tasks.push(tasks::spawn(
                 "journal.append_worker",
-                AppendWorker::new(append_pool.clone(), worker_number).run_append_loop(receiver),
+                AppendWorker::new(append_pool.clone(), worker_number).run_append_loop(queue),
             ));
         }
-        Ok(Self {
-            pool,
-            long_query_pool: PostgresPool::new(settings, PostgresSettings::LONG_QUERY_CONNECTIONS)?,
-            append_queues: Mutex::new(append_queues),
-            worker_tasks: Mutex::new(worker_tasks),
-        })
+        Ok(Self { pool, long_query_pool, append_queues, worker_tasks: Mutex::new(worker_tasks) })
     }
 
     /// Accepts no more appends, and waits a few seconds for the queued ones. May be called
     /// repeatedly.
     pub async fn close(&self) {
-        self.append_queues.lock().clear();
+        self.append_queues.iter().for_each(|queue| queue.close());
         let worker_tasks = std::mem::take(&mut *self.worker_tasks.lock());
         let all_ended = futures::future::join_all(worker_tasks);
         if tokio::time::timeout(CLOSE_TIMEOUT, all_ended).await.is_err() {
@@ -109,15 +106,14 @@ impl PostgresJournal {
     ) -> Result<(), String> {
         sql_common::validate_append(&append)?;
         let queued_append = QueuedAppend::new(append, reply)?;
-        let append_queues = self.append_queues.lock();
-        let Some(append_queue) = append_queues
-            .get(usize::from(queued_append.shard().get()) % append_queues.len().max(1))
-        else {
-            return Err("the journal is closed".into());
-        };
-        append_queue
-            .try_send(queued_append)
-            .map_err(|_| "too many appends wait for the journal".to_owned())
+        let worker_number = usize::from(queued_append.shard().get()) % self.append_queues.len();
+        self.append_queues[worker_number].push_append(queued_append)
+    }
+}
+
+impl Drop for PostgresJournal {
+    fn drop(&mut self) {
+        self.append_queues.iter().for_each(|queue| queue.close());
     }
 }
 

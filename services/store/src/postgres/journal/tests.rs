@@ -1,6 +1,8 @@
 //! Runs the conformance suite on a real server, and tests what only PostgreSQL does.
 
 use super::PostgresJournal;
+use super::append_queue::{AppendQueue, MAX_QUEUED_APPENDS};
+use super::append_worker::QueuedAppend;
 use crate::conformance::{JournalShutdown, JournalSubject};
 use crate::journal::{Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, Record};
 use crate::postgres::connection_pool::PostgresPool;
@@ -99,6 +101,7 @@ fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> 
         payload: Bytes::from_static(b"payload"),
     };
     Append {
+        site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(conversation),
         epoch: Epoch::new(epoch),
         conversation,
@@ -147,6 +150,20 @@ async fn long_queries_have_their_own_connections() {
     let page = crate::conformance::all_records_query(new_conversation_id());
     assert!(journal.scan_record_page(page.clone()).await.is_ok());
     assert!(journal.read_record_page(page).await.is_err());
+}
+
+#[tokio::test]
+async fn quiet_site_is_in_the_next_group_although_another_fills_the_queue() {
+    let queue = AppendQueue::new();
+    let push_append = |site: &str| {
+        let append = single_record_append(new_conversation_id(), 1, 0);
+        let append = Append { site: site.parse().unwrap(), ..append };
+        queue.push_append(QueuedAppend::new(append, tokio::sync::oneshot::channel().0).unwrap())
+    };
+    assert_eq!((0..).take_while(|_| push_append("busy").is_ok()).count(), MAX_QUEUED_APPENDS);
+    assert_eq!(push_append("quiet"), Ok(()));
+    let group = queue.wait_and_take_group().await.unwrap();
+    assert!(group.into_appends().any(|queued| queued.append.site.as_str() == "quiet"));
 }
 
 #[tokio::test]

@@ -63,6 +63,7 @@ async fn append_event_with_epoch(journal: &SqliteJournal, epoch: Epoch, seq: u32
         payload: Bytes::from(format!("event {seq}")),
     };
     let append = Append {
+        site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(CONVERSATION),
         epoch,
         conversation: CONVERSATION,

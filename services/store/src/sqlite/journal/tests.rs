@@ -82,6 +82,7 @@ pub(super) fn single_record_append(payload: Bytes) -> Append {
         payload,
     };
     Append {
+        site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(conversation),
         epoch: Epoch::new(0),
         conversation,

@@ -1,9 +1,10 @@
 //! The bounded queue before the writer. Many callers add jobs, and one thread takes all that wait,
-//! up to the size of a group.
+//! up to the size of a group. The sites take turns, so the backlog of one does not delay another.
 
 use super::writer_jobs::WriterJob;
+use frontdesk_core::fair_queue::FairQueue;
+use frontdesk_core::ids::SiteId;
 use parking_lot::{Condvar, Mutex};
-use std::collections::VecDeque;
 use std::time::Duration;
 
 /// Waiting jobs. At 100,000 appends a second, this is 80 ms of work. That is longer than a slow
@@ -11,6 +12,8 @@ use std::time::Duration;
 pub(super) const MAX_WAITING_JOBS: usize = 8 * 1024;
 /// Bytes of waiting jobs: 8,192 jobs of 8 KiB, or 680 with the largest payload.
 pub(super) const MAX_WAITING_BYTES: usize = 64 * 1024 * 1024;
+/// Each job counts as at least this many bytes, so that one capacity enforces both limits.
+const MIN_JOB_BYTES: usize = MAX_WAITING_BYTES / MAX_WAITING_JOBS;
 /// Records of one group. A larger group would gain less than 5 %, and every caller waits for the
 /// whole group.
 pub(super) const MAX_GROUP_RECORDS: usize = 1024;
@@ -35,32 +38,37 @@ pub(super) struct WriteQueue {
     job_available: Condvar,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct WriteQueueState {
-    waiting_jobs: VecDeque<WriterJob>,
-    waiting_bytes: usize,
+    /// Jobs other than appends have no site.
+    waiting_jobs: FairQueue<Option<SiteId>, WriterJob>,
     writer_sleeps: bool,
     closed: bool,
+}
+
+impl Default for WriteQueueState {
+    fn default() -> Self {
+        Self {
+            waiting_jobs: FairQueue::new(MAX_WAITING_BYTES),
+            writer_sleeps: false,
+            closed: false,
+        }
+    }
 }
 
 impl WriteQueue {
     /// Queues a job. If that is impossible, passes it to `on_refusal`.
     pub(super) fn push_job(&self, job: WriterJob, on_refusal: impl FnOnce(WriterJob, PushError)) {
-        let bytes = job.estimated_memory_bytes();
+        let (site, bytes) = (job.site().cloned(), job.estimated_memory_bytes().max(MIN_JOB_BYTES));
         let mut state = self.state.lock();
-        let full = state.waiting_jobs.len() >= MAX_WAITING_JOBS
-            || state.waiting_bytes.saturating_add(bytes) > MAX_WAITING_BYTES;
-        let reason = match (state.closed, full) {
-            (true, _) => Some(PushError::Closed),
-            (false, true) => Some(PushError::Full),
-            (false, false) => None,
-        };
-        if let Some(reason) = reason {
+        if state.closed {
             drop(state);
-            return on_refusal(job, reason);
+            return on_refusal(job, PushError::Closed);
         }
-        state.waiting_bytes += bytes;
-        state.waiting_jobs.push_back(job);
+        if let Err(job) = state.waiting_jobs.try_push(site, job, bytes) {
+            drop(state);
+            return on_refusal(job, PushError::Full);
+        }
         let wake_writer = std::mem::take(&mut state.writer_sleeps);
         drop(state);
         if wake_writer {
@@ -92,15 +100,14 @@ impl WriteQueue {
         }
         state.writer_sleeps = false;
         let (mut records, mut bytes) = (0, 0);
-        while let Some(job) = state.waiting_jobs.front() {
+        while let Some(job) = state.waiting_jobs.pop_next_if(|_, job| {
+            group.is_empty()
+                || (records + job.record_count() <= MAX_GROUP_RECORDS
+                    && bytes + job.estimated_memory_bytes() <= MAX_GROUP_BYTES)
+        }) {
             records += job.record_count();
             bytes += job.estimated_memory_bytes();
-            let exceeds_limits = records > MAX_GROUP_RECORDS || bytes > MAX_GROUP_BYTES;
-            if exceeds_limits && !group.is_empty() {
-                break;
-            }
-            state.waiting_bytes -= job.estimated_memory_bytes();
-            group.extend(state.waiting_jobs.pop_front());
+            group.push(job);
         }
         Some(state.waiting_jobs.len())
     }
@@ -112,11 +119,10 @@ impl WriteQueue {
     }
 
     /// Refuses new jobs and returns the waiting ones.
-    pub(super) fn close_and_take_jobs(&self) -> VecDeque<WriterJob> {
+    pub(super) fn close_and_take_jobs(&self) -> Vec<WriterJob> {
         let mut state = self.state.lock();
         state.closed = true;
-        state.waiting_bytes = 0;
-        let abandoned = std::mem::take(&mut state.waiting_jobs);
+        let abandoned = state.waiting_jobs.take_all();
         drop(state);
         self.job_available.notify_one();
         abandoned
@@ -125,9 +131,10 @@ impl WriteQueue {
 
 #[cfg(test)]
 mod tests {
+    use super::super::tests::single_record_append;
     use super::super::writer_jobs::NonAppendWrite;
     use super::*;
-    use crate::journal::{ReadCursors, Snapshot};
+    use crate::journal::{Append, ReadCursors, Snapshot};
     use bytes::Bytes;
     use frontdesk_core::ids::{ConversationId, Seq};
     use uuid::Uuid;
@@ -173,6 +180,21 @@ mod tests {
         let mut group = Vec::new();
         assert_eq!(queue.wait_and_take_group(&mut group, None), Some(0));
         assert_eq!(try_push(&queue, snapshot_job(1024)), None);
+    }
+
+    #[test]
+    fn quiet_site_is_in_the_next_group_although_another_fills_the_queue() {
+        let append_job = |site: &str| {
+            let append =
+                Append { site: site.parse().unwrap(), ..single_record_append(Bytes::new()) };
+            WriterJob::new_append(append).unwrap().0
+        };
+        let queue = WriteQueue::default();
+        while try_push(&queue, append_job("busy")).is_none() {}
+        assert_eq!(try_push(&queue, append_job("quiet")), None);
+        let mut group = Vec::new();
+        queue.wait_and_take_group(&mut group, None);
+        assert_eq!(group[1].site().unwrap().as_str(), "quiet");
     }
 
     #[test]

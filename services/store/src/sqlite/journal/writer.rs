@@ -359,6 +359,7 @@ mod tests {
             payload: Bytes::from(vec![b'x'; 64 * 1024]),
         };
         let append = Append {
+            site: "one".parse().expect("a valid id"),
             shard: ShardId::of_conversation(conversation),
             epoch: Epoch::new(0),
             conversation,

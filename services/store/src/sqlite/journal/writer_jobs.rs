@@ -5,7 +5,7 @@ use crate::journal::{
 };
 use crate::sql_common;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Epoch};
+use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_core::privacy::PendingErasure;
 use frontdesk_core::shard::ShardId;
 use std::sync::Arc;
@@ -103,6 +103,13 @@ impl WriterJob {
         let (reply, outcome) = oneshot::channel();
         let job = AppendJob { append, summary_json, outcome: AppendOutcome::Ok, reply };
         Ok((Self::Append(job), outcome))
+    }
+
+    pub(super) fn site(&self) -> Option<&SiteId> {
+        match self {
+            Self::Append(job) => Some(&job.append.site),
+            Self::NonAppend(_) => None,
+        }
     }
 
     /// Whether there is more to do after the commit of the group.
