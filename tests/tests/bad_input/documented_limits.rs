@@ -116,7 +116,7 @@ async fn invalid_ids_and_sizes_are_refused() {
         let request = Request::Send(new_message(invalid_id, "to nobody"));
         expect_refusal(&mut connection, request, ErrorCode::InvalidArgument).await;
     }
-    for invalid_id in [String::new(), "x".repeat(65)] {
+    for invalid_id in [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into()] {
         let request =
             SendMessage { client_msg_id: invalid_id, ..new_message(&id, "without a name") };
         expect_refusal(&mut connection, Request::Send(request), ErrorCode::InvalidArgument).await;
