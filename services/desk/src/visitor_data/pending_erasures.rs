@@ -103,12 +103,18 @@ impl VisitorDataService {
         let (site, conversation) = (&erasure.site, erasure.conversation);
         let (origin, command) = (Origin::System, Command::Erase { reason: erasure.reason });
         self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+        // The files come after the command, because nothing can be uploaded from then on. They are
+        // also deleted if the events cannot be erased.
+        let erased_events = self.erase_remaining_events(erasure).await;
+        let files = self.list_conversation_files(site, conversation).await?;
+        self.delete_files_and_records(site, files).await.and(erased_events)
+    }
+
+    async fn erase_remaining_events(&self, erasure: &PendingErasure) -> Result<(), ApiError> {
         let mut next_step = Some(erasure.erased_up_to);
         while let Some(after) = next_step {
-            next_step = self.sessions.erase_next_events(conversation, after).await?;
+            next_step = self.sessions.erase_next_events(erasure.conversation, after).await?;
         }
-        // The files come after the command, because nothing can be uploaded from then on.
-        let files = self.list_conversation_files(site, conversation).await?;
-        self.delete_files_and_records(site, files).await.map(drop)
+        Ok(())
     }
 }
