@@ -83,8 +83,8 @@ async fn sign_ins_with_invented_accounts_do_not_keep_other_networks_out() {
         sign_in(&flooding_address(number), &format!("{number}@demo.example"), "wrong").await
     }));
     let agent = server.agent_account(0);
-    let (refusals, owner) =
-        tokio::join!(guesses, sign_in(OTHER_NETWORK, &agent.email, &agent.password));
+    let password = agent.password.as_deref().expect("the first start prints the password");
+    let (refusals, owner) = tokio::join!(guesses, sign_in(OTHER_NETWORK, &agent.email, password));
     assert_eq!(owner, 200);
     assert!(refusals.iter().all(|status| [401, 429].contains(&status.as_u16())), "{refusals:?}");
     assert!(refusals.iter().any(|status| *status == 429), "no sign-in was refused");
