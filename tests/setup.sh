@@ -3,7 +3,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-needs=(chromium=chromium redis-server=redis-server python3=python3 pip3=python3-pip)
+# Debian puts pgbouncer there.
+PATH=$PATH:/usr/sbin
+needs=(chromium=chromium redis-server=redis-server pgbouncer=pgbouncer python3=python3 pip3=python3-pip)
 # Debian does not put PostgreSQL's server programs on the PATH.
 compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || needs+=(postgres=postgresql)
 tests/need.sh "${needs[@]}"

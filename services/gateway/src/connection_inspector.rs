@@ -1,8 +1,11 @@
-//! Statistics of the gateway's connections, for operators. They contain numbers and connection ids,
-//! never the identity of clients or their messages.
+//! Statistics of the gateway's connections, for operators. They contain numbers, ids and network
+//! addresses, never names or messages.
 
 use crate::connection_table::ConnectionStatus;
 use crate::gateway_state::GatewayState;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::limits::BusyRequester;
+use frontdesk_core::principal::UserRole;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -40,6 +43,20 @@ pub struct SlowReader {
     pub age_seconds: u64,
 }
 
+/// A connection that follows a conversation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct ConversationReader {
+    pub connection: String,
+    pub role: UserRole,
+    pub person: String,
+    /// The last event that the gateway has queued for this reader.
+    pub cursor: u32,
+    /// `live`, or `catching_up` while the gateway reads missed events from the journal.
+    pub state: &'static str,
+    /// For all conversations of this connection.
+    pub waiting_bytes: usize,
+}
+
 /// Reads statistics of a running gateway's connections.
 #[derive(Clone)]
 pub struct ConnectionInspector(Arc<GatewayState>);
@@ -75,6 +92,16 @@ impl ConnectionInspector {
             group.oldest_seconds = group.oldest_seconds.max(connection_age_seconds(&status, now));
         }
         groups.into_values().collect()
+    }
+
+    pub fn conversation_readers(&self, id: ConversationId) -> Vec<ConversationReader> {
+        self.0.registry.describe_readers(id)
+    }
+
+    /// The busiest sites, networks, conversations and people of the last minute, at most `limit` of
+    /// each.
+    pub fn busiest_requesters(&self, limit: usize) -> Vec<BusyRequester> {
+        self.0.limiter.busiest_requesters(limit)
     }
 
     /// Pages that were refused within the last hour: one sentence per page, with the setting that

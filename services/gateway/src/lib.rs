@@ -57,7 +57,9 @@ mod tokens;
 mod transports;
 mod visitor_export;
 
-pub use connection_inspector::{ConnectionInspector, ConnectionStateStatistics, SlowReader};
+pub use connection_inspector::{
+    ConnectionInspector, ConnectionStateStatistics, ConversationReader, SlowReader,
+};
 pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, MetricsRenderer, ReadinessCheck};
 pub use direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
 pub use network_range::{InvalidNetworkRange, NetworkRange};

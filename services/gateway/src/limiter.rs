@@ -3,8 +3,10 @@
 
 use crate::network_range::NetworkRange;
 use crate::settings::GatewaySettings;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::{
-    Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets, Requester, Resource,
+    BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets, RecentActivity,
+    RequestCounts, Requester, Resource,
 };
 use metrics::counter;
 use parking_lot::Mutex;
@@ -20,6 +22,7 @@ pub(crate) struct Limiter {
     unlimited_networks: Vec<NetworkRange>,
     rates: BTreeMap<Resource, Mutex<RateBudgets>>,
     held: BTreeMap<Resource, Arc<Mutex<HeldBudgets>>>,
+    activity: Mutex<RecentActivity>,
 }
 
 /// Gives a held amount back when it is dropped.
@@ -47,7 +50,13 @@ impl Limiter {
             }
         }
         let unlimited_networks = settings.unlimited_networks.clone();
-        Self { started_at: Instant::now(), unlimited_networks, rates, held }
+        Self {
+            started_at: Instant::now(),
+            unlimited_networks,
+            rates,
+            held,
+            activity: Mutex::default(),
+        }
     }
 
     /// Spends an amount of a resource that is counted as a rate.
@@ -57,12 +66,16 @@ impl Limiter {
         requester: &Requester,
         amount: u64,
     ) -> Result<(), LimitExceeded> {
-        if self.is_unlimited(requester) {
-            return Ok(());
-        }
         let now = self.started_at.elapsed();
-        let answer = self.rates[&resource].lock().spend(requester, amount, now);
-        answer.inspect_err(count_refusal)
+        if !self.is_unlimited(requester) {
+            let answer = self.rates[&resource].lock().spend(requester, amount, now);
+            answer.inspect_err(|refusal| self.count_refusal(requester, refusal))?;
+        }
+        if resource == Resource::Requests {
+            let counts = RequestCounts { accepted: amount, refused: 0 };
+            self.activity.lock().count_requests(requester, counts, now);
+        }
+        Ok(())
     }
 
     /// Holds an amount of a resource that is counted as held, until the permit is dropped.
@@ -76,9 +89,27 @@ impl Limiter {
         let requester = (!self.is_unlimited(requester)).then(|| requester.clone());
         if let Some(requester) = &requester {
             let answer = budgets.lock().hold(requester, amount);
-            answer.inspect_err(count_refusal)?;
+            answer.inspect_err(|refusal| self.count_refusal(requester, refusal))?;
         }
         Ok(LimitPermit { budgets, requester, amount })
+    }
+
+    /// Counts a message for the list of the busiest conversations.
+    pub(crate) fn count_message(&self, conversation: ConversationId) {
+        let now = self.started_at.elapsed();
+        self.activity.lock().count_message(conversation, now);
+    }
+
+    pub(crate) fn busiest_requesters(&self, limit: usize) -> Vec<BusyRequester> {
+        // Sorts a copy, so that requests do not wait meanwhile.
+        let activity = self.activity.lock().clone();
+        activity.busiest_requesters(limit, self.started_at.elapsed())
+    }
+
+    fn count_refusal(&self, requester: &Requester, refusal: &LimitExceeded) {
+        counter!("frontdesk_refused_total", "limit" => refusal.limit.name).increment(1);
+        let (counts, now) = (RequestCounts { accepted: 0, refused: 1 }, self.started_at.elapsed());
+        self.activity.lock().count_requests(requester, counts, now);
     }
 
     fn is_unlimited(&self, requester: &Requester) -> bool {
@@ -92,10 +123,6 @@ impl Drop for LimitPermit {
             self.budgets.lock().give_back(requester, self.amount);
         }
     }
-}
-
-fn count_refusal(refusal: &LimitExceeded) {
-    counter!("frontdesk_refused_total", "limit" => refusal.limit.name).increment(1);
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@
 
 mod actor_map;
 mod change_notifier;
+mod conversation_inspection;
 mod conversation_lists;
 mod erasure;
 mod error;
@@ -27,4 +28,4 @@ mod tests;
 pub use error::SessionsStartError;
 pub use service::{SessionsDeps, SessionsService};
 pub use settings::SessionsSettings;
-pub use shard_statistics::{ShardView, SlowCommit};
+pub use shard_statistics::{ConversationView, ShardView, SlowCommit};

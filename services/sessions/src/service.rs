@@ -216,7 +216,7 @@ impl SessionsService {
         }
     }
 
-    async fn ask_shard<T>(
+    pub(crate) async fn ask_shard<T>(
         &self,
         request: impl FnOnce(oneshot::Sender<Result<T, ApiError>>) -> ShardRequest,
     ) -> Result<T, ApiError> {

@@ -1,6 +1,7 @@
 //! Requests in a shard's mailbox, and answers that wait for a commit.
 
 use crate::mailboxes::MailboxRequest;
+use crate::shard_statistics::ConversationView;
 use bytes::Bytes;
 use frontdesk_core::conversation::{CommandError, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
@@ -91,6 +92,8 @@ pub(crate) enum ShardRequest {
         only_in_memory: bool,
         answer: AnswerSender<Box<ConversationSummary>>,
     },
+    /// Answered at once, with `None` if the conversation is not in memory.
+    Inspect(ConversationId, AnswerSender<Option<ConversationView>>),
     Hint {
         conversation: ConversationId,
         staff_only: bool,
@@ -105,6 +108,7 @@ impl MailboxRequest for ShardRequest {
             Self::Attach(request, _) => request.conversation,
             Self::Detach(_, conversation, _)
             | Self::ReadSummary { conversation, .. }
+            | Self::Inspect(conversation, _)
             | Self::Hint { conversation, .. } => *conversation,
         }
     }
@@ -117,7 +121,7 @@ impl MailboxRequest for ShardRequest {
             },
             Self::Attach(request, _) => Some(&request.principal.site),
             Self::ReadSummary { principal, .. } => principal.as_ref().map(|reader| &reader.site),
-            Self::Detach(..) | Self::Hint { .. } => None,
+            Self::Detach(..) | Self::Inspect(..) | Self::Hint { .. } => None,
         }
     }
 }
@@ -130,6 +134,7 @@ impl ShardRequest {
             Self::Command(pending_command) => drop(pending_command.answer.send(Err(error))),
             Self::Attach(_, answer) => drop(answer.send(Err(error))),
             Self::ReadSummary { answer, .. } => drop(answer.send(Err(error))),
+            Self::Inspect(_, answer) => drop(answer.send(Err(error))),
             Self::Detach(..) | Self::Hint { .. } => {}
         }
     }

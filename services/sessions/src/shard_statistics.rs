@@ -29,6 +29,22 @@ pub struct ShardView {
     pub fenced: bool,
 }
 
+/// One conversation as its owner sees it. A value is absent while the owner cannot read it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct ConversationView {
+    pub shard: u16,
+    pub epoch: u64,
+    pub site: Option<String>,
+    pub phase: Option<&'static str>,
+    pub last_seq: Option<u32>,
+    /// The last event that is on stable storage.
+    pub committed_seq: Option<u32>,
+    pub last_event_seconds_ago: Option<u64>,
+    /// The gateways to which the owner publishes its events.
+    pub attached_gateways: Vec<String>,
+    pub waits_for: String,
+}
+
 /// One of the slowest recent commits.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SlowCommit {

@@ -112,6 +112,8 @@ async fn operators_move_shards_clients_and_voters_under_load() {
     assert_eq!(run_ctl_json(&cluster, &["nodes"]).as_array().expect("not a JSON list").len(), 9);
     assert!(run_ctl(&cluster, &["reservations"]).contains("chat"));
     check_debug_pages_of_every_role(&cluster);
+    let busiest = run_ctl_json(&cluster, &["top"]);
+    assert_eq!((&busiest[0]["scope"], &busiest[0]["id"]), (&"site".into(), &"demo".into()));
     move_shard_to_other_owner(&cluster).await;
     add_and_remove_voter(&cluster).await;
     run_ctl(&cluster, &["drain", "gateway-1"]);
@@ -163,16 +165,16 @@ fn check_debug_pages_of_every_role(cluster: &TestCluster) {
 /// Moves the shard of a conversation to another owner, where it must stay.
 async fn move_shard_to_other_owner(cluster: &TestCluster) {
     let id = find_open_conversation(cluster);
-    let old_placement = run_ctl_json(cluster, &["locate", &id]);
-    let owner = expect_text_value(&old_placement["node"]);
+    let old_placement = run_ctl_json(cluster, &["conversation", "show", &id]);
+    let owner = expect_text_value(&old_placement["process"]);
     let other = if owner.starts_with("sessions-1") { "sessions-2" } else { "sessions-1" };
     let shard = old_placement["shard"].to_string();
     run_ctl(cluster, &["move", "sessions", &shard, "--to", other]);
     wait_until("the shard has moved", || async {
         // During the move, neither owner has the shard.
-        let output = run_frontdesk(cluster, &["ctl", "-o", "json", "locate", &id]);
+        let output = run_frontdesk(cluster, &["ctl", "-o", "json", "conversation", "show", &id]);
         let new_placement: Value = serde_json::from_slice(&output.stdout).ok()?;
-        expect_text_value(&new_placement["node"])
+        expect_text_value(&new_placement["process"])
             .starts_with(other)
             .then(|| assert!(new_placement["epoch"].as_u64() > old_placement["epoch"].as_u64()))
     })
@@ -265,6 +267,9 @@ async fn doctor_reports_stopped_processes() {
     assert_eq!(unhealthy_output.status.code(), Some(1));
     let findings: Value =
         serde_json::from_slice(&unhealthy_output.stdout).expect("doctor did not print a JSON list");
+    let verdicts = findings.as_array().expect("not a JSON list").iter().map(|f| &f["verdict"]);
+    let ranks = verdicts.map(|verdict| ["fail", "warn", "ok"].iter().position(|v| verdict == v));
+    assert!(ranks.is_sorted(), "the most serious findings must come first: {findings}");
     let failed_checks: Vec<(&str, &str)> = findings
         .as_array()
         .expect("not a JSON list")

@@ -8,6 +8,7 @@ mod conversation_guests;
 mod file_transfers;
 mod files_and_pages;
 mod metrics_and_logs;
+mod operator_questions;
 mod reading_and_resuming;
 mod routing_rules;
 mod session_revocation;

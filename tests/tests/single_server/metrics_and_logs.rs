@@ -209,14 +209,17 @@ async fn check_debug_pages(monitored: &MonitoredServer, conversation_id: &str) {
     let page_names = [
         "bus",
         "connections",
+        "conversation",
         "mailboxes",
         "queue-tasks",
         "queues",
         "raft",
+        "readers",
         "slow-clients",
         "slow-commits",
         "tasks",
         "threads",
+        "top",
     ];
     assert_eq!(read_page("").await, json!(page_names));
     let mailboxes = read_page("/mailboxes").await;

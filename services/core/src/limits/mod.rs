@@ -4,6 +4,7 @@
 //! order. It draws on all of them or on none. A client who is over their own budget therefore never
 //! uses up a budget that they share with others.
 
+mod activity;
 mod budgets;
 mod catalog;
 #[cfg(test)]
@@ -12,6 +13,7 @@ mod requester;
 #[cfg(test)]
 mod tests;
 
+pub use activity::{BusyRequester, RecentActivity, RequestCounts};
 pub use budgets::{HeldBudgets, LimitExceeded, RateBudgets};
 pub use catalog::{
     Counting, LIMIT_NAMES, LIMITS, Limit, LimitSettings, Resource, ResourceRate, UnknownLimit,

@@ -2,10 +2,13 @@
 
 use crate::ids::{ConversationId, SiteId};
 use core::net::IpAddr;
+use serde::Serialize;
+use std::fmt;
 use uuid::Uuid;
 
 /// Who shares one budget, from the narrowest to the widest.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum LimitScope {
     Person,
     Conversation,
@@ -15,7 +18,7 @@ pub enum LimitScope {
 }
 
 /// An IPv4 address, or an IPv6 /64, because one subscriber has a whole /64.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Network(IpAddr);
 
 impl From<IpAddr> for Network {
@@ -76,11 +79,36 @@ impl Requester {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum BudgetOwner {
     Person(Uuid),
     Conversation(ConversationId),
     Network(Network),
     Site(SiteId),
     Process,
+}
+
+impl BudgetOwner {
+    pub(super) fn scope(&self) -> LimitScope {
+        match self {
+            Self::Person(_) => LimitScope::Person,
+            Self::Conversation(_) => LimitScope::Conversation,
+            Self::Network(_) => LimitScope::Network,
+            Self::Site(_) => LimitScope::Site,
+            Self::Process => LimitScope::Process,
+        }
+    }
+}
+
+impl fmt::Display for BudgetOwner {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Person(id) => id.fmt(f),
+            Self::Conversation(id) => id.fmt(f),
+            Self::Network(Network(IpAddr::V4(address))) => address.fmt(f),
+            Self::Network(Network(IpAddr::V6(prefix))) => write!(f, "{prefix}/64"),
+            Self::Site(site) => site.fmt(f),
+            Self::Process => f.write_str("process"),
+        }
+    }
 }

@@ -12,6 +12,7 @@ pub(crate) use event_delivery::{DeliveryResult, LiveEvent};
 pub(crate) use read_progress::HistoryReadStep;
 
 use crate::codec::SharedEventEncoder;
+use crate::connection_inspector::ConversationReader;
 use crate::outbox::{FollowSignal, FrameDurability, Outbox};
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
@@ -147,6 +148,20 @@ impl ReaderRegistry {
     /// Whether the connection follows the conversation.
     pub(crate) fn is_following(&self, id: ConversationId, reader: &ReaderConnection) -> bool {
         self.run_on_follower(id, reader.connection_id, |_| ()).is_some()
+    }
+
+    pub(crate) fn describe_readers(&self, id: ConversationId) -> Vec<ConversationReader> {
+        let describe =
+            |FollowingReader { reader, progress }: &FollowingReader| ConversationReader {
+                connection: reader.connection_id.to_string(),
+                role: reader.principal.role,
+                person: reader.principal.id.to_string(),
+                cursor: progress.cursor().get(),
+                state: if progress.is_live() { "live" } else { "catching_up" },
+                waiting_bytes: reader.outbox.waiting_frames_and_bytes().1,
+            };
+        let conversations = self.lock_conversation_map(id);
+        conversations.get(&id).into_iter().flat_map(|t| &t.followers).map(describe).collect()
     }
 
     /// The next step of reading history for this reader. `None` when it does not follow.

@@ -59,6 +59,14 @@ pub(crate) struct ReadProgress {
 }
 
 impl ReadProgress {
+    pub(crate) fn cursor(&self) -> Seq {
+        self.cursor
+    }
+
+    pub(crate) fn is_live(&self) -> bool {
+        self.state == CatchUpState::Live
+    }
+
     /// Starts behind, and must read history to its end, because the latest event is not known yet.
     pub(crate) fn starting_after(cursor: Seq) -> Self {
         let state = CatchUpState::Behind { target_seq: Seq::ZERO, read_to_end: true };

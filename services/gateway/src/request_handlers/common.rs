@@ -120,6 +120,7 @@ impl PendingMessage {
         command: Command,
         trace: Option<TraceContext>,
     ) -> Self {
+        client.shared.limiter.count_message(conversation);
         let origin = Origin::Client(client.principal().clone());
         let envelope = CommandEnvelope { conversation, origin, command };
         let sessions = &client.shared.deps.sessions;

@@ -89,12 +89,37 @@ pub(crate) enum CtlCommand {
     LogLevel(LogLevelArgs),
     /// Show the debug pages of processes: tasks, mailboxes, connections, queues and more.
     Debug(DebugPageArgs),
+    /// List the busiest sites, networks, conversations and people of the last minute.
+    Top(TopArgs),
+    /// Find out why a conversation is slow or stuck.
+    #[command(subcommand)]
+    Conversation(ConversationCommand),
     #[command(flatten)]
     Cluster(CtlClusterCommand),
 }
 
-/// The processes to ask, and the token that they require.
 #[derive(Debug, Args)]
+pub(crate) struct TopArgs {
+    #[command(flatten)]
+    pub(crate) health_listener: HealthListenerArgs,
+    /// Largest number of sites, of networks, of conversations and of people to list.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
+    pub(crate) limit: u8,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ConversationCommand {
+    /// Show a conversation's owner, shard, last commit and readers, and what it waits for.
+    Show {
+        /// Id of the conversation.
+        conversation: String,
+        #[command(flatten)]
+        health_listener: HealthListenerArgs,
+    },
+}
+
+/// The processes to ask, and the token that they require.
+#[derive(Debug, Clone, Args)]
 pub(crate) struct HealthListenerArgs {
     /// Health address of a process (`cluster.health_listen`). Can be repeated.
     #[arg(long = "health-address", value_name = "HOST:PORT", default_value = "127.0.0.1:7101")]
@@ -306,11 +331,6 @@ pub(crate) enum CtlClusterCommand {
         /// Only this agent, by id or name.
         #[arg(long, value_name = "AGENT")]
         agent: Option<String>,
-    },
-    /// Show which process owns a conversation, and its state (--config).
-    Locate {
-        /// Id of the conversation.
-        conversation: String,
     },
     /// Manage the Raft group of the presence processes (--config).
     #[command(subcommand)]

@@ -6,9 +6,10 @@ mod staffing;
 mod stored_data;
 
 pub(crate) use ctl::{
-    AgentsArgs, AgentsCommand, AuditArgs, AuditCommand, AuditFilterArgs, CtlArgs,
-    CtlClusterCommand, CtlCommand, DebugPageArgs, HealthListenerArgs, LogLevelArgs, RaftCommand,
-    SetVotersArgs, ShardedRole, StatisticsArgs, StatisticsFormat, TestRoutingArgs,
+    AgentsArgs, AgentsCommand, AuditArgs, AuditCommand, AuditFilterArgs, ConversationCommand,
+    CtlArgs, CtlClusterCommand, CtlCommand, DebugPageArgs, HealthListenerArgs, LogLevelArgs,
+    RaftCommand, SetVotersArgs, ShardedRole, StatisticsArgs, StatisticsFormat, TestRoutingArgs,
+    TopArgs,
 };
 pub(crate) use replay::ReplayArgs;
 pub(crate) use staffing::StaffingArgs;

@@ -3,7 +3,7 @@
 
 use super::{CtlError, cluster, health_requests, print_json, table};
 use crate::cli::{DebugPageArgs, OutputFormat};
-use crate::health_listener::ordered_field_names;
+use crate::health_listener::{format_cell, ordered_field_names};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -87,14 +87,6 @@ fn merge_debug_rows(answers: &[(String, Value)]) -> (Vec<String>, Vec<Vec<String
         rows.as_array().into_iter().flatten().map(move |entry| row(process, entry))
     });
     (heading, merged_rows.collect())
-}
-
-fn format_cell(value: &Value) -> String {
-    match value {
-        Value::Null => "-".to_owned(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
 }
 
 #[cfg(test)]

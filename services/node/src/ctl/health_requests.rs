@@ -1,9 +1,13 @@
 //! Sends requests to a process's health listener, with the admin token.
 
-use super::{CtlError, print_json};
-use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat};
+use super::{CtlError, cluster, print_json};
+use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat, SettingsArgs};
+use crate::settings;
+use frontdesk_core::presence::NodeRole;
+use futures::future::join_all;
 use serde_json::{Value, json};
 use std::io;
+use std::path::PathBuf;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -51,6 +55,54 @@ fn format_log_level(answer: &Value) -> String {
         }
         None => text("level"),
     }
+}
+
+/// Fetches a debug page from all processes of a role, and adds the field `process` to each row.
+/// Without a cluster, the processes are those at the health addresses.
+///
+/// Operators need this most when something is broken. A process that does not answer is therefore
+/// an error only if the others have no rows.
+pub(super) async fn fetch_rows_of_role(
+    role: NodeRole,
+    path: String,
+    listener: &HealthListenerArgs,
+    config: Option<PathBuf>,
+) -> Result<Vec<Value>, CtlError> {
+    let settings =
+        settings::load_settings(&SettingsArgs { config, data: None, listen: None, log: None })?;
+    let mut listener = listener.clone();
+    if listener.admin_token.is_empty() {
+        listener.admin_token.clone_from(&settings.telemetry.admin_token);
+    }
+    let processes = if settings.cluster.voters.is_empty() {
+        let addresses = listener.health_addresses.iter();
+        addresses.map(|address| (address.clone(), Ok(address.clone()))).collect()
+    } else {
+        cluster::fetch_role_health_addresses(role, settings).await?
+    };
+    let (listener, path) = (&listener, &path);
+    let requests = processes.into_iter().map(|(name, address)| async move {
+        let rows = async {
+            let page = request_health_listener(listener, &address?, "GET", path, "").await?;
+            Ok::<Vec<Value>, CtlError>(serde_json::from_str(&page)?)
+        };
+        (name, rows.await)
+    });
+    let (mut all_rows, mut failures) = (Vec::new(), Vec::new());
+    for (name, rows) in join_all(requests).await {
+        match rows {
+            Ok(mut rows) => {
+                rows.iter_mut().for_each(|row| row["process"] = json!(name));
+                all_rows.append(&mut rows);
+            }
+            Err(error) => failures.push((name, error)),
+        }
+    }
+    let fatal_failure = if all_rows.is_empty() { failures.pop() } else { None };
+    for (name, error) in failures {
+        eprintln!("warning: the result lacks {name}: {error}");
+    }
+    fatal_failure.map_or(Ok(all_rows), |(_, error)| Err(error))
 }
 
 /// Returns the body of a successful answer. Any other status is an error.

@@ -6,6 +6,7 @@ mod audit_log;
 mod backup;
 mod cluster;
 mod configuration;
+mod conversation_status;
 mod debug_pages;
 mod explain;
 mod health_requests;
@@ -14,12 +15,13 @@ mod replay;
 mod staffing;
 mod statistics;
 pub(crate) mod table;
+mod top;
 mod visitor_data;
 
 pub(crate) use cluster::{ClusterLink, now};
 
 use crate::chat::terminal;
-use crate::cli::{AgentsArgs, CtlArgs, CtlCommand, OutputFormat};
+use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};
 use crate::settings::SettingsError;
 use crate::sign_in::{SignInError, fetch_staff_token};
 use frontdesk_client::{
@@ -109,6 +111,18 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Debug(debug_args) => {
             return debug_pages::print_debug_page(debug_args, args.config, args.output).await;
         }
+        CtlCommand::Top(top_args) => {
+            return top::print_busiest_requesters(top_args, args.config, args.output).await;
+        }
+        CtlCommand::Conversation(ConversationCommand::Show { conversation, health_listener }) => {
+            return conversation_status::print_conversation_status(
+                &conversation,
+                &health_listener,
+                args.config,
+                args.output,
+            )
+            .await;
+        }
         command => command,
     };
     if let CtlCommand::Staffing(staffing_args) = &command
@@ -123,6 +137,8 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Cluster(_)
         | CtlCommand::LogLevel(_)
         | CtlCommand::Debug(_)
+        | CtlCommand::Top(_)
+        | CtlCommand::Conversation(_)
         | CtlCommand::Backup(_)
         | CtlCommand::Restore(_) => Ok(()),
         CtlCommand::Visitor(command) => {

@@ -9,7 +9,8 @@ use serde::Serialize;
 const CLOCK_WARN_MS: u64 = 500;
 const CLOCK_FAIL_MS: u64 = 5_000;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+/// Ordered from harmless to serious.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum DoctorVerdict {
     Ok,

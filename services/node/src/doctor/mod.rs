@@ -16,6 +16,7 @@ use crate::cli::{DoctorArgs, OutputFormat};
 use crate::ctl::{ClusterLink, CtlError, print_json};
 use crate::settings::{self, FrontdeskSettings, SettingsError};
 use finding::{DoctorFinding, DoctorVerdict};
+use std::cmp::Reverse;
 use std::path::Path;
 
 #[derive(Debug, thiserror::Error)]
@@ -30,10 +31,12 @@ pub(crate) enum DoctorError {
     ChecksFailed(usize),
 }
 
-/// Runs all checks and prints the findings. Returns an error if any check fails.
+/// Runs all checks and prints the findings, the most serious first. Returns an error if any check fails.
 pub(crate) async fn run_doctor(args: &DoctorArgs) -> Result<(), DoctorError> {
     let settings = settings::load_settings(&args.settings)?;
-    let findings = run_all_checks(args.settings.config.as_deref(), settings).await?;
+    let mut findings = run_all_checks(args.settings.config.as_deref(), settings).await?;
+    // Equally serious findings keep the order of the checks, in which causes come before effects.
+    findings.sort_by_key(|finding| Reverse(finding.verdict));
     match args.output {
         OutputFormat::Json => print_json(&findings)?,
         OutputFormat::Text => finding::print_findings(&findings),

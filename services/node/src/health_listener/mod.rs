@@ -8,7 +8,7 @@ mod log_level;
 mod security_headers;
 
 pub(crate) use admin_token::{AdminToken, AdminTokenTooShort};
-pub(crate) use debug::{DebugPages, GatewayInspectorCell, ordered_field_names};
+pub(crate) use debug::{DebugPages, GatewayInspectorCell, format_cell, ordered_field_names};
 
 use axum::Router;
 use axum::extract::State;

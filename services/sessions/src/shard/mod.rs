@@ -7,6 +7,7 @@
 mod active_conversation;
 mod commit;
 mod head_beacons;
+mod inspect;
 mod load;
 mod outgoing;
 mod reload;

@@ -33,6 +33,10 @@ impl Shard {
             self.queue_hint_for_gateways(id, staff_only, None, encoded_frame);
             return;
         }
+        if let ShardRequest::Inspect(_, answer) = request {
+            // Sending fails when the caller no longer waits, which is fine here.
+            return drop(answer.send(Ok(self.inspect_conversation(id, now))));
+        }
         let actor_state = match &request {
             // Being listed must not keep a conversation in memory.
             ShardRequest::ReadSummary { only_in_memory: true, .. } => self.actors.peek_actor(id),
@@ -128,7 +132,7 @@ impl Shard {
                 self.detach_gateway(&gateway, id, scope);
                 return;
             }
-            ShardRequest::Hint { .. } => return,
+            ShardRequest::Hint { .. } | ShardRequest::Inspect(..) => return,
         };
         match &mut active.uncommitted {
             Some(uncommitted) => {

@@ -4,6 +4,7 @@ mod attach;
 mod cluster;
 mod commit;
 mod history_pages;
+mod inspection;
 mod memory_eviction;
 mod proptests;
 mod refused_appends;

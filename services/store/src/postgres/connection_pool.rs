@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
 use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::types::ToSql;
-use tokio_postgres::{Client, Config, NoTls, Row, Socket, Statement};
+use tokio_postgres::{Client, Config, NoTls, Row, SimpleQueryMessage, Socket, Statement};
 
 /// Pauses between two attempts to connect. They double up to 1 s. Each is extended at random, at
 /// most by its own length.
@@ -227,6 +227,19 @@ impl PostgresConnection {
         result
             .map_err(|_| StatementError::OutcomeUnknown("no answer in time".into()))?
             .map_err(|e| StatementError::from_postgres_error(&e))
+    }
+
+    /// Returns the first value of a query's first row, without a prepared statement.
+    pub(super) async fn query_text_unprepared(&self, sql: &str) -> Result<String, StatementError> {
+        let messages = timeout(self.answer_timeout, self.client.simple_query(sql))
+            .await
+            .map_err(|_| StatementError::OutcomeUnknown("no answer in time".into()))?
+            .map_err(|e| StatementError::from_postgres_error(&e))?;
+        let value = messages.iter().find_map(|message| match message {
+            SimpleQueryMessage::Row(row) => row.get(0),
+            _ => None,
+        });
+        value.map(str::to_owned).ok_or_else(|| StatementError::Damaged("empty answer".into()))
     }
 
     async fn prepare_statement(

@@ -38,6 +38,12 @@ pub enum PostgresOpenError {
     /// The server refuses this login or database.
     #[error("the database refuses the login: {0}")]
     LoginRefused(String),
+    #[error(
+        "postgres.url leads to a connection pooler in transaction mode, but Frontdesk keeps \
+         settings and prepared statements in its sessions: connect to PostgreSQL directly, or set \
+         pool_mode = session in PgBouncer"
+    )]
+    SharedSessions,
     /// A newer version of Frontdesk has already changed the tables.
     #[error(
         "the database has schema version {found}, this program supports up to {supported}: update \

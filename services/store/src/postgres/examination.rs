@@ -1,7 +1,7 @@
 //! Reads the state of a database for operators. It changes nothing.
 
-use super::connection_pool::PostgresConnection;
 use super::error::PostgresOpenError;
+use super::pooler_check::connect_with_own_session;
 use super::schema_migration::newest_schema_version;
 use super::settings::PostgresSettings;
 use frontdesk_core::time::Timestamp;
@@ -45,7 +45,7 @@ pub struct PostgresExamination {
 pub async fn examine_postgres(
     settings: &PostgresSettings,
 ) -> Result<PostgresExamination, PostgresOpenError> {
-    let connection = PostgresConnection::connect(&settings.connection_target()?, settings).await?;
+    let connection = connect_with_own_session(settings).await?;
     let to_unreachable_error =
         |e: super::error::StatementError| PostgresOpenError::Unreachable(e.to_string());
     let rows =

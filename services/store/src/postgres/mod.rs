@@ -11,6 +11,7 @@ mod dump_tests;
 mod error;
 mod examination;
 mod journal;
+mod pooler_check;
 mod schema_migration;
 mod settings;
 #[cfg(test)]

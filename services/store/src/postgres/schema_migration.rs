@@ -1,8 +1,8 @@
 //! Creates and updates the tables. The first process does the work and the others wait for it, so
 //! any number of processes may call this at once.
 
-use super::connection_pool::PostgresConnection;
 use super::error::{PostgresOpenError, StatementError};
+use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
 
 /// Each is run once, in this order. A migration never changes after a release.
@@ -19,7 +19,7 @@ pub(super) fn newest_schema_version() -> i32 {
 
 /// Updates the database to the schema of this program.
 pub(super) async fn migrate_schema(settings: &PostgresSettings) -> Result<(), PostgresOpenError> {
-    let connection = PostgresConnection::connect(&settings.connection_target()?, settings).await?;
+    let connection = connect_with_own_session(settings).await?;
     let to_migration_error =
         |failure: StatementError| PostgresOpenError::MigrationFailed(failure.to_string());
     connection

@@ -157,6 +157,7 @@ fn find_postgres_program(name: &str) -> PathBuf {
         installed_versions.map(|version| version.path().join("bin").join(name));
     candidates_on_path
         .chain(installed_candidates)
+        .chain([Path::new("/usr/sbin").join(name)])
         .find(|path| path.is_file())
         .unwrap_or_else(|| PathBuf::from(name))
 }

@@ -116,7 +116,7 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
 ];
 
 /// The commands of operators and supervisors, as typed.
-const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 33] = [
+const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 34] = [
     ("agents", NOT_LOGGED_OVERVIEW),
     ("agents sign-out", LoggedAs("sign_out_account")),
     ("agents unlink-provider", LoggedAs("unlink_provider")),
@@ -124,12 +124,12 @@ const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 33] = [
     ("audit", NotLogged("entries about reading the log would fill it")),
     ("audit export", NotLogged("entries about reading the log would fill it")),
     ("backup", NotLogged("only the operator of this machine can run it")),
+    ("conversation show", NOT_LOGGED_OVERVIEW),
     ("conversations", NOT_LOGGED_OVERVIEW),
     ("debug", NOT_LOGGED_OVERVIEW),
     ("drain", LoggedAs("drain")),
     ("explain", NOT_LOGGED_OVERVIEW),
     ("follow", LoggedAs("watch")),
-    ("locate", NOT_LOGGED_OVERVIEW),
     ("log-level", NotLogged("affects no site; the process logs the change itself")),
     ("move", LoggedAs("move_shards")),
     ("nodes", NOT_LOGGED_OVERVIEW),
@@ -148,6 +148,7 @@ const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 33] = [
     ("staffing", NOT_LOGGED_OVERVIEW),
     ("statistics", NOT_LOGGED_OVERVIEW),
     ("test-routing", NOT_LOGGED_NO_EFFECT),
+    ("top", NOT_LOGGED_OVERVIEW),
     ("visitor erase", LoggedAs("erase_visitor")),
     ("visitor export", LoggedAs("export_visitor")),
 ];

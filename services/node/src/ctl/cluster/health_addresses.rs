@@ -1,7 +1,9 @@
 //! Finds the health listeners of processes.
 
 use super::{ClusterLink, CtlError, find_live_process};
+use frontdesk_core::presence::{NodeRole, node_name};
 use frontdesk_rpc::ProcessCalls as _;
+use futures::future::join_all;
 use std::net::{IpAddr, SocketAddr};
 
 /// Returns one address for each name, in the same order.
@@ -16,16 +18,34 @@ pub(super) async fn find_health_addresses(
             Some(voter) => voter.address.clone(),
             None => find_live_process(&link.fetch_cluster_view().await?, name)?.address.to_string(),
         };
-        let info = link.cluster.process_client_at(&internal)?.read_process_info().await?;
-        let address = info
-            .health_address
-            .as_deref()
-            .and_then(|health| reachable_health_address(health, &internal));
-        let no_health_listener =
-            || CtlError::Usage(format!("{name} has no health address: set cluster.health_listen"));
-        addresses.push(address.ok_or_else(no_health_listener)?);
+        addresses.push(fetch_health_address(link, name, &internal).await?);
     }
     Ok(addresses)
+}
+
+pub(super) async fn find_role_health_addresses(
+    link: &ClusterLink,
+    role: NodeRole,
+) -> Result<Vec<(String, Result<String, CtlError>)>, CtlError> {
+    let view = link.fetch_cluster_view().await?;
+    let lookups = view.nodes_with_role(role).map(|node| async move {
+        let name = node_name(&node.id);
+        (name.to_owned(), fetch_health_address(link, name, &node.address).await)
+    });
+    Ok(join_all(lookups).await)
+}
+
+async fn fetch_health_address(
+    link: &ClusterLink,
+    name: &str,
+    internal: &str,
+) -> Result<String, CtlError> {
+    let info = link.cluster.process_client_at(internal)?.read_process_info().await?;
+    let address =
+        info.health_address.and_then(|health| reachable_health_address(&health, internal));
+    address.ok_or_else(|| {
+        CtlError::Usage(format!("{name} has no health address: set cluster.health_listen"))
+    })
 }
 
 /// If the health listener uses a wildcard address, the host of the internal listener is used.

@@ -1,7 +1,6 @@
 //! Commands for the voters: nodes, placement and the Raft group. The cluster's settings file
 //! provides the addresses and certificates.
 
-mod conversation_location;
 mod health_addresses;
 mod nodes;
 mod placement;
@@ -92,9 +91,6 @@ pub(super) async fn run_cluster_command(
         CtlClusterCommand::Reservations { agent } => {
             reservations::print_reservations(&link, output, agent.as_deref()).await
         }
-        CtlClusterCommand::Locate { conversation } => {
-            conversation_location::print_conversation_location(&link, output, &conversation).await
-        }
         CtlClusterCommand::Raft(command) => raft::run_raft_command(&link, output, command).await,
     };
     link.close_cluster_link().await;
@@ -123,6 +119,18 @@ pub(super) async fn fetch_health_addresses_and_token(
     let token = link.settings.telemetry.admin_token.clone();
     link.close_cluster_link().await;
     Ok((addresses?, token))
+}
+
+/// The names of the running processes of a role, each with its health address or the reason why
+/// that is unknown.
+pub(super) async fn fetch_role_health_addresses(
+    role: NodeRole,
+    settings: FrontdeskSettings,
+) -> Result<Vec<(String, Result<String, CtlError>)>, CtlError> {
+    let link = ClusterLink::open_cluster_link(settings)?;
+    let addresses = health_addresses::find_role_health_addresses(&link, role).await;
+    link.close_cluster_link().await;
+    addresses
 }
 
 /// Finds a live process by its name, or by its node id with the incarnation.

@@ -1,21 +1,21 @@
 //! `/debug`: shows the internal state of a process to clients with the admin token. The pages
-//! contain numbers, process names and ids of conversations and connections, but never messages or
-//! names of people.
+//! contain numbers, ids, process names and network addresses, but never messages or names of people.
 
 mod page_rendering;
 mod page_rows;
 
-pub(crate) use page_rendering::ordered_field_names;
+pub(crate) use page_rendering::{format_cell, ordered_field_names};
 
 use super::HealthListenerState;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use frontdesk_bus::Bus;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_gateway::ConnectionInspector;
 use frontdesk_presence::PresenceGroup;
 use frontdesk_queueing::QueueingService;
-use frontdesk_rpc::{Clock, ClusterClient, Queueing};
+use frontdesk_rpc::{ApiError, Clock, ClusterClient, Queueing};
 use frontdesk_sessions::SessionsService;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -26,7 +26,9 @@ use std::sync::{Arc, OnceLock};
 
 /// Rows with identical fields, or the reason why there are none now.
 type DebugRows = Result<Value, String>;
-type DebugRowSource = Arc<dyn Fn() -> BoxFuture<'static, DebugRows> + Send + Sync>;
+/// Gets the conversation that the query names. A page about one conversation is empty without it.
+type DebugRowSource =
+    Arc<dyn Fn(Option<ConversationId>) -> BoxFuture<'static, DebugRows> + Send + Sync>;
 
 /// A page's description and the function that produces its rows.
 #[derive(Clone)]
@@ -63,20 +65,36 @@ impl DebugPages {
     pub(crate) fn with_sessions_pages(self, sessions_service: &Arc<SessionsService>) -> Self {
         let (for_mailboxes, for_slow_commits) =
             (sessions_service.clone(), sessions_service.clone());
-        self.with_debug_page(
-            "mailboxes",
-            "Shards that this process owns, and the requests that wait for each.",
-            move || Ok(page_rows::rows_as_json(&for_mailboxes.shard_views())),
-        )
-        .with_debug_page(
-            "slow-commits",
-            "The slowest commits of the last ten minutes.",
-            move || {
-                Ok(page_rows::rows_as_json(
-                    &for_slow_commits.slowest_commits(page_rows::MAX_SLOWEST_ROWS),
-                ))
-            },
-        )
+        let sessions = sessions_service.clone();
+        let description =
+            "The state of the conversation in ?conversation=ID, if this process owns it.";
+        let load_rows: DebugRowSource = Arc::new(move |conversation| {
+            let sessions = sessions.clone();
+            async move {
+                let Some(conversation) = conversation else { return Ok(Value::Array(Vec::new())) };
+                match sessions.inspect_conversation(conversation).await {
+                    Ok(view) => Ok(page_rows::rows_as_json(&[view])),
+                    Err(ApiError::OwnedByOtherNode) => Ok(Value::Array(Vec::new())),
+                    Err(error) => Err(error.to_string()),
+                }
+            }
+            .boxed()
+        });
+        self.insert_debug_page("conversation", DebugPage { description, load_rows })
+            .with_debug_page(
+                "mailboxes",
+                "Shards that this process owns, and the requests that wait for each.",
+                move || Ok(page_rows::rows_as_json(&for_mailboxes.shard_views())),
+            )
+            .with_debug_page(
+                "slow-commits",
+                "The slowest commits of the last ten minutes.",
+                move || {
+                    Ok(page_rows::rows_as_json(
+                        &for_slow_commits.slowest_commits(page_rows::MAX_SLOWEST_ROWS),
+                    ))
+                },
+            )
     }
 
     /// Adds the page with the shard owners that this process knows.
@@ -92,18 +110,35 @@ impl DebugPages {
     pub(crate) fn with_connections_pages(self, gateway: &GatewayInspectorCell) -> Self {
         let (for_connections, for_slow_clients) = (gateway.clone(), gateway.clone());
         let starting = || "the gateway is starting".to_owned();
-        self.with_debug_page("connections", "Connections by transport and state.", move || {
-            let gateway = for_connections.get().ok_or_else(starting)?;
-            Ok(page_rows::rows_as_json(&gateway.connection_groups()))
-        })
-        .with_debug_page(
-            "slow-clients",
-            "Clients that do not read what is sent to them, slowest first.",
-            move || {
-                let gateway = for_slow_clients.get().ok_or_else(starting)?;
-                Ok(page_rows::rows_as_json(&gateway.slowest_readers(page_rows::MAX_SLOWEST_ROWS)))
-            },
-        )
+        let (for_top, for_readers) = (gateway.clone(), gateway.clone());
+        let description = "Connections that follow the conversation in ?conversation=ID.";
+        let load_rows: DebugRowSource = Arc::new(move |conversation| {
+            let rows = for_readers.get().ok_or_else(starting).map(|gateway| {
+                let readers = conversation.map(|id| gateway.conversation_readers(id));
+                page_rows::rows_as_json(&readers.unwrap_or_default())
+            });
+            std::future::ready(rows).boxed()
+        });
+        self.insert_debug_page("readers", DebugPage { description, load_rows })
+            .with_debug_page(
+                "top",
+                "The busiest sites, networks, conversations and people of the last minute.",
+                move || Ok(page_rows::top_rows(for_top.get().ok_or_else(starting)?)),
+            )
+            .with_debug_page("connections", "Connections by transport and state.", move || {
+                let gateway = for_connections.get().ok_or_else(starting)?;
+                Ok(page_rows::rows_as_json(&gateway.connection_groups()))
+            })
+            .with_debug_page(
+                "slow-clients",
+                "Clients that do not read what is sent to them, slowest first.",
+                move || {
+                    let gateway = for_slow_clients.get().ok_or_else(starting)?;
+                    Ok(page_rows::rows_as_json(
+                        &gateway.slowest_readers(page_rows::MAX_SLOWEST_ROWS),
+                    ))
+                },
+            )
     }
 
     pub(crate) fn with_queueing_pages(
@@ -114,7 +149,7 @@ impl DebugPages {
         let (for_groups, for_queues, clock) =
             (queueing_service.clone(), queueing_service.clone(), clock.clone());
         let description = "Queues in which visitors wait, and the other queues of their sites.";
-        let load_rows: DebugRowSource = Arc::new(move || {
+        let load_rows: DebugRowSource = Arc::new(move |_| {
             let (queueing, clock): (Arc<dyn Queueing>, _) = (for_queues.clone(), clock.clone());
             async move {
                 page_rows::queue_rows(&*queueing, clock.now()).await.map_err(|e| e.to_string())
@@ -151,7 +186,7 @@ impl DebugPages {
         description: &'static str,
         load_rows: impl Fn() -> DebugRows + Send + Sync + 'static,
     ) -> Self {
-        let load_rows: DebugRowSource = Arc::new(move || std::future::ready(load_rows()).boxed());
+        let load_rows: DebugRowSource = Arc::new(move |_| std::future::ready(load_rows()).boxed());
         self.insert_debug_page(name, DebugPage { description, load_rows })
     }
 
@@ -167,6 +202,7 @@ pub(super) struct DebugPageQuery {
     /// `text`, `html` or `json`. The default is HTML for browsers and JSON for other clients.
     #[serde(default)]
     format: String,
+    conversation: Option<ConversationId>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -208,7 +244,7 @@ pub(super) async fn show_debug_page(
     let Some((name, page)) = state.debug.0.get_key_value(name.as_str()) else {
         return (StatusCode::NOT_FOUND, "this process has no such page\n").into_response();
     };
-    match (page.load_rows)().await {
+    match (page.load_rows)(query.conversation).await {
         Ok(rows) => {
             let names: Vec<&str> = state.debug.0.keys().copied().collect();
             page_rendering::render_page(
@@ -237,7 +273,7 @@ mod tests {
     fn page_format_follows_query_then_accept_header() {
         let format = |accept: Option<&str>, query_format: &str| {
             let accept = accept.map(|kinds| (header::ACCEPT, kinds.parse().unwrap()));
-            DebugPageQuery { format: query_format.into() }
+            DebugPageQuery { format: query_format.into(), conversation: None }
                 .choose_page_format(&accept.into_iter().collect())
         };
         let browser = Some("text/html,application/xhtml+xml,*/*;q=0.8");
@@ -253,7 +289,7 @@ mod tests {
     async fn page_rows_have_the_same_fields() {
         frontdesk_telemetry::tasks::spawn("test.page", async {}).await.unwrap();
         for (name, page) in &DebugPages::default().0 {
-            let rows = (page.load_rows)().await.unwrap();
+            let rows = (page.load_rows)(None).await.unwrap();
             let rows = rows.as_array().unwrap();
             let fields = |row: &Value| row.as_object().unwrap().keys().cloned().collect::<Vec<_>>();
             assert!(!rows.is_empty(), "{name}");

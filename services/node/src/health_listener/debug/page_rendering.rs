@@ -78,8 +78,9 @@ fn render_html_document(title: &str, description: &str, names: &[&str], body: &s
 }
 
 /// Fields that identify a row come before the others.
-const LEADING_FIELDS: [&str; 15] = [
+const LEADING_FIELDS: [&str; 16] = [
     "name",
+    "scope",
     "id",
     "site",
     "queue",
@@ -110,7 +111,7 @@ fn rows_as_slice(rows: &Value) -> &[Value] {
     rows.as_array().map_or(&[][..], Vec::as_slice)
 }
 
-fn format_cell(value: &Value) -> String {
+pub(crate) fn format_cell(value: &Value) -> String {
     match value {
         Value::Null => "-".to_owned(),
         Value::String(text) => text.clone(),

@@ -2,9 +2,11 @@
 //! as long as copying numbers takes.
 
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::BusyRequester;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_gateway::ConnectionInspector;
 use frontdesk_rpc::{ApiError, ClusterClient, PresenceGroupStatus, QueueView, Queueing};
 use frontdesk_telemetry::{tasks, threads};
 use serde::Serialize;
@@ -14,6 +16,8 @@ use tokio::runtime::Handle;
 
 /// Maximum number of slow commits or slow clients on a page.
 pub(super) const MAX_SLOWEST_ROWS: usize = 50;
+/// Maximum number of the busiest sites, networks, conversations or people.
+const MAX_TOP_ROWS: usize = 100;
 /// Maximum number of sites whose queues are shown.
 const MAX_QUEUE_SITES: usize = 200;
 /// Roles whose shards are placed on nodes.
@@ -45,6 +49,11 @@ pub(super) fn task_rows() -> Value {
 
 pub(super) fn thread_rows() -> Value {
     rows_as_json(&threads::list_threads())
+}
+
+pub(super) fn top_rows(gateway: &ConnectionInspector) -> Value {
+    let row = |BusyRequester { scope, id, counts }| json!({ "scope": scope, "id": id, "requests": counts.accepted, "refused": counts.refused });
+    gateway.busiest_requesters(MAX_TOP_ROWS).into_iter().map(row).collect()
 }
 
 pub(super) fn placement_rows(cluster: &ClusterClient) -> Value {

@@ -1,0 +1,76 @@
+//! `frontdesk ctl conversation show`: prints where a conversation stands. Its owner and the gateways
+//! report this on their debug pages.
+
+use super::health_requests::fetch_rows_of_role;
+use super::{CtlError, print_json, table};
+use crate::cli::{HealthListenerArgs, OutputFormat};
+use crate::health_listener::format_cell;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::presence::NodeRole;
+use frontdesk_core::shard::ShardId;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// The label of each line, and the field that it shows.
+const OWNER_LINES: [(&str, &str); 9] = [
+    ("Site", "site"),
+    ("Phase", "phase"),
+    ("Owner", "process"),
+    ("Shard", "shard"),
+    ("Epoch", "epoch"),
+    ("Last event", "last_seq"),
+    ("Last committed event", "committed_seq"),
+    ("Seconds since the last event", "last_event_seconds_ago"),
+    ("Waits for", "waits_for"),
+];
+const READER_COLUMNS: [(&str, &str); 6] = [
+    ("GATEWAY", "process"),
+    ("ROLE", "role"),
+    ("PERSON", "person"),
+    ("LAST EVENT SENT", "cursor"),
+    ("STATE", "state"),
+    ("UNSENT BYTES", "waiting_bytes"),
+];
+
+pub(super) async fn print_conversation_status(
+    id: &str,
+    listener: &HealthListenerArgs,
+    config: Option<PathBuf>,
+    output: OutputFormat,
+) -> Result<(), CtlError> {
+    let conversation: ConversationId =
+        id.parse().map_err(|_| CtlError::Usage(format!("{id} is not the id of a conversation")))?;
+    let fetch_rows = |role, page: &str| {
+        let path = format!("/debug/{page}?conversation={conversation}");
+        fetch_rows_of_role(role, path, listener, config.clone())
+    };
+    let owners = fetch_rows(NodeRole::Sessions, "conversation").await?;
+    let Some(mut status) = owners.into_iter().next() else {
+        let shard = ShardId::of_conversation(conversation).get();
+        return Err(CtlError::Usage(format!("no running process owns shard {shard}, try again")));
+    };
+    let readers = fetch_rows(NodeRole::Gateway, "readers").await?;
+    match output {
+        OutputFormat::Json => {
+            status["readers"] = json!(readers);
+            print_json(&status)?;
+        }
+        OutputFormat::Text => print_status_lines(&status, &readers),
+    }
+    Ok(())
+}
+
+fn print_status_lines(status: &Value, readers: &[Value]) {
+    let width = OWNER_LINES.iter().map(|(label, _)| label.len()).max().unwrap_or_default();
+    for (label, field) in OWNER_LINES {
+        println!("{label:<width$}  {}", format_cell(&status[field]));
+    }
+    println!();
+    if readers.is_empty() {
+        return println!("No reader is connected.");
+    }
+    let row =
+        |reader: &Value| READER_COLUMNS.map(|(_, field)| format_cell(&reader[field])).to_vec();
+    let heading = READER_COLUMNS.map(|(heading, _)| heading);
+    table::print_table(&heading, readers.iter().map(row).collect());
+}

@@ -1,0 +1,106 @@
+//! Detects a connection pooler that gives each transaction any of its server sessions, such as
+//! PgBouncer in transaction mode. Frontdesk sets timeouts and `synchronous_commit` once for each
+//! session. Behind such a pooler, an acknowledged message might therefore not be on disk.
+
+use super::connection_pool::PostgresConnection;
+use super::error::PostgresOpenError;
+use super::settings::PostgresSettings;
+
+/// Opens a connection, and makes sure that it has a server session of its own.
+pub(super) async fn connect_with_own_session(
+    settings: &PostgresSettings,
+) -> Result<PostgresConnection, PostgresOpenError> {
+    let target = settings.connection_target()?;
+    let connection = PostgresConnection::connect(&target, settings).await?;
+    let other_connection = PostgresConnection::connect(&target, settings).await?;
+    let first_session = read_session_id(&connection).await?;
+    // A pooler that takes its sessions in turn fails the first comparison. A pooler that prefers
+    // the session that it used last fails the second.
+    if read_session_id(&connection).await? != first_session
+        || read_session_id(&other_connection).await? == first_session
+    {
+        return Err(PostgresOpenError::SharedSessions);
+    }
+    Ok(connection)
+}
+
+async fn read_session_id(connection: &PostgresConnection) -> Result<String, PostgresOpenError> {
+    let session_id = connection.query_text_unprepared("SELECT pg_backend_pid()").await;
+    session_id.map_err(|error| PostgresOpenError::Unreachable(error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::test_database::create_empty_database;
+    use super::super::test_server::postgres_command;
+    use super::super::{PostgresJournal, examine_postgres};
+    use super::*;
+    use crate::test_server_folder::{TestServerFolder, find_free_port};
+    use std::fs;
+    use std::os::unix::fs::PermissionsExt as _;
+    use std::process::{Child, Stdio};
+    use std::time::Duration;
+
+    /// A real PgBouncer before an empty database. Dropping it kills the process.
+    struct TestPooler {
+        process: Child,
+        settings: PostgresSettings,
+        _folder: TestServerFolder,
+    }
+
+    impl TestPooler {
+        async fn start(pooler_settings: &str) -> Self {
+            let mut settings = create_empty_database().await;
+            let (server, database) = settings.url.rsplit_once('/').unwrap();
+            let server_port = server.rsplit_once(':').unwrap().1;
+            let (folder, port) =
+                (TestServerFolder::new("pid", "-KILL").unwrap(), find_free_port().unwrap());
+            fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o711)).unwrap();
+            let ini = format!(
+                "[databases]\n* = host=127.0.0.1 port={server_port} user=postgres\n\
+                 [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
+                 auth_type = any\n{pooler_settings}\n"
+            );
+            fs::write(folder.path().join("pooler.ini"), ini).unwrap();
+            let mut command = postgres_command("pgbouncer");
+            let process = command.arg(folder.path().join("pooler.ini")).stderr(Stdio::null());
+            let process = process.spawn().expect("the tests need pgbouncer");
+            fs::write(folder.path().join("pid"), format!("{}\n", process.id())).unwrap();
+            settings.url = format!("postgresql://postgres@127.0.0.1:{port}/{database}");
+            let pooler = Self { process, settings, _folder: folder };
+            for _ in 0..3_000 {
+                if tokio::net::TcpStream::connect(("127.0.0.1", port)).await.is_ok() {
+                    return pooler;
+                }
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            panic!("pgbouncer did not start");
+        }
+    }
+
+    impl Drop for TestPooler {
+        fn drop(&mut self) {
+            let _ = self.process.kill();
+            let _ = self.process.wait();
+        }
+    }
+
+    #[tokio::test]
+    async fn pgbouncer_is_refused_in_transaction_mode() {
+        for reuse_order in ["server_round_robin = 0", "server_round_robin = 1\nmin_pool_size = 3"] {
+            let pooler =
+                TestPooler::start(&format!("pool_mode = transaction\n{reuse_order}")).await;
+            let opened = PostgresJournal::open(&pooler.settings).await;
+            assert!(matches!(opened, Err(PostgresOpenError::SharedSessions)), "{reuse_order}");
+            let examined = examine_postgres(&pooler.settings).await;
+            assert!(matches!(examined, Err(PostgresOpenError::SharedSessions)), "{reuse_order}");
+        }
+    }
+
+    #[tokio::test]
+    async fn pgbouncer_works_in_session_mode() {
+        let pooler = TestPooler::start("pool_mode = session").await;
+        PostgresJournal::open(&pooler.settings).await.unwrap();
+        assert_eq!(examine_postgres(&pooler.settings).await.unwrap().schema_version, 1);
+    }
+}
