@@ -8,7 +8,8 @@ use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{
-    AgentKindCounts, AlarmSchedule, OfferState, OrderKey, SharedCapacity, SiteQueues, WaitEstimate,
+    AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
+    WaitEstimate,
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{QueueConfig, QueueKey, QueuePosition, QueueView, SiteConfig};
@@ -24,7 +25,7 @@ pub(crate) struct SiteState {
     pub(crate) alarm_schedule: AlarmSchedule,
     agents: HashMap<AgentId, Arc<AgentView>>,
     /// The total capacity of `agents`.
-    agent_counts: AgentKindCounts,
+    agent_counts: OnlineAgentCounts,
     pub(crate) config: Option<Arc<SiteConfig>>,
     pub(crate) position_updates: PositionUpdateFilter,
     /// No position updates are sent before this time.

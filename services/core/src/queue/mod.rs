@@ -28,7 +28,7 @@ mod waiting_queue;
 pub use alarm_schedule::{ABANDONED_ALARM_RETRY_TIME, AlarmSchedule};
 pub use alarms::{AlarmAssessment, AlarmRule, DueAction, ObservedConversation, QueueAlarmSettings};
 pub use queue_limits::{QueueLimits, UnservedConversations, UnservedPolicy};
-pub use shared_capacity::{AgentKindCounts, SharedCapacity};
+pub use shared_capacity::{OnlineAgentCounts, SharedCapacity};
 pub use site_queues::{
     MAX_TOMBSTONES, OfferState, PriorityAndWeight, QueueCounts, QueuedConversation, SiteQueues,
     SiteQueuesChange,

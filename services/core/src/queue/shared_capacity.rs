@@ -21,10 +21,10 @@ struct QueueCapacity {
     overlap_shares: Vec<f64>,
 }
 
-/// The number of online agents of each kind, updated with every change of an agent. There are far
-/// fewer kinds than agents, which makes calculations fast.
+/// The number of online agents with the same queues and slots, updated with every change.
+/// Many agents share an entry, which makes calculations fast.
 #[derive(Debug, Clone, Default)]
-pub struct AgentKindCounts(BTreeMap<AgentQueuesAndSlots, u32>);
+pub struct OnlineAgentCounts(BTreeMap<AgentQueuesAndSlots, u32>);
 
 /// The properties of an agent on which shared slots depend.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,7 +37,7 @@ struct AgentQueuesAndSlots {
 
 impl AgentQueuesAndSlots {
     /// `None` if the agent is not online.
-    fn kind_of_online_agent(agent: &AgentView) -> Option<Self> {
+    fn from_online_agent(agent: &AgentView) -> Option<Self> {
         if agent.status != AgentStatus::Online || agent.gateways.is_empty() {
             return None;
         }
@@ -52,7 +52,7 @@ impl AgentQueuesAndSlots {
     }
 }
 
-impl AgentKindCounts {
+impl OnlineAgentCounts {
     /// Counts an agent as `current_view` instead of `previous_view`, which is `None` for a new
     /// agent.
     pub fn recount_changed_agent(
@@ -60,28 +60,28 @@ impl AgentKindCounts {
         previous_view: Option<&AgentView>,
         current_view: &AgentView,
     ) {
-        let (previous_kind, current_kind) = (
-            previous_view.and_then(AgentQueuesAndSlots::kind_of_online_agent),
-            AgentQueuesAndSlots::kind_of_online_agent(current_view),
+        let (previous_key, current_key) = (
+            previous_view.and_then(AgentQueuesAndSlots::from_online_agent),
+            AgentQueuesAndSlots::from_online_agent(current_view),
         );
-        if previous_kind == current_kind {
+        if previous_key == current_key {
             return;
         }
-        if let Some(kind) = previous_kind
-            && let Some(count) = self.0.get_mut(&kind)
+        if let Some(key) = previous_key
+            && let Some(count) = self.0.get_mut(&key)
         {
             *count -= 1;
             if *count == 0 {
-                self.0.remove(&kind);
+                self.0.remove(&key);
             }
         }
-        if let Some(kind) = current_kind {
-            *self.0.entry(kind).or_default() += 1;
+        if let Some(key) = current_key {
+            *self.0.entry(key).or_default() += 1;
         }
     }
 }
 
-impl<'a> FromIterator<&'a AgentView> for AgentKindCounts {
+impl<'a> FromIterator<&'a AgentView> for OnlineAgentCounts {
     fn from_iter<T: IntoIterator<Item = &'a AgentView>>(agents: T) -> Self {
         let mut counts = Self::default();
         agents.into_iter().for_each(|agent| counts.recount_changed_agent(None, agent));
@@ -92,20 +92,20 @@ impl<'a> FromIterator<&'a AgentView> for AgentKindCounts {
 impl SharedCapacity {
     /// `queues` contains the number of slots that a chat of each queue takes. An agent counts for
     /// every queue that it serves.
-    pub fn from_agent_counts(queues: &[(QueueId, u32)], agent_counts: &AgentKindCounts) -> Self {
+    pub fn from_agent_counts(queues: &[(QueueId, u32)], agent_counts: &OnlineAgentCounts) -> Self {
         let mut queue_capacities = vec![QueueCapacity::default(); queues.len()];
         // Capacity by the set of queues that are served together. Most agents serve the same few.
         let mut groups: BTreeMap<Vec<usize>, f64> = BTreeMap::new();
-        for (kind, count) in &agent_counts.0 {
+        for (agent, count) in &agent_counts.0 {
             let served: Vec<usize> =
-                (0..queues.len()).filter(|i| kind.serves_queue(&queues[*i].0)).collect();
+                (0..queues.len()).filter(|i| agent.serves_queue(&queues[*i].0)).collect();
             for i in &served {
                 let weight = queues[*i].1.max(1);
                 queue_capacities[*i].agents += count;
-                queue_capacities[*i].slots.online += count * (kind.capacity / weight);
-                queue_capacities[*i].slots.free += count * (kind.free / weight);
+                queue_capacities[*i].slots.online += count * (agent.capacity / weight);
+                queue_capacities[*i].slots.free += count * (agent.free / weight);
             }
-            *groups.entry(served).or_default() += f64::from(kind.capacity) * f64::from(*count);
+            *groups.entry(served).or_default() += f64::from(agent.capacity) * f64::from(*count);
         }
         let mut common_capacity = vec![vec![0.0; queues.len()]; queues.len()];
         for (served, capacity) in &groups {

@@ -1,7 +1,7 @@
 //! Compares the slots that queues share with a count over all agents.
 
 use super::tests::{at, queue};
-use super::{AgentKindCounts, QueueChatSlots, SharedCapacity};
+use super::{OnlineAgentCounts, QueueChatSlots, SharedCapacity};
 use crate::ids::{AgentId, QueueId};
 use crate::presence::{AgentProfile, AgentStatus, AgentView};
 use proptest::prelude::*;
@@ -77,7 +77,7 @@ proptest! {
     #[test]
     fn kind_counts_match_a_full_scan(changes in prop::collection::vec(any_agent_view(), 0..40)) {
         let queues = [(queue("sales"), 1), (queue("tax"), 2)];
-        let (mut counts, mut agents) = (AgentKindCounts::default(), HashMap::new());
+        let (mut counts, mut agents) = (OnlineAgentCounts::default(), HashMap::new());
         for view in changes {
             counts.recount_changed_agent(agents.get(&view.id), &view);
             agents.insert(view.id, view);

@@ -6,7 +6,9 @@ use crate::matching::{
     AgentCandidate, EligibilityCache, MatchRequest, MatchingRules, RequirementKey, estimate_wait,
 };
 use crate::presence::{AgentProfile, AgentStatus};
-use crate::queue::{AgentKindCounts, HandlingTimes, QueueChatSlots, SharedCapacity, WaitEstimate};
+use crate::queue::{
+    HandlingTimes, OnlineAgentCounts, QueueChatSlots, SharedCapacity, WaitEstimate,
+};
 use crate::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use crate::time::{Millis, Timestamp};
 use std::collections::HashMap;
@@ -313,7 +315,7 @@ fn no_estimate_without_online_agents() {
     };
     strategy.on_chat_ended(&queue_id(0), Timestamp::ZERO, Millis::from_secs(60));
     let agent_counts = |status| {
-        candidates(status).iter().map(|candidate| &*candidate.agent).collect::<AgentKindCounts>()
+        candidates(status).iter().map(|candidate| &*candidate.agent).collect::<OnlineAgentCounts>()
     };
     let away =
         SharedCapacity::from_agent_counts(&[(queue_id(0), 1)], &agent_counts(AgentStatus::Away));
