@@ -2,6 +2,7 @@
 
 use crate::cli::GatewaySignInArgs;
 use frontdesk_client::{ConnectError, GatewayAddressError, TokenClient, TokenError};
+use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 
 #[derive(Debug, thiserror::Error)]
@@ -49,11 +50,22 @@ fn read_password(target: &GatewaySignInArgs) -> Result<String, std::io::Error> {
         return Ok(password);
     }
     let stdin = std::io::stdin();
-    if stdin.is_terminal() {
-        eprint!("Password: ");
-        std::io::stderr().flush()?;
+    if !stdin.is_terminal() {
+        return read_input_line();
     }
+    let previous_modes = tcgetattr(&stdin)?;
+    let mut hidden_input = previous_modes.clone();
+    hidden_input.local_modes.remove(LocalModes::ECHO);
+    hidden_input.local_modes.insert(LocalModes::ECHONL);
+    tcsetattr(&stdin, OptionalActions::Now, &hidden_input)?;
+    eprint!("Password: ");
+    let password = std::io::stderr().flush().and_then(|()| read_input_line());
+    tcsetattr(&stdin, OptionalActions::Now, &previous_modes)?;
+    password
+}
+
+fn read_input_line() -> Result<String, std::io::Error> {
     let mut line = String::new();
-    stdin.lock().read_line(&mut line)?;
+    std::io::stdin().lock().read_line(&mut line)?;
     Ok(line.trim_end_matches(['\r', '\n']).to_owned())
 }
