@@ -40,7 +40,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             let names: Vec<String> = n.mentions.iter().map(participant_name).collect();
             format!("{author} noted for {}: {}", names.join(", "), n.text)
         }
-        Body::Whisper(w) => format!("{author} whispers: {}", w.text),
+        Body::Whisper(w) => format!("{author} whispered: {}", w.text),
         Body::AgentInvited(i) => {
             format!("{author} invited {}: {}", participant_name_or_empty(i.agent.as_ref()), i.note)
         }

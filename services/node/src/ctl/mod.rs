@@ -73,7 +73,7 @@ pub(crate) enum CtlError {
     #[error("{file}: {source}")]
     File { file: String, source: std::io::Error },
     /// The problems and their positions have already been printed.
-    #[error("{file} was refused ({problems} problems); nothing was changed")]
+    #[error("{file} was refused and nothing was changed; problems found: {problems}")]
     Document { file: String, problems: usize },
 }
 

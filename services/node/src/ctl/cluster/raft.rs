@@ -27,10 +27,16 @@ pub(super) async fn run_raft_command(
         RaftCommand::Transfer { voter } => MembershipChange::TransferLeadership { voter },
         RaftCommand::SetVoters(args) => return set_voters::set_voters(link, output, &args).await,
     };
+    let outcome = match change {
+        MembershipChange::AddLearner { .. } => "receives the log, and can be promoted",
+        MembershipChange::Promote { .. } => "votes now",
+        MembershipChange::Remove { .. } => "was removed",
+        MembershipChange::TransferLeadership { .. } => "takes over as the leader",
+    };
     let voter = change_voters(link, change).await?;
     match output {
         OutputFormat::Json => print_json(&json!({ "voter": voter }))?,
-        OutputFormat::Text => println!("voter {voter}"),
+        OutputFormat::Text => println!("voter {voter} {outcome}"),
     }
     Ok(())
 }
