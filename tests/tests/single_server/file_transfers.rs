@@ -144,7 +144,8 @@ async fn upload_is_refused_when_its_visitor_is_erased_meanwhile() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn own_page_uploads_over_http2() {
-    let server = TestServer::start().await;
+    let options = ServerOptions::default().expect_log_event("gateway.origin_refused");
+    let server = options.start_server().await;
     let visitor = ChattingVisitor::start_chat(&server).await;
     let mut sender = connect_http2(&server, 65_535).await;
     let url = format!("https://chat.example/v1/conversations/{}/attachments", visitor.conversation);
