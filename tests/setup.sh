@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 # Debian puts pgbouncer there.
 PATH=$PATH:/usr/sbin
-needs=(chromium=chromium redis-server=redis-server pgbouncer=pgbouncer python3=python3 pip3=python3-pip)
+needs=(chromium=chromium faketime=faketime redis-server=redis-server pgbouncer=pgbouncer python3=python3 pip3=python3-pip)
 # Debian does not put PostgreSQL's server programs on the PATH.
 compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || needs+=(postgres=postgresql)
 tests/need.sh "${needs[@]}"

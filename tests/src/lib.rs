@@ -9,6 +9,7 @@ pub mod deadline;
 pub mod dialogue_corpus;
 pub mod dialogue_replay;
 pub mod documented_commands;
+pub mod fake_clock;
 pub mod fault_proxy;
 pub mod http_client;
 pub mod linearizability;

@@ -7,10 +7,13 @@ use std::path::Path;
 type AllowedWarning = (&'static str, &'static str);
 
 /// Warnings that a healthy server may log.
-const HARMLESS_WARNINGS: &[AllowedWarning] = &[(
-    "bus.deliveries_lost",
-    "a burst may overflow a gateway's inbox; the gateway reads the journal instead",
-)];
+const HARMLESS_WARNINGS: &[AllowedWarning] = &[
+    (
+        "bus.deliveries_lost",
+        "a burst may overflow a gateway's inbox; the gateway reads the journal instead",
+    ),
+    ("message.slow_step", "on a busy machine any step may take over a second"),
+];
 
 /// Warnings of a cluster's processes while they start, stop or are replaced. On a busy machine this
 /// may happen in any order.

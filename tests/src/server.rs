@@ -1,6 +1,7 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
 use crate::deadline::{STEP_TIMEOUT, with_timeout};
+use crate::fake_clock::FakeClock;
 use crate::http_client::TestHttpClient;
 use crate::log_warnings;
 use crate::process::TestProcess;
@@ -36,6 +37,7 @@ pub(crate) fn with_lifted_limits(settings: &[(String, String)]) -> Vec<(String, 
 pub struct ServerOptions {
     extra_agents: u32,
     settings: Vec<(String, String)>,
+    env_variables: Vec<(String, String)>,
     data_folder: Option<PathBuf>,
     expected_events: Vec<String>,
 }
@@ -56,6 +58,11 @@ impl ServerOptions {
     /// Applies the limits as in production. Without this, no limit applies to the test's clients.
     pub fn with_default_limits(self) -> Self {
         self.with_setting(UNLIMITED_NETWORKS_SETTING, "[]")
+    }
+
+    pub fn with_clock(mut self, clock: &FakeClock) -> Self {
+        self.env_variables = clock.env_variables();
+        self
     }
 
     /// Uses this data folder instead of a temporary one.
@@ -137,6 +144,7 @@ impl TestServer {
         let listen_address = listen_address.as_deref().unwrap_or("127.0.0.1:0");
         let mut command =
             frontdesk_dev_command(&self.data_folder, listen_address, &self.options.settings);
+        command.envs(self.options.env_variables.iter().cloned());
         if self.options.extra_agents > 0 {
             command.args(["--extra-agents", &self.options.extra_agents.to_string()]);
         }

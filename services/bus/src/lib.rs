@@ -20,7 +20,8 @@ pub use redis_bus::fuzzing;
 pub use fallback::{FallbackBus, SendDirectlyFn};
 pub use local_bus::LocalBus;
 pub use redis_bus::{
-    RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError, read_redis_status,
+    FindDeliveryKeyFn, RedisBus, RedisServerStatus, RedisSettings, RedisSettingsError,
+    read_redis_status,
 };
 pub use route_status::GatewayRouteStatus;
 

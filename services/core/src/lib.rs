@@ -5,6 +5,7 @@
 
 pub mod audit;
 pub mod conversation;
+pub mod delivery_key;
 pub mod failure_throttle;
 pub mod fair_queue;
 pub mod ids;
@@ -26,5 +27,6 @@ pub mod site;
 pub mod skills;
 pub mod staffing;
 pub mod statistics;
+pub mod steady_time;
 pub mod time;
 pub mod trace_context;

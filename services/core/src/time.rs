@@ -6,6 +6,10 @@ use serde::{Deserialize, Serialize};
 use std::ops::{Add, Sub};
 use std::time::Duration;
 
+/// How far a stored time may be ahead of a clock that is right. The clocks of two processes differ
+/// by less.
+pub const CLOCK_TOLERANCE: Millis = Millis::from_secs(10);
+
 /// Milliseconds since the Unix epoch, UTC.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
@@ -28,6 +32,11 @@ impl Timestamp {
     /// Zero if `earlier` is later than this time.
     pub const fn since(self, earlier: Self) -> Millis {
         Millis(self.0.saturating_sub(earlier.0))
+    }
+
+    /// Whether this time of a past event proves that the clock has been set back since.
+    pub const fn is_far_ahead_of(self, now: Self) -> bool {
+        self.since(now).0 > CLOCK_TOLERANCE.0
     }
 }
 

@@ -123,6 +123,14 @@ impl ConversationFollower {
                     }
                 }
                 Some(HistoryReadStep::RetryLater) => tokio::time::sleep(RETRY_PAUSE).await,
+                Some(HistoryReadStep::AheadOfJournal) => {
+                    let error = following::end_subscription_ahead_of_journal(
+                        &self.shared,
+                        &self.reader,
+                        id,
+                    );
+                    return error_to_client_grpc_status(&error);
+                }
                 Some(HistoryReadStep::UpToDate) => self.wait_for_outbox_activity().await,
                 Some(HistoryReadStep::AccessEnded) | None => {
                     return Status::ok("the caller no longer has access to the conversation");

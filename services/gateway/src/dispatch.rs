@@ -13,15 +13,18 @@ use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::shard::ShardId;
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{
     ReadAccessChange, agent_view_to_agent_state, build_offer_push, timestamp_from_proto,
     trace_context_from_proto,
 };
 use frontdesk_proto::internal::{
-    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery, delivery::Kind,
+    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery, JournalLoss,
+    delivery::Kind,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ConversationFilter, PresenceChange};
+use frontdesk_telemetry::slow_steps::MessageStep;
 use frontdesk_telemetry::tasks;
 use prost::Message as _;
 use std::collections::BTreeSet;
@@ -74,6 +77,10 @@ pub(crate) async fn dispatch_bus_deliveries(
 fn deliver_batch(shared: &Arc<GatewayState>, bytes: Bytes) {
     match DeliveryBatch::decode(bytes) {
         Ok(batch) => {
+            if batch.published_at_ms != 0 {
+                let transit = time_since(shared, batch.published_at_ms);
+                MessageStep::BusTransit.report_if_slow(transit, ("gateway", &shared.deps.node_id));
+            }
             for delivery in batch.deliveries {
                 deliver_to_connections(shared, delivery);
             }
@@ -89,12 +96,17 @@ fn deliver_batch(shared: &Arc<GatewayState>, bytes: Bytes) {
     }
 }
 
+fn time_since(shared: &GatewayState, unix_millis: u64) -> Duration {
+    shared.now().since(Timestamp::from_millis(unix_millis)).to_duration()
+}
+
 fn deliver_to_connections(shared: &Arc<GatewayState>, delivery: Delivery) {
     let result = match delivery.kind {
         Some(Kind::Event(event)) => deliver_event(shared, &event),
         Some(Kind::Hint(hint)) => deliver_hint(shared, &hint),
         Some(Kind::AgentNotice(notice)) => deliver_agent_notice(shared, &notice),
         Some(Kind::HeadBeacon(beacon)) => detect_gaps_from_head_beacon(shared, &beacon),
+        Some(Kind::JournalLoss(loss)) => handle_journal_loss(shared, &loss),
         // A newer node sent a kind that this version does not know. It is ignored.
         None => Some(DeliveryResult::default()),
     };
@@ -183,6 +195,16 @@ fn detect_gaps_from_head_beacon(
     let (head, public_head) = (Seq::new(beacon.head_seq), Seq::new(beacon.public_head_seq));
     let behind = shared.registry.detect_missed_events(conversation, head, public_head);
     shared.metrics.detected_gaps.increment(behind);
+    if behind > 0 {
+        let delay = time_since(shared, beacon.last_event_at_ms);
+        MessageStep::LostDelivery.report_if_slow(delay, ("conversation", conversation));
+    }
+    Some(DeliveryResult::default())
+}
+
+fn handle_journal_loss(shared: &GatewayState, loss: &JournalLoss) -> Option<DeliveryResult> {
+    let conversation = ConversationId::from_uuid(parse_uuid(&loss.conversation_id)?);
+    shared.registry.handle_journal_loss(conversation, Seq::new(loss.head_seq));
     Some(DeliveryResult::default())
 }
 

@@ -5,7 +5,7 @@ use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_d
 use crate::registry::ReaderConnection;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::{LogLimit, tasks};
 use futures::stream::{StreamExt as _, iter};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -59,6 +59,27 @@ pub(crate) fn unfollow_conversation(
     if shared.registry.remove_follower(id, reader) {
         detach_or_report_visitor_left(shared, id);
     }
+}
+
+/// Ends the subscription of a reader who has received events that the journal has lost. Returns the
+/// error that tells the client to read the conversation again.
+pub(crate) fn end_subscription_ahead_of_journal(
+    shared: &Arc<GatewayState>,
+    reader: &ReaderConnection,
+    id: ConversationId,
+) -> ApiError {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    unfollow_conversation(shared, reader, id);
+    ::metrics::counter!("frontdesk_gateway_readers_restarted_total").increment(1);
+    if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
+        tracing::warn!(
+            event = "gateway.reader_ahead_of_journal",
+            conversation = %id,
+            skipped_lines,
+            "a reader has events that the database has lost, asking it to read again"
+        );
+    }
+    ApiError::InvalidArgument("the server has lost events; read the conversation again".into())
 }
 
 /// Detaches this gateway from a conversation, or reports that its visitor has left. Does nothing

@@ -69,7 +69,7 @@ async fn start_voters(
             peer.id,
             founders.clone(),
             Arc::new(GrpcTransport::new(Arc::new(ChannelPool::new(None)))),
-            Arc::new(SystemClock::default()),
+            Arc::new(SystemClock),
         )
         .await?;
         let roles = group.register_voter_services(LocalRoles::default());
@@ -102,6 +102,7 @@ async fn create_online_agents(
         node: node.clone(),
         role: NodeRole::Gateway,
         address: "".into(),
+        delivery_key: None,
     };
     group.propose_action(new_request_id(), join).await?;
     for n in 0..AGENT_COUNT {
@@ -148,7 +149,7 @@ async fn measure_reservation_times(groups: &[PresenceGroup], callers: u128) -> V
 async fn time_reserve_and_release(group: &PresenceGroup, n: u128) -> Option<Duration> {
     let key = agent_key(n % AGENT_COUNT).ok()?;
     let conversation = ConversationId::from_uuid(Uuid::now_v7());
-    let expires_at = frontdesk_rpc::Clock::now(&SystemClock::default()) + Millis::from_mins(1);
+    let expires_at = frontdesk_rpc::Clock::now(&SystemClock) + Millis::from_mins(1);
     let reserve = PresenceAction::Reserve {
         key: key.clone(),
         conversation,

@@ -11,6 +11,8 @@ use uuid::Uuid;
 /// Pause after a proposal that failed or had no effect, which happens when the new leader's clock
 /// is behind.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
+/// Interval of checking whether the clock was set back.
+const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Runs until the group ends or the task is aborted.
 pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: Arc<dyn Clock>) {
@@ -29,6 +31,7 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
         };
         tokio::select! {
             () = sleep => {}
+            () = wait_until_clock_is_set_back(&group, &*clock) => {}
             changed = deadline.changed() => match changed {
                 Ok(()) => continue,
                 Err(_) => return,
@@ -49,5 +52,12 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
         if *deadline.borrow() == next_expiry {
             tokio::time::sleep(RETRY_DELAY).await;
         }
+    }
+}
+
+/// The deadlines follow the clock only with the next command, and on a quiet day none may come.
+async fn wait_until_clock_is_set_back(group: &PresenceGroup, clock: &dyn Clock) {
+    while !group.read_local_state(|state| state.latest_time().is_far_ahead_of(clock.now())) {
+        tokio::time::sleep(CLOCK_CHECK_INTERVAL).await;
     }
 }

@@ -109,9 +109,14 @@ impl PresenceService {
     /// Adds a node of this process to a role. This removes everything that belongs to an older
     /// incarnation of the node. `InvalidState` if a newer incarnation exists.
     pub async fn join_node(&self, node: NodeId, role: NodeRole) -> Result<(), ApiError> {
-        self.propose_action_or_fail(PresenceAction::JoinNode { node, role, address: Arc::from("") })
-            .await
-            .map(|_| ())
+        self.propose_action_or_fail(PresenceAction::JoinNode {
+            node,
+            role,
+            address: Arc::from(""),
+            delivery_key: None,
+        })
+        .await
+        .map(|_| ())
     }
 
     /// Removes a dead or stopped node. Its agents' connections end at once.

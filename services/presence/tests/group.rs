@@ -232,6 +232,7 @@ async fn gateway_restart_removes_its_old_connections() {
         node: gateway_id(2),
         role: NodeRole::Gateway,
         address: "".into(),
+        delivery_key: None,
     };
     assert_eq!(group.propose_action(new_request_id(), join).await, Ok(PresenceReply::Done));
     let gateways = group.read_local_state(|s| s.find_agent(&agent_key()).map(|a| a.gateways.len()));

@@ -8,7 +8,7 @@ use crate::finished_chats::FinishedChatReader;
 use crate::metrics;
 use crate::service::{QueueingDeps, SiteGroupMailboxes};
 use crate::site_configs::SiteConfigCache;
-use crate::site_group::SiteGroupMessage;
+use crate::site_group::{SiteGroupMessage, SummariesWithConfigs};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
@@ -243,11 +243,9 @@ impl QueueingReconciler {
             return false;
         }
         self.start_history_readers();
-        if !self.is_ready {
-            self.is_ready = true;
-            for index in 0..self.groups.all_mailboxes().len() {
-                self.send_to_group(index, SiteGroupMessage::FirstListingComplete).await;
-            }
+        self.is_ready = true;
+        for index in 0..self.groups.all_mailboxes().len() {
+            self.send_to_group(index, SiteGroupMessage::ListingComplete).await;
         }
         true
     }
@@ -262,7 +260,7 @@ impl QueueingReconciler {
         // as missing.
         let known_open = self.list_known_open_conversations().await;
         let mut listed = HashSet::new();
-        let mut pager = OpenConversationPager::start_paging(self.deps.clock.now());
+        let mut pager = OpenConversationPager::start_paging();
         while let Some(page) = call_with_deadline(
             "sessions.changed",
             pager.fetch_next_conversations(self.deps.sessions.as_ref()),
@@ -270,7 +268,7 @@ impl QueueingReconciler {
         .await?
         {
             listed.extend(page.iter().map(|s| s.id));
-            self.send_conversations_to_groups(page).await?;
+            self.send_summaries_as(page, SiteGroupMessage::CompareWithJournal).await?;
         }
         if !pager.is_complete() {
             tracing::debug!(
@@ -325,6 +323,14 @@ impl QueueingReconciler {
         &self,
         summaries: Vec<ConversationSummary>,
     ) -> Result<(), ApiError> {
+        self.send_summaries_as(summaries, SiteGroupMessage::UpdateConversations).await
+    }
+
+    async fn send_summaries_as(
+        &self,
+        summaries: Vec<ConversationSummary>,
+        build_message: fn(SummariesWithConfigs) -> SiteGroupMessage,
+    ) -> Result<(), ApiError> {
         let mut updates = Vec::with_capacity(summaries.len());
         for summary in summaries {
             if !self.deps.owned_shards.owns_shard(ShardId::of_site(&summary.site)) {
@@ -340,7 +346,7 @@ impl QueueingReconciler {
         for (index, group_updates) in
             updates_by_group.into_iter().enumerate().filter(|(_, p)| !p.is_empty())
         {
-            self.send_to_group(index, SiteGroupMessage::UpdateConversations(group_updates)).await;
+            self.send_to_group(index, build_message(group_updates)).await;
         }
         Ok(())
     }

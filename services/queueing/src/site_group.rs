@@ -43,12 +43,16 @@ const UNSERVED_RECHECK_DELAY: Duration = Duration::from_secs(1);
 
 type SiteGroupReplySender<T> = oneshot::Sender<Result<T, QueueingError>>;
 
+pub(crate) type SummariesWithConfigs = Vec<(Arc<ConversationSummary>, Arc<SiteConfig>)>;
+
 pub(crate) enum SiteGroupMessage {
-    UpdateConversations(Vec<(Arc<ConversationSummary>, Arc<SiteConfig>)>),
+    UpdateConversations(SummariesWithConfigs),
     /// Another node owns the sites of these shards now.
     ReleaseShards(Vec<ShardId>),
-    /// The first listing is complete. From now on, requests are answered.
-    FirstListingComplete,
+    /// Open conversations from a list of the journal.
+    CompareWithJournal(SummariesWithConfigs),
+    /// A listing is complete. After the first one, requests are answered.
+    ListingComplete,
     RemoveConversation(SiteId, ConversationId, Seq),
     UpdateSiteConfig(Arc<SiteConfig>),
     UpdateAgents(Vec<Arc<AgentView>>),
@@ -127,7 +131,11 @@ impl SiteGroup {
                 self.apply_conversation_updates(&updates)
             }
             SiteGroupMessage::ReleaseShards(shards) => self.remove_sites_of_shards(&shards),
-            SiteGroupMessage::FirstListingComplete => self.is_ready = true,
+            SiteGroupMessage::CompareWithJournal(listed) => self.compare_with_journal(&listed),
+            SiteGroupMessage::ListingComplete => {
+                self.is_ready = true;
+                self.restart_waits_from_the_future();
+            }
             SiteGroupMessage::RemoveConversation(site, conversation, version) => {
                 self.remove_conversation(&site, conversation, version);
             }
@@ -214,6 +222,28 @@ impl SiteGroup {
                 current_counts.1 - previous_counts.1,
             );
             self.announce_queue_changes(&summary.site, change.changed_queues);
+        }
+    }
+
+    /// Like `apply_conversation_updates`, but first forgets what the journal has lost.
+    fn compare_with_journal(&mut self, listed: &[(Arc<ConversationSummary>, Arc<SiteConfig>)]) {
+        for (summary, _) in listed {
+            let site = self.sites.get_mut(&summary.site);
+            if let Some(version) = site.and_then(|site| site.queues.find_lost_version(summary)) {
+                self.remove_conversation(&summary.site, summary.id, version);
+            }
+        }
+        self.apply_conversation_updates(listed);
+    }
+
+    fn restart_waits_from_the_future(&mut self) {
+        let now = self.now();
+        let restart = |(id, site): (&SiteId, &mut SiteState)| {
+            (id.clone(), site.queues.restart_waits_from_the_future(now))
+        };
+        let changes: Vec<_> = self.sites.iter_mut().map(restart).collect();
+        for (site, queues) in changes {
+            self.announce_queue_changes(&site, queues);
         }
     }
 

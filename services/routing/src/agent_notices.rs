@@ -45,7 +45,7 @@ pub(crate) fn notices_for_change(
         notices.extend(offer_removed_notice(previous_offer, summary, now));
     }
     if let Some(current_offer) =
-        current_offer.filter(|current_offer| !is_same && now < current_offer.expires_at)
+        current_offer.filter(|current_offer| !is_same && !current_offer.has_expired(now))
     {
         let frame = Frame::Offer(build_offer_push(summary, current_offer));
         notices.extend(
@@ -87,7 +87,7 @@ fn offer_removed_notice(
         v1::OfferOutcome::Unspecified
     } else if summary.excluded_agents.last() != Some(&agent) {
         v1::OfferOutcome::Withdrawn
-    } else if now < offer.expires_at {
+    } else if !offer.has_expired(now) {
         v1::OfferOutcome::Declined
     } else {
         v1::OfferOutcome::Expired
@@ -161,7 +161,8 @@ fn publish_to_gateways_of_agent(
     delivery: AgentNotice,
 ) {
     let deliveries = vec![Delivery { kind: Some(Kind::AgentNotice(delivery)) }];
-    let payload: bytes::Bytes = DeliveryBatch { deliveries }.encode_to_vec().into();
+    let payload: bytes::Bytes =
+        DeliveryBatch { deliveries, published_at_ms: 0 }.encode_to_vec().into();
     for gateway in agent_views.connected_gateways(recipient.0, recipient.1) {
         if bus.publish_to_gateway(&gateway, payload.clone()) != PublishOutcome::Accepted {
             metrics::count_dropped_notice();

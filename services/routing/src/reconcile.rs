@@ -32,7 +32,7 @@ pub(crate) async fn read_reconcile_data(saga: &SagaRunner) -> Result<ReconcileDa
     let deps = saga.deps();
     let agents =
         calls::fetch_list_with_deadline("presence.agents", deps.presence.list_agents(None)).await?;
-    let mut pager = OpenConversationPager::start_paging(saga.now());
+    let mut pager = OpenConversationPager::start_paging();
     // If a conversation appears twice, the later summary is the current one.
     let mut open_conversations = BTreeMap::new();
     while let Some(page) = calls::fetch_list_with_deadline(
@@ -116,7 +116,7 @@ pub(crate) fn contradicts_agent_state(
         return true;
     };
     match phase {
-        ConversationPhase::Offered(offer) => now >= offer.expires_at,
+        ConversationPhase::Offered(offer) => offer.has_expired(now),
         ConversationPhase::Assigned { .. } => {
             let mut reservations = view.reservations.iter();
             !reservations.any(|r| {

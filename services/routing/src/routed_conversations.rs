@@ -37,6 +37,8 @@ pub(crate) struct RoutedConversation {
     /// The conversation is not matched before this time.
     pub(crate) paused_until: Option<Timestamp>,
     next_check_at: Option<Timestamp>,
+    /// The value of `head_seq` when a list of the journal last showed an earlier phase.
+    differed_from_journal_at: Option<Seq>,
 }
 
 impl RoutedConversation {
@@ -75,6 +77,7 @@ impl RoutedConversation {
             ask_again_at: None,
             paused_until: None,
             next_check_at: None,
+            differed_from_journal_at: None,
         }
     }
 
@@ -216,6 +219,29 @@ impl RoutedConversations {
         }
         routed.next_check_at = check_time;
         self.check_times.extend(check_time.map(|at| (at, conversation)));
+    }
+
+    /// Ends all pauses and makes all checks due. Their times come from a clock that was ahead.
+    pub(crate) fn end_all_waits(&mut self, now: Timestamp) {
+        for routed in self.conversations.values_mut() {
+            (routed.ask_again_at, routed.paused_until) = (None, None);
+        }
+        for (_, conversation) in std::mem::take(&mut self.check_times) {
+            self.set_check_time(conversation, Some(now));
+        }
+    }
+
+    /// Compares a conversation from a list of the journal with what is known, and forgets it if the
+    /// journal has lost the known phase.
+    ///
+    /// One list may be older than a notification. If the next list differs too, it is not outdated.
+    pub(crate) fn forget_if_lost_by_journal(&mut self, listed: &ConversationSummary) {
+        let Some(routed) = self.conversations.get_mut(&listed.id) else { return };
+        let differs = routed.head_seq >= listed.head_seq && routed.phase != listed.phase;
+        let version = differs.then_some(routed.head_seq);
+        if std::mem::replace(&mut routed.differed_from_journal_at, version) == version && differs {
+            self.forget_conversation(listed.id);
+        }
     }
 
     pub(crate) fn next_check_time(&self) -> Option<Timestamp> {

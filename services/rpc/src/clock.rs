@@ -1,11 +1,17 @@
 //! The current time for the roles. `core` never reads a clock: each command carries its time.
 
 use async_trait::async_trait;
-use frontdesk_core::time::Timestamp;
-use std::sync::atomic::{AtomicU64, Ordering};
+use frontdesk_core::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
+use frontdesk_core::time::{Millis, Timestamp};
+use parking_lot::RwLock;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::time::Instant;
 
-/// Longest sleep before the clock is read again, because the system time may have been changed.
+/// Time between two comparisons of a steady clock with its reference.
+pub(crate) const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
+/// Longest sleep before the clock is read again, because it may have jumped.
 const MAX_SLEEP: Duration = Duration::from_secs(60);
 
 #[async_trait]
@@ -31,18 +37,85 @@ impl<F: Fn() -> Timestamp + Send + Sync + 'static> Clock for F {
     }
 }
 
-/// The operating system's clock. Within a process it never runs backwards.
-#[derive(Debug, Default)]
-pub struct SystemClock {
-    latest_ms: AtomicU64,
-}
+/// The operating system's clock, which may jump. Servers use [`SteadyClock`] instead.
+#[derive(Debug)]
+pub struct SystemClock;
 
 impl Clock for SystemClock {
     fn now(&self) -> Timestamp {
-        // A time before 1970 counts as 1970.
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let millis = u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX);
-        let latest = self.latest_ms.fetch_max(millis, Ordering::Relaxed);
-        Timestamp::from_millis(latest.max(millis))
+        to_timestamp(read_system_time())
+    }
+}
+
+/// The time since the Unix epoch. A time before 1970 counts as 1970.
+pub(crate) fn read_system_time() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+}
+
+fn to_timestamp(since_epoch: Duration) -> Timestamp {
+    Timestamp::ZERO + Millis::from(since_epoch)
+}
+
+/// The clock of a server process. It follows the system's clock on one machine, and the voters'
+/// clocks in a cluster. [`SteadyTime`] decides when it follows a jump.
+#[derive(Debug)]
+pub struct SteadyClock {
+    started: Instant,
+    time: RwLock<SteadyTime>,
+    /// Whether the system's clock was wrong at the last comparison. That is logged once.
+    system_clock_differs: AtomicBool,
+}
+
+impl Default for SteadyClock {
+    fn default() -> Self {
+        let time = RwLock::new(SteadyTime::new(read_system_time()));
+        Self { started: Instant::now(), time, system_clock_differs: AtomicBool::new(false) }
+    }
+}
+
+impl Clock for SteadyClock {
+    fn now(&self) -> Timestamp {
+        to_timestamp(self.time_since_epoch())
+    }
+}
+
+impl SteadyClock {
+    /// Follows the system's clock until the task is aborted.
+    pub async fn follow_system_clock(self: Arc<Self>) {
+        loop {
+            self.follow_reference(read_system_time());
+            tokio::time::sleep(COMPARISON_INTERVAL).await;
+        }
+    }
+
+    pub(crate) fn time_since_epoch(&self) -> Duration {
+        self.time.read().time_at(self.started.elapsed())
+    }
+
+    pub(crate) fn has_seen_reference(&self) -> bool {
+        self.time.read().has_seen_reference()
+    }
+
+    /// `reference` is the reference clock's current time since the Unix epoch.
+    pub(crate) fn follow_reference(&self, reference: Duration) {
+        let before = self.time_since_epoch();
+        let adjustment = self.time.write().follow_reference(self.started.elapsed(), reference);
+        if adjustment == ClockAdjustment::JumpFollowed {
+            tracing::warn!(
+                event = "clock.jumped",
+                seconds = (reference.as_secs_f64() - before.as_secs_f64()).round(),
+                "the time of this process has jumped, open offers may end early"
+            );
+        }
+        let offset = read_system_time().as_secs_f64() - self.time_since_epoch().as_secs_f64();
+        ::metrics::gauge!("frontdesk_clock_offset_seconds").set(offset);
+        let differs = offset.abs() > MAX_CLOCK_DRIFT.as_secs_f64();
+        if !self.system_clock_differs.swap(differs, Ordering::Relaxed) && differs {
+            tracing::warn!(
+                event = "clock.system_time_ignored",
+                seconds_ahead = offset.round(),
+                "this machine's clock differs from Frontdesk's time, ignoring it: check NTP"
+            );
+        }
     }
 }

@@ -24,10 +24,10 @@ pub mod tls;
 
 pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
-pub use clock::{Clock, SystemClock};
+pub use clock::{Clock, SteadyClock, SystemClock};
 pub use cluster::{
     ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, ClusterView, ProcessClient,
-    VoterClient,
+    VoterClient, VoterClocks,
 };
 pub use commands::{CommandDispatcherTask, RemoteSessions};
 pub use deadline::with_deadline;

@@ -158,7 +158,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         journal: Arc::new(DiscardingJournal),
         bus,
         observers: Vec::new(),
-        clock: Arc::new(SystemClock::default()),
+        clock: Arc::new(SystemClock),
     };
     let owned: Vec<_> = ShardId::all().map(|shard| (shard, Epoch::new(1))).collect();
     let settings = SessionsSettings { idle_seconds: 20, ..SessionsSettings::default() };

@@ -10,6 +10,7 @@ mod conversation_inspection;
 mod conversation_lists;
 mod erasure;
 mod error;
+mod event_pages;
 mod event_scan;
 mod mailboxes;
 mod metrics;

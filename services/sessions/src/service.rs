@@ -1,15 +1,13 @@
-//! The public interface of the role. It puts requests into the mailbox of their shard, and reads
-//! pages of events from the journal for callers who may read them.
+//! The public interface of the role. It puts requests into the mailbox of their shard.
 
 use crate::change_notifier::ChangeNotifier;
 use crate::conversation_lists::list_query_from_filter;
-use crate::erasure::remove_content_from_page;
 use crate::error::SessionsStartError;
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
 use crate::shard::RemovedGateways;
-use crate::shard::{Shard, ShardDeps, reader_audience};
+use crate::shard::{Shard, ShardDeps};
 use crate::shard_epochs::ShardEpochs;
 use crate::shard_requests::{PendingCommand, ReadersToDetach, ShardRequest};
 use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
@@ -18,17 +16,17 @@ use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
-use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::principal::Principal;
 use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
     ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
-    EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
-    ScannedEventPage, Sessions, ShardHost, StatisticsRecordPage, with_deadline,
+    EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
+    Sessions, ShardHost, StatisticsRecordPage, with_deadline,
 };
-use frontdesk_store::journal::{Journal, JournalError, Record, RecordPageQuery};
+use frontdesk_store::journal::{Journal, JournalError};
 use frontdesk_telemetry::{tasks, traces};
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryFutureExt as _};
@@ -200,7 +198,7 @@ impl SessionsService {
         }
     }
 
-    fn post_request(&self, request: ShardRequest) {
+    pub(crate) fn post_request(&self, request: ShardRequest) {
         let shard = ShardId::of_conversation(request.conversation_id());
         match self.mailboxes.post_request(shard, request) {
             Ok(()) => {}
@@ -321,14 +319,6 @@ pub(crate) fn journal_error_to_api_error(error: JournalError) -> ApiError {
     }
 }
 
-fn record_to_page_event(record: Record, audience: Audience) -> EventPageEntry {
-    let previous_seq = match audience {
-        Audience::Public => record.previous_public_seq,
-        Audience::Internal => Seq::new(record.seq.get() - 1),
-    };
-    EventPageEntry { seq: record.seq, previous_seq, encoded_event: record.payload }
-}
-
 #[async_trait]
 impl ConversationOwner for SessionsService {
     fn owned_shard_epoch(&self, shard: ShardId) -> Option<Epoch> {
@@ -372,22 +362,7 @@ impl ConversationOwner for SessionsService {
     }
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
-        let audience = reader_audience(query.principal.as_ref());
-        let summary = self.read_summary(query.conversation, query.principal, false).await?;
-        let read = RecordPageQuery {
-            conversation: query.conversation,
-            audience,
-            exclusive_start: query.exclusive_start,
-            limit: query.limit,
-            max_bytes: MAX_PAGE_BYTES,
-            backwards: query.backwards,
-        };
-        let mut page = with_journal_timeout(self.journal.read_record_page(read)).await?;
-        if summary.erased {
-            remove_content_from_page(&mut page).map_err(journal_error_to_api_error)?;
-        }
-        let events = page.records.into_iter().map(|r| record_to_page_event(r, audience)).collect();
-        Ok(EventPage { events, has_more: page.has_more })
+        self.read_checked_event_page(query).await
     }
 
     fn send_hint_to_gateways(

@@ -99,6 +99,8 @@ pub(crate) enum ShardRequest {
         staff_only: bool,
         encoded_frame: Bytes,
     },
+    /// A read of the journal ended before the last event in memory.
+    CheckJournal(ConversationId),
 }
 
 impl MailboxRequest for ShardRequest {
@@ -107,6 +109,7 @@ impl MailboxRequest for ShardRequest {
             Self::Command(pending_command) => pending_command.envelope.conversation,
             Self::Attach(request, _) => request.conversation,
             Self::Detach(_, conversation, _)
+            | Self::CheckJournal(conversation)
             | Self::ReadSummary { conversation, .. }
             | Self::Inspect(conversation, _)
             | Self::Hint { conversation, .. } => *conversation,
@@ -121,7 +124,9 @@ impl MailboxRequest for ShardRequest {
             },
             Self::Attach(request, _) => Some(&request.principal.site),
             Self::ReadSummary { principal, .. } => principal.as_ref().map(|reader| &reader.site),
-            Self::Detach(..) | Self::Inspect(..) | Self::Hint { .. } => None,
+            Self::Detach(..) | Self::Inspect(..) | Self::Hint { .. } | Self::CheckJournal(_) => {
+                None
+            }
         }
     }
 }
@@ -135,7 +140,7 @@ impl ShardRequest {
             Self::Attach(_, answer) => drop(answer.send(Err(error))),
             Self::ReadSummary { answer, .. } => drop(answer.send(Err(error))),
             Self::Inspect(_, answer) => drop(answer.send(Err(error))),
-            Self::Detach(..) | Self::Hint { .. } => {}
+            Self::Detach(..) | Self::Hint { .. } | Self::CheckJournal(_) => {}
         }
     }
 }

@@ -1,15 +1,18 @@
 //! Logs, metrics and traces of a process. The binary sets them up once; every role uses them
 //! through `tracing`, `metrics` and `traces`. This crate holds no state of any role.
 
+mod log_limit;
 mod logs;
 pub mod metric_catalog;
 mod metrics;
 mod process_metrics;
 mod settings;
+pub mod slow_steps;
 pub mod tasks;
 pub mod threads;
 pub mod traces;
 
+pub use log_limit::LogLimit;
 pub use logs::{LogControl, LogError, LogFormat, LogLevelStatus, LogSettings, init_logs};
 pub use metrics::{MetricsError, MetricsHandle, init_metrics};
 pub use settings::TelemetrySettings;

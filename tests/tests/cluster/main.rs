@@ -14,6 +14,7 @@ mod presence_founding;
 mod rolling_restart;
 mod shift_change;
 mod traces;
+mod unreliable_surroundings;
 
 use frontdesk_loadtest::results::{RunResult, RunVerdict};
 use frontdesk_tests::cluster::TestCluster;

@@ -78,7 +78,12 @@ pub(crate) async fn bring_agents_online(voter_client: &TestVoterClient) {
             let (node, role, address) = (gateway.clone(), NodeRole::Gateway, "gateway:1".into());
             voter_client
                 .cluster_client
-                .propose_action(PresenceAction::JoinNode { node, role, address })
+                .propose_action(PresenceAction::JoinNode {
+                    node,
+                    role,
+                    address,
+                    delivery_key: None,
+                })
                 .await
                 .ok()?;
             voter_client.presence.add_agent_connection(request.clone()).await.ok()?;
@@ -259,7 +264,7 @@ async fn send_slot_request(
                 agent: agent_id(agent),
                 conversation: conversation_id(conversation),
                 slots: weight,
-                expires_at: SystemClock::default().now() + RESERVATION_DURATION,
+                expires_at: SystemClock.now() + RESERVATION_DURATION,
                 queue_claim: None,
             };
             presence.reserve_capacity(request).await.map(|()| SlotAnswer::Granted)

@@ -84,7 +84,7 @@ impl TestPresenceGroup {
         let opening = PresenceService::start_without_waiting_for_leader(
             &settings,
             Arc::new(transport),
-            Arc::new(SystemClock::default()),
+            Arc::new(SystemClock),
         );
         let service = opening.await.expect("cannot start the voter");
         let roles = service.presence_group().register_voter_services(LocalRoles::default());

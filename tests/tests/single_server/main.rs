@@ -4,6 +4,7 @@ mod agent_capacity;
 mod alarms;
 mod audit_log;
 mod backup;
+mod clock_jumps;
 mod conversation_guests;
 mod file_transfers;
 mod files_and_pages;

@@ -39,7 +39,8 @@ pub enum EventOrderViolation {
         /// The one it says it follows.
         previous_seq: u32,
     },
-    /// The server does not know what it had told: acknowledged events are gone.
+    /// The server does not know what it had told: acknowledged events are gone. The session reads
+    /// the conversation again from its first event, so drop the events that it has handed out.
     LostByServer {
         /// The last event seen.
         last_seen_seq: u32,

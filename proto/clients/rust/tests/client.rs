@@ -228,15 +228,19 @@ async fn event_gap_is_reported_and_resubscribed() {
 }
 
 #[tokio::test]
-async fn events_lost_by_the_server_are_reported() {
+async fn events_lost_by_the_server_are_reported_and_read_again() {
     let mut fake = FakeGateway::start(Transport::WebSocketJson).await;
     let mut client = new_session(&fake);
     let serve = async {
         let (peer, _) = fake.accept_with_welcome().await;
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer.close_with_code(4001).await;
-        let (peer, _) = fake.accept_with_welcome().await;
+        let (mut peer, _) = fake.accept_with_welcome().await;
         peer.send_push(error_frame(ErrorCode::InvalidArgument, false, "c")).await;
+        let Some((id, Request::Subscribe(subscribe))) = peer.next_request().await else { panic!() };
+        assert_eq!(subscribe.cursor, Some(Cursor { conversation_id: "c".into(), seq: 0 }));
+        peer.send_answer(id, Frame::Conversation(ConversationState::default())).await;
+        peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer
     };
     let talk = async {
@@ -247,11 +251,8 @@ async fn events_lost_by_the_server_are_reported() {
                 break;
             }
         }
-        assert!(matches!(
-            next_update(&mut client).await,
-            SessionUpdate::SubscriptionRefused { .. }
-        ));
         assert_eq!(client.last_seen_seq("c"), 0);
+        assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
     };
     tokio::join!(serve, talk);
 }

@@ -5,8 +5,8 @@
 //! four big-endian bytes. [`LAGGED_KIND`] has the same format and also reports a loss before the
 //! batches. [`PROBE_KIND`] is followed by a number of eight bytes.
 
-use bytes::{Buf, Bytes};
-use redis::{RedisWrite, ToRedisArgs};
+use super::message_mac::MAC_BYTES;
+use bytes::{Buf, BufMut as _, Bytes};
 
 const BATCHES_KIND: u8 = 1;
 const LAGGED_KIND: u8 = 2;
@@ -61,29 +61,24 @@ impl BusMessage {
         }
     }
 
-    fn write_encoded(&self, mut out: impl std::io::Write) -> std::io::Result<()> {
+    /// The buffer has room for a MAC after the message.
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(self.encoded_len() + MAC_BYTES);
         match self {
             Self::Batches { after_loss, batches } => {
-                out.write_all(&[if *after_loss { LAGGED_KIND } else { BATCHES_KIND }])?;
+                out.put_u8(if *after_loss { LAGGED_KIND } else { BATCHES_KIND });
                 for batch in batches {
-                    let len = u32::try_from(batch.len()).map_err(std::io::Error::other)?;
-                    out.write_all(&len.to_be_bytes())?;
-                    out.write_all(batch)?;
+                    let len = u32::try_from(batch.len());
+                    out.put_u32(len.expect("a batch is never larger than MAX_WAITING_BYTES"));
+                    out.put_slice(batch);
                 }
-                Ok(())
             }
             Self::Probe(number) => {
-                out.write_all(&[PROBE_KIND])?;
-                out.write_all(&number.to_be_bytes())
+                out.put_u8(PROBE_KIND);
+                out.put_u64(*number);
             }
         }
-    }
-}
-
-impl ToRedisArgs for BusMessage {
-    fn write_redis_args<W: ?Sized + RedisWrite>(&self, out: &mut W) {
-        self.write_encoded(out.writer_for_next_arg())
-            .expect("cannot encode a batch larger than MAX_WAITING_BYTES");
+        out
     }
 }
 
@@ -93,7 +88,7 @@ mod tests {
     use proptest::prelude::*;
 
     fn encode_message(message: &BusMessage) -> Bytes {
-        Bytes::from(message.to_redis_args().remove(0))
+        Bytes::from(message.encode())
     }
 
     fn arbitrary_batches() -> impl Strategy<Value = Vec<Bytes>> {

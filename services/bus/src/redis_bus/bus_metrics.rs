@@ -14,6 +14,7 @@ pub(super) struct BusMetrics {
     pub(super) dropped_batches: Counter,
     /// Messages that could not be decoded.
     pub(super) undecodable_messages: Counter,
+    pub(super) forged_messages: Counter,
     /// 1 while the subscription of this process receives messages.
     pub(super) connected: Gauge,
     pub(super) probe_seconds: Histogram,
@@ -36,6 +37,7 @@ impl BusMetrics {
             unavailable: outcome("unavailable"),
             dropped_batches: counter!("frontdesk_bus_batches_dropped_total"),
             undecodable_messages: counter!("frontdesk_bus_messages_unreadable_total"),
+            forged_messages: counter!("frontdesk_bus_messages_forged_total"),
             connected: gauge!("frontdesk_bus_connected"),
             probe_seconds: histogram!("frontdesk_bus_probe_seconds"),
             probe_age: gauge!("frontdesk_bus_probe_age_seconds"),

@@ -3,12 +3,11 @@
 
 use super::bus_message::BusMessage;
 use bytes::Bytes;
-use redis::ToRedisArgs as _;
 
 /// Decodes a message of a gateway's channel. Encoding it again must give the same bytes.
 pub fn fuzz_bus_message(bytes: &[u8]) -> bool {
     let Ok(message) = BusMessage::decode(Bytes::copy_from_slice(bytes)) else { return false };
-    let encoded = message.to_redis_args().remove(0);
+    let encoded = message.encode();
     assert_eq!(message.encoded_len(), encoded.len());
     // A probe may have further bytes after its number.
     assert!(bytes.starts_with(&encoded), "{message:?}");
@@ -23,6 +22,6 @@ pub fn sample_messages() -> Vec<Vec<u8>> {
         .map(|after_loss| BusMessage::Batches { after_loss, batches: batches.clone() })
         .into_iter()
         .chain([BusMessage::Probe(77)])
-        .map(|message| message.to_redis_args().remove(0))
+        .map(|message| message.encode())
         .collect()
 }

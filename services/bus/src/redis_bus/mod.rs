@@ -8,6 +8,7 @@ mod connection;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod gateway_queues;
+mod message_mac;
 mod probes;
 mod publisher;
 mod server_status;
@@ -16,6 +17,7 @@ mod subscriber;
 #[cfg(test)]
 mod tests;
 
+pub use message_mac::FindDeliveryKeyFn;
 pub use server_status::{RedisServerStatus, read_redis_status};
 pub use settings::{RedisSettings, RedisSettingsError};
 
@@ -25,8 +27,9 @@ use bus_metrics::BusMetrics;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
 use frontdesk_telemetry::tasks;
+use message_mac::ChannelMacKey;
 use parking_lot::Mutex;
-use publisher::{PublishQueue, RedisPublisher};
+use publisher::{PublishQueue, RedisPublisher, channel_name};
 use settings::RedisConnectionPlan;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -35,14 +38,20 @@ use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinHandle};
 
 /// The bus between processes. Needs Redis 7 or later. Dropping it ends its subscriptions.
-#[derive(Debug)]
 pub struct RedisBus {
+    find_key: FindDeliveryKeyFn,
     plan: Arc<RedisConnectionPlan>,
     publish_queue: Arc<PublishQueue>,
     subscriptions: Arc<ActiveSubscriptions>,
     metrics: Arc<BusMetrics>,
     /// The publisher task, which runs as long as the bus.
     _publisher_task: AbortOnDrop,
+}
+
+impl std::fmt::Debug for RedisBus {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RedisBus").field("plan", &self.plan).finish_non_exhaustive()
+    }
 }
 
 /// The current subscription of each gateway in this process.
@@ -74,13 +83,28 @@ impl ActiveSubscription {
 impl RedisBus {
     /// Starts to connect in the background. Fails only when the settings are invalid, never because
     /// Redis is unavailable. Must be called within a Tokio runtime.
-    pub fn connect_in_background(settings: &RedisSettings) -> Result<Self, RedisSettingsError> {
+    pub fn connect_in_background(
+        settings: &RedisSettings,
+        find_key: FindDeliveryKeyFn,
+    ) -> Result<Self, RedisSettingsError> {
         let plan = Arc::new(settings.to_connection_plan()?);
         let (publish_queue, metrics) =
             (Arc::new(PublishQueue::default()), Arc::new(BusMetrics::new()));
-        let publisher = RedisPublisher::new(plan.clone(), publish_queue.clone(), metrics.clone());
+        let publisher = RedisPublisher::new(
+            plan.clone(),
+            publish_queue.clone(),
+            find_key.clone(),
+            metrics.clone(),
+        );
         let _publisher_task = AbortOnDrop(tasks::spawn("bus.publisher", publisher.run_publisher()));
-        Ok(Self { plan, publish_queue, subscriptions: Arc::default(), metrics, _publisher_task })
+        Ok(Self {
+            find_key,
+            plan,
+            publish_queue,
+            subscriptions: Arc::default(),
+            metrics,
+            _publisher_task,
+        })
     }
 }
 
@@ -93,7 +117,9 @@ impl Bus for RedisBus {
 
     /// Must be called within a Tokio runtime.
     fn subscribe_as_gateway(&self, gateway: NodeId) -> Box<dyn Subscription> {
-        let state = Arc::new(SubscriptionState::new(&self.plan, self.metrics.clone()));
+        let channel = channel_name(&self.plan, &gateway);
+        let key = (self.find_key)(&gateway).map(|key| ChannelMacKey::derive(&key, &channel));
+        let state = Arc::new(SubscriptionState::new(&self.plan, key, self.metrics.clone()));
         let (plan, publish_queue) = (self.plan.clone(), self.publish_queue.clone());
         let subscriber = RedisSubscriber::new(plan, publish_queue, state.clone(), gateway.clone());
         // The task ends with its subscription, or earlier when another subscription replaces it.

@@ -4,9 +4,11 @@
 use super::bus_metrics::BusMetrics;
 use super::connection::{RedisConnection, RedisConnectionError, RedisConnector};
 use super::gateway_queues::{GatewayQueues, OutgoingMessage, RETRY_INTERVAL, SendOutcome};
+use super::message_mac::{ChannelMacKey, FindDeliveryKeyFn};
 use super::settings::RedisConnectionPlan;
 use crate::{GatewayRouteStatus, PublishOutcome};
 use bytes::Bytes;
+use frontdesk_core::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use parking_lot::Mutex;
@@ -51,6 +53,7 @@ impl PublishQueue {
 pub(super) struct RedisPublisher {
     plan: Arc<RedisConnectionPlan>,
     publish_queue: Arc<PublishQueue>,
+    find_key: FindDeliveryKeyFn,
     metrics: Arc<BusMetrics>,
     /// When Redis last accepted a message.
     last_accepted_at: Instant,
@@ -60,9 +63,10 @@ impl RedisPublisher {
     pub(super) fn new(
         plan: Arc<RedisConnectionPlan>,
         publish_queue: Arc<PublishQueue>,
+        find_key: FindDeliveryKeyFn,
         metrics: Arc<BusMetrics>,
     ) -> Self {
-        Self { plan, publish_queue, metrics, last_accepted_at: Instant::now() }
+        Self { plan, publish_queue, find_key, metrics, last_accepted_at: Instant::now() }
     }
 
     /// Runs until the task is aborted.
@@ -114,11 +118,10 @@ impl RedisPublisher {
         loop {
             let outgoing_messages =
                 self.publish_queue.gateway_queues.lock().take_sendable_messages(Instant::now());
-            sending.extend(
-                outgoing_messages
-                    .into_iter()
-                    .map(|p| publish_message(&plan, connection.clone(), p)),
-            );
+            for outgoing in outgoing_messages {
+                let key = (self.find_key)(&outgoing.gateway);
+                sending.push(publish_message(&plan, connection.clone(), key, outgoing));
+            }
             tokio::select! {
                 error = &mut connection_failure => return error,
                 Some((outgoing, answer)) = sending.next() => {
@@ -190,15 +193,19 @@ impl RedisPublisher {
     }
 }
 
-/// Returns the number of connections to which Redis sent the message.
+/// Returns the number of connections to which Redis sent the message. A gateway without a key is
+/// no member of the cluster, and counts as not subscribed.
 async fn publish_message(
     plan: &RedisConnectionPlan,
     mut connection: RedisConnection,
+    key: Option<DeliveryKey>,
     outgoing: OutgoingMessage,
 ) -> (OutgoingMessage, Result<u64, RedisConnectionError>) {
+    let Some(key) = key else { return (outgoing, Ok(0)) };
     let channel = channel_name(plan, &outgoing.gateway);
-    let mut publish = Cmd::with_capacity(3, outgoing.message.encoded_len() + channel.len() + 64);
-    publish.arg("SPUBLISH").arg(channel).arg(&outgoing.message);
+    let payload = ChannelMacKey::derive(&key, &channel).append_mac(outgoing.message.encode());
+    let mut publish = Cmd::with_capacity(3, payload.len() + channel.len() + 64);
+    publish.arg("SPUBLISH").arg(channel).arg(payload);
     let answer = connection.send_command(&publish, plan.publish_timeout).await;
     (outgoing, answer)
 }

@@ -5,6 +5,7 @@
 use super::bus_message::BusMessage;
 use super::bus_metrics::BusMetrics;
 use super::connection::{RedisConnection, RedisConnectionError, RedisConnector};
+use super::message_mac::ChannelMacKey;
 use super::probes::ProbeTracker;
 use super::publisher::{PublishQueue, channel_name};
 use super::settings::RedisConnectionPlan;
@@ -13,6 +14,7 @@ use crate::subscription_queue::SubscriptionQueue;
 use backon::ExponentialBackoff;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
+use frontdesk_telemetry::LogLimit;
 use parking_lot::Mutex;
 use redis::{PushInfo, PushKind, Value};
 use std::sync::Arc;
@@ -26,16 +28,25 @@ pub(super) struct SubscriptionState {
     pub(super) live: watch::Sender<bool>,
     probes: Mutex<ProbeTracker>,
     probe_returned: Notify,
+    /// Without a key, every message is dropped.
+    mac_key: Option<ChannelMacKey>,
+    forgery_log_limit: LogLimit,
     metrics: Arc<BusMetrics>,
 }
 
 impl SubscriptionState {
-    pub(super) fn new(plan: &RedisConnectionPlan, metrics: Arc<BusMetrics>) -> Self {
+    pub(super) fn new(
+        plan: &RedisConnectionPlan,
+        mac_key: Option<ChannelMacKey>,
+        metrics: Arc<BusMetrics>,
+    ) -> Self {
         Self {
             queue: SubscriptionQueue::default(),
             live: watch::Sender::new(false),
             probes: Mutex::new(ProbeTracker::new(plan.probe_deadline)),
             probe_returned: Notify::new(),
+            mac_key,
+            forgery_log_limit: LogLimit::new(),
             metrics,
         }
     }
@@ -60,8 +71,22 @@ impl SubscriptionState {
         }
     }
 
+    /// No loss is reported, or a forger could make all readers read the journal again and again.
+    fn report_forged_message(&self) {
+        self.metrics.forged_messages.increment(1);
+        if let Some(skipped_lines) = self.forgery_log_limit.admit_line() {
+            tracing::error!(
+                event = "bus.message_forged",
+                skipped_lines,
+                "dropped a message from Redis with a wrong MAC: check who can publish to Redis"
+            );
+        }
+    }
+
     fn handle_message(&self, payload: Bytes) {
-        match BusMessage::decode(payload) {
+        let message = self.mac_key.as_ref().and_then(|key| key.verify_and_remove_mac(payload));
+        let Some(message) = message else { return self.report_forged_message() };
+        match BusMessage::decode(message) {
             Ok(BusMessage::Batches { after_loss, batches }) => {
                 if after_loss {
                     self.queue.report_loss();

@@ -290,7 +290,7 @@ pub struct Event {
     pub seq: Seq,
     /// `seq` of the previous event that the visitor may see.
     pub previous_public_seq: Seq,
-    /// Never earlier than the time of the previous event.
+    /// Earlier than the time of the previous event only if the clock was set back.
     pub at: Timestamp,
     pub by: Participant,
     pub body: EventBody,

@@ -6,6 +6,7 @@
 
 mod alarm;
 mod alarm_tracker;
+mod clock_jumps;
 mod command;
 mod command_rules;
 mod erase;

@@ -222,7 +222,7 @@ impl Conversation {
             conversation: self.id,
             seq: self.head_seq.next(),
             previous_public_seq: self.public_head_seq,
-            at: now.max(self.last_event_at),
+            at: self.next_event_time(now),
             by,
             body,
         };
@@ -234,6 +234,9 @@ impl Conversation {
     /// command.
     pub fn apply_event(&mut self, event: &Event) {
         debug_assert_eq!(event.seq, self.head_seq.next(), "events are applied in order");
+        if event.at < self.last_event_at {
+            self.set_time_back(event.at);
+        }
         self.head_seq = event.seq;
         self.last_event_at = event.at;
         if event.body.audience() == Audience::Public {
@@ -390,6 +393,10 @@ impl Conversation {
     /// `seq` of the last event.
     pub fn head_seq(&self) -> Seq {
         self.head_seq
+    }
+
+    pub fn last_event_at(&self) -> Timestamp {
+        self.last_event_at
     }
 
     pub fn has_preview(&self) -> bool {

@@ -337,6 +337,30 @@ impl AgentPresence {
         true
     }
 
+    /// Moves the deadlines back by `step`, and past times to `now` at the latest. Returns whether
+    /// anything changed.
+    pub(super) fn set_time_back(&mut self, step: Millis, now: Timestamp) -> bool {
+        let AgentView { status_since, idle_since, last_assigned_at, .. } = *self.view;
+        let latest = status_since.max(idle_since).max(last_assigned_at);
+        if latest <= now && self.next_deadline().is_none() {
+            return false;
+        }
+        self.grace_until = self.grace_until.map(|until| until - step);
+        let view = Arc::make_mut(&mut self.view);
+        for reservation in &mut view.reservations {
+            if let ReservationState::Reserved(until) | ReservationState::WrapUp(until) =
+                &mut reservation.state
+            {
+                *until = *until - step;
+            }
+        }
+        for past in [&mut view.status_since, &mut view.idle_since, &mut view.last_assigned_at] {
+            *past = now.min(*past);
+        }
+        self.update_derived_fields();
+        true
+    }
+
     /// Removes unconfirmed reservations if `is_expired` returns true for their expiry time.
     fn expire_reservations(&mut self, is_expired: impl Fn(Timestamp) -> bool) {
         let expired = &mut self.expired_reservations;

@@ -3,18 +3,20 @@
 //! This module does not detect dead nodes. `PresenceAction::RemoveNode` reports them.
 
 use super::command::PresenceRefusal;
-use super::limits::{MAX_ADDRESS_BYTES, MAX_NODES};
+use super::limits::{MAX_ADDRESS_BYTES, MAX_FORMER_NODES, MAX_NODES};
+use crate::delivery_key::DeliveryKey;
 use crate::ids::{InvalidId, NodeId};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// Hexadecimal digits of the incarnation, which ends the id of a node.
 const INCARNATION_DIGITS: usize = 12;
 
-/// The id of a process: the node's name, and an incarnation that rises with each start, such as
-/// milliseconds since the Unix epoch. Fails if the name is not a slug or is longer than 51 bytes.
-/// Only the lowest 48 bits of the incarnation are used.
+/// The id of a process: the node's name, and an incarnation that differs with each start, such as a
+/// random number. Its value means nothing: the Raft log decides which start is the latest. Fails if
+/// the name is not a slug or is longer than 51 bytes. Only the lowest 48 bits of the incarnation
+/// are used.
 pub fn build_node_id(name: &str, incarnation: u64) -> Result<NodeId, InvalidId> {
     format!("{name}-{:012x}", incarnation & 0xffff_ffff_ffff).parse()
 }
@@ -74,16 +76,25 @@ pub struct ClusterNode {
     pub draining: bool,
     /// `host:port` for other processes; empty within one process.
     pub address: Arc<str>,
+    /// Set for a gateway that receives deliveries through Redis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delivery_key: Option<DeliveryKey>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct ClusterNodes {
     nodes: BTreeMap<NodeId, ClusterNode>,
+    /// Nodes that were removed or replaced, oldest first.
+    former_nodes: VecDeque<NodeId>,
 }
 
 impl ClusterNodes {
-    pub(super) fn from_nodes(nodes: Vec<ClusterNode>) -> Self {
-        Self { nodes: nodes.into_iter().map(|m| (m.id.clone(), m)).collect() }
+    pub(super) fn from_nodes(nodes: Vec<ClusterNode>, former_nodes: VecDeque<NodeId>) -> Self {
+        Self { nodes: nodes.into_iter().map(|m| (m.id.clone(), m)).collect(), former_nodes }
+    }
+
+    pub(super) fn former_nodes(&self) -> &VecDeque<NodeId> {
+        &self.former_nodes
     }
 
     pub(super) fn all_nodes(&self) -> impl Iterator<Item = &ClusterNode> {
@@ -110,11 +121,15 @@ impl ClusterNodes {
     }
 
     /// Adds a role to a node. Returns the older incarnations that this ends.
+    ///
+    /// An incarnation that joins for the first time is the latest. One that has been a member
+    /// before may return only while no other incarnation is alive.
     pub(super) fn join_node(
         &mut self,
         node: &NodeId,
         role: NodeRole,
         address: &Arc<str>,
+        delivery_key: Option<DeliveryKey>,
     ) -> Result<Vec<NodeId>, PresenceRefusal> {
         if address.len() > MAX_ADDRESS_BYTES {
             return Err(PresenceRefusal::TooLong);
@@ -122,8 +137,7 @@ impl ClusterNodes {
         let name = node_name(node);
         let other_incarnations: Vec<NodeId> =
             self.nodes.keys().filter(|m| *m != node && node_name(m) == name).cloned().collect();
-        // The ids have the same name and length, so they are in the order of the incarnations.
-        if other_incarnations.iter().any(|other| other > node) {
+        if !other_incarnations.is_empty() && self.former_nodes.contains(node) {
             return Err(PresenceRefusal::StaleNode);
         }
         if self.nodes.len() - other_incarnations.len() >= MAX_NODES
@@ -132,13 +146,14 @@ impl ClusterNodes {
             return Err(PresenceRefusal::LimitReached);
         }
         for other in &other_incarnations {
-            self.nodes.remove(other);
+            self.remove_node(other);
         }
         let cluster_node = self.nodes.entry(node.clone()).or_insert_with(|| ClusterNode {
             id: node.clone(),
             roles: BTreeSet::new(),
             draining: false,
             address: address.clone(),
+            delivery_key,
         });
         cluster_node.roles.insert(role);
         cluster_node.address = address.clone();
@@ -151,7 +166,13 @@ impl ClusterNodes {
     }
 
     pub(super) fn remove_node(&mut self, node: &NodeId) {
-        self.nodes.remove(node);
+        if self.nodes.remove(node).is_none() || self.former_nodes.contains(node) {
+            return;
+        }
+        if self.former_nodes.len() >= MAX_FORMER_NODES {
+            self.former_nodes.pop_front();
+        }
+        self.former_nodes.push_back(node.clone());
     }
 }
 
@@ -169,16 +190,34 @@ mod tests {
     }
 
     #[test]
-    fn newer_incarnation_replaces_the_older() {
-        let (old, new) = (build_node_id("a", 1).expect("ok"), build_node_id("a", 2).expect("ok"));
+    fn later_start_replaces_the_earlier_whatever_its_number() {
+        let (old, new) = (build_node_id("a", 9).expect("ok"), build_node_id("a", 2).expect("ok"));
         let mut nodes = ClusterNodes::default();
-        assert_eq!(nodes.join_node(&old, NodeRole::Gateway, &"".into()), Ok(vec![]));
-        assert_eq!(nodes.join_node(&new, NodeRole::Gateway, &"".into()), Ok(vec![old.clone()]));
+        assert_eq!(nodes.join_node(&old, NodeRole::Gateway, &"".into(), None), Ok(vec![]));
         assert_eq!(
-            nodes.join_node(&old, NodeRole::Gateway, &"".into()),
+            nodes.join_node(&new, NodeRole::Gateway, &"".into(), None),
+            Ok(vec![old.clone()])
+        );
+        assert_eq!(
+            nodes.join_node(&old, NodeRole::Gateway, &"".into(), None),
             Err(PresenceRefusal::StaleNode)
         );
         assert!(!nodes.has_role(&old, NodeRole::Gateway));
+    }
+
+    #[test]
+    fn removed_node_returns_only_while_its_name_is_free() {
+        let (old, new) = (build_node_id("a", 9).expect("ok"), build_node_id("a", 2).expect("ok"));
+        let join = |nodes: &mut ClusterNodes, node| {
+            nodes.join_node(node, NodeRole::Gateway, &"".into(), None)
+        };
+        let mut nodes = ClusterNodes::default();
+        join(&mut nodes, &old).expect("joins");
+        nodes.remove_node(&old);
+        join(&mut nodes, &new).expect("joins");
+        assert_eq!(join(&mut nodes, &old), Err(PresenceRefusal::StaleNode));
+        nodes.remove_node(&new);
+        assert_eq!(join(&mut nodes, &old), Ok(vec![]));
     }
 
     #[test]
@@ -187,9 +226,11 @@ mod tests {
         let mut nodes = ClusterNodes::default();
         let may = |nodes: &ClusterNodes| nodes.check_may_own_shards(&node, NodeRole::Sessions);
         assert_eq!(may(&nodes), Err(PresenceRefusal::UnknownNode));
-        nodes.join_node(&node, NodeRole::Gateway, &"".into()).expect("joins");
+        nodes.join_node(&node, NodeRole::Gateway, &"".into(), None).expect("joins");
         assert_eq!(may(&nodes), Err(PresenceRefusal::UnknownNode));
-        nodes.join_node(&node, NodeRole::Sessions, &Arc::from("10.0.0.1:7101")).expect("joins");
+        nodes
+            .join_node(&node, NodeRole::Sessions, &Arc::from("10.0.0.1:7101"), None)
+            .expect("joins");
         assert_eq!(may(&nodes), Ok(()));
         nodes.mark_node_draining(&node).expect("drains");
         assert_eq!(may(&nodes), Err(PresenceRefusal::Draining));

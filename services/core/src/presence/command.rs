@@ -4,6 +4,7 @@ use super::agent_queue_limit::AgentQueueLimit;
 use super::agent_view::{AgentProfile, AgentStatus, AgentView};
 use super::cluster_nodes::NodeRole;
 use super::placement::{PlacedBy, RoleShard, ShardPlacement};
+use crate::delivery_key::DeliveryKey;
 use crate::ids::{AgentId, ConnectionId, ConversationId, Epoch, NodeId, SiteId};
 use crate::shard::ShardId;
 use crate::time::{Millis, Timestamp};
@@ -44,7 +45,7 @@ pub struct PresenceCommand {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PresenceAction {
-    /// Only advances the time. Proposed when a deadline is reached.
+    /// Only advances the time. Proposed when a deadline is reached or the clock was set back.
     Expire,
     /// A node begins to take part in a role. Older incarnations of the node count as dead.
     JoinNode {
@@ -53,6 +54,8 @@ pub enum PresenceAction {
         role: NodeRole,
         /// `host:port` for other processes; empty within one process.
         address: Arc<str>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        delivery_key: Option<DeliveryKey>,
     },
     /// Prepares a node for its shutdown.
     DrainNode {

@@ -28,6 +28,9 @@ pub const MAX_AGENTS: usize = 100_000;
 /// closed.
 pub const MAX_AGENT_CONNECTIONS: usize = 64;
 pub const MAX_NODES: usize = 1_024;
+/// Removed nodes that are remembered, so that they cannot displace their successors. Enough for a
+/// restart of every node; at 64 bytes each they take 64 KiB.
+pub const MAX_FORMER_NODES: usize = MAX_NODES;
 /// A host name has at most 253 bytes.
 pub const MAX_ADDRESS_BYTES: usize = 260;
 

@@ -89,6 +89,15 @@ impl PlacementTable {
         self.placements.get(&place)
     }
 
+    /// Restarts the timeouts of moves that seem to begin after `now`. Returns their shards.
+    pub(super) fn set_time_back(&mut self, now: Timestamp) -> Vec<RoleShard> {
+        let restart = |(place, placement): (&RoleShard, &mut ShardPlacement)| {
+            placement.pending_move.as_mut().filter(|m| m.requested_at > now)?.requested_at = now;
+            Some(*place)
+        };
+        self.placements.iter_mut().filter_map(restart).collect()
+    }
+
     /// Assigns shards to a node at once, even if another node owns them.
     pub(super) fn assign_shards(
         &mut self,

@@ -13,7 +13,7 @@ use super::recent_requests::RecentRequests;
 use crate::ids::{Epoch, NodeId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// The whole state of the presence group. Equal logs lead to equal states, even if the state was
@@ -21,7 +21,7 @@ use std::sync::Arc;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "StoredPresenceState", into = "StoredPresenceState")]
 pub struct PresenceState {
-    /// The latest time of any command.
+    /// The latest time of any command since the clock was last set back.
     latest_time: Timestamp,
     agents: BTreeMap<AgentKey, AgentPresence>,
     /// The next deadline of each agent. Computed from `agents`.
@@ -37,21 +37,26 @@ struct StoredPresenceState {
     latest_time: Timestamp,
     agents: Vec<AgentPresence>,
     nodes: Vec<ClusterNode>,
+    #[serde(default)]
+    former_nodes: VecDeque<NodeId>,
     placements: Vec<(RoleShard, ShardPlacement)>,
     requests: RecentRequests,
 }
 
 impl PresenceState {
-    /// Applies the log entry at `index`. Time never runs backwards: an earlier `now` counts as the
-    /// latest one. Everything that is due by then happens first.
+    /// Applies the log entry at `index`. Everything that is due by its time happens first.
     pub fn apply_command(
         &mut self,
         index: u64,
         command: PresenceCommand,
     ) -> AppliedPresenceCommand {
+        let (mut changed_agents, mut changed_shards) = (BTreeSet::new(), Vec::new());
+        if self.latest_time.is_far_ahead_of(command.proposed_at) {
+            self.set_time_back(command.proposed_at, &mut changed_agents, &mut changed_shards);
+        }
+        // Commands that were proposed together may reach the log in any order.
         self.latest_time = self.latest_time.max(command.proposed_at);
-        let mut changed_agents = self.apply_agent_deadlines();
-        let mut changed_shards = Vec::new();
+        self.apply_agent_deadlines(&mut changed_agents);
         let subject = choose_reply_content(&command.action);
 
         let outcome = match self.requests.find_outcome(command.request) {
@@ -83,7 +88,7 @@ impl PresenceState {
         self.deadlines.first().map(|(at, _)| *at)
     }
 
-    /// The latest time of any command.
+    /// The latest time of any command since the clock was last set back.
     pub fn latest_time(&self) -> Timestamp {
         self.latest_time
     }
@@ -134,8 +139,8 @@ impl PresenceState {
         let now = self.latest_time;
         match action {
             PresenceAction::Expire => Ok(()),
-            PresenceAction::JoinNode { node, role, address } => {
-                for dead in self.nodes.join_node(&node, role, &address)? {
+            PresenceAction::JoinNode { node, role, address, delivery_key } => {
+                for dead in self.nodes.join_node(&node, role, &address, delivery_key)? {
                     self.disconnect_gateway(&dead, changed_agents);
                 }
                 Ok(())
@@ -254,16 +259,31 @@ impl PresenceState {
         Ok(())
     }
 
-    fn apply_agent_deadlines(&mut self) -> BTreeSet<AgentKey> {
+    /// Follows a clock that was set back. Every deadline keeps its remaining time.
+    fn set_time_back(
+        &mut self,
+        now: Timestamp,
+        changed_agents: &mut BTreeSet<AgentKey>,
+        changed_shards: &mut Vec<RoleShard>,
+    ) {
+        let step = std::mem::replace(&mut self.latest_time, now).since(now);
+        let keys: Vec<AgentKey> = self.agents.keys().cloned().collect();
+        for key in keys {
+            let result =
+                self.change_agent(key, changed_agents, |agent| Ok(agent.set_time_back(step, now)));
+            debug_assert_eq!(result, Ok(()), "the key was read from the agents");
+        }
+        changed_shards.extend(self.placements.set_time_back(now));
+    }
+
+    fn apply_agent_deadlines(&mut self, changed_agents: &mut BTreeSet<AgentKey>) {
         let now = self.latest_time;
-        let mut changed_agents = BTreeSet::new();
         while let Some((_, key)) = self.deadlines.first().filter(|(at, _)| *at <= now).cloned() {
             // `apply_deadlines` moves the agent's next deadline past `now`, so this loop ends.
             let result =
-                self.change_agent(key, &mut changed_agents, |agent| Ok(agent.apply_deadlines(now)));
+                self.change_agent(key, changed_agents, |agent| Ok(agent.apply_deadlines(now)));
             debug_assert_eq!(result, Ok(()), "a deadline belongs to an agent");
         }
-        changed_agents
     }
 
     fn disconnect_gateway(&mut self, gateway: &NodeId, changed_agents: &mut BTreeSet<AgentKey>) {
@@ -344,7 +364,7 @@ impl From<StoredPresenceState> for PresenceState {
             latest_time: stored.latest_time,
             agents,
             deadlines,
-            nodes: ClusterNodes::from_nodes(stored.nodes),
+            nodes: ClusterNodes::from_nodes(stored.nodes, stored.former_nodes),
             placements: PlacementTable::from_placements(stored.placements),
             requests: stored.requests,
         }
@@ -357,6 +377,7 @@ impl From<PresenceState> for StoredPresenceState {
             latest_time: state.latest_time,
             agents: state.agents.into_values().collect(),
             nodes: state.nodes.all_nodes().cloned().collect(),
+            former_nodes: state.nodes.former_nodes().clone(),
             placements: state
                 .placements
                 .all_placements()

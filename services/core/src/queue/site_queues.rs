@@ -68,6 +68,8 @@ enum KnownPhase {
 struct KnownConversation {
     version: Seq,
     phase: KnownPhase,
+    /// Whether the last list of the journal showed an earlier phase.
+    differs_from_journal: bool,
 }
 
 /// The queues of one site. They are computed from summaries of its conversations, which may arrive
@@ -149,8 +151,10 @@ impl SiteQueues {
             self.queues.entry(queue.clone()).or_default().assigned_count += 1;
         }
         let is_closed = phase == KnownPhase::Closed;
-        self.conversations
-            .insert(summary.id, KnownConversation { version: summary.head_seq, phase });
+        self.conversations.insert(
+            summary.id,
+            KnownConversation { version: summary.head_seq, phase, differs_from_journal: false },
+        );
         if is_closed {
             self.add_closed_tombstone(summary.id, summary.head_seq);
         }
@@ -235,16 +239,57 @@ impl SiteQueues {
         if waiting_queue.iter().all(is_unchanged) {
             return false;
         }
+        self.change_all_entries(queue, |entry| {
+            entry.priority_minutes = priority_and_weight.priority_minutes;
+            entry.weight = priority_and_weight.weight;
+        });
+        true
+    }
+
+    /// Restarts waits that began before the clock was set back. Otherwise new conversations would
+    /// overtake them. Returns the queues that have changed.
+    pub fn restart_waits_from_the_future(&mut self, now: Timestamp) -> Vec<QueueId> {
+        let is_ahead = |queued: &QueuedConversation| queued.entry.arrival.at.is_far_ahead_of(now);
+        let affected = self.queues.iter().filter(|(_, queue)| queue.iter().any(is_ahead));
+        let changed_queues: Vec<QueueId> = affected.map(|(id, _)| id.clone()).collect();
+        for queue in &changed_queues {
+            self.change_all_entries(queue, |entry| entry.set_time_back(now));
+        }
+        changed_queues
+    }
+
+    fn change_all_entries(&mut self, queue: &QueueId, change: impl Fn(&mut WaitingConversation)) {
+        let Some(waiting_queue) = self.queues.get_mut(queue) else { return };
         for mut queued in waiting_queue.take_all() {
-            queued.entry.priority_minutes = priority_and_weight.priority_minutes;
-            queued.entry.weight = priority_and_weight.weight;
+            change(&mut queued.entry);
             let key = queued.entry.order_key();
             if let Some(existing) = self.conversations.get_mut(&queued.entry.conversation) {
                 existing.phase = KnownPhase::Waiting { queue: queue.clone(), key };
             }
             waiting_queue.insert(key, queued);
         }
-        true
+    }
+
+    /// Compares an open conversation from a list of the journal with what is known. Returns the
+    /// known version if the journal has lost it.
+    ///
+    /// One list may be older than a notification. If the next list differs too, it is not outdated.
+    pub fn find_lost_version(&mut self, listed: &ConversationSummary) -> Option<Seq> {
+        let is_offered = self
+            .find_queued_conversation(listed.id)
+            .is_some_and(|queued| queued.offer_state == OfferState::Offered);
+        let known = self.conversations.get_mut(&listed.id)?;
+        let agrees = match (&known.phase, &listed.phase) {
+            (KnownPhase::Waiting { queue, .. }, ConversationPhase::Waiting) => {
+                *queue == listed.queue && !is_offered
+            }
+            (KnownPhase::Waiting { .. }, ConversationPhase::Offered(_)) => is_offered,
+            (KnownPhase::Assigned { .. }, ConversationPhase::Assigned { .. }) => true,
+            _ => false,
+        };
+        let differs = !agrees && known.version >= listed.head_seq;
+        let differed_before = std::mem::replace(&mut known.differs_from_journal, differs);
+        (differs && differed_before).then_some(known.version)
     }
 
     pub fn queued_conversations(

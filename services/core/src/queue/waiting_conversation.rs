@@ -67,6 +67,15 @@ impl WaitingConversation {
         }
     }
 
+    /// Restarts the wait at `now` if it began before the clock was set back.
+    pub(super) fn set_time_back(&mut self, now: Timestamp) {
+        if self.arrival.at > now {
+            let step = std::mem::replace(&mut self.arrival.at, now).since(now);
+            self.waiting_since = self.waiting_since.min(now);
+            self.reserved_for = self.reserved_for.map(|(agent, until)| (agent, until - step));
+        }
+    }
+
     /// The key for the order. Conversations of different queues can be compared.
     pub fn order_key(&self) -> OrderKey {
         let minutes = i128::from(self.priority_minutes) + i128::from(self.extra_priority_minutes);

@@ -8,11 +8,13 @@ use crate::gateway_state::{CALL_DEADLINE, with_deadline};
 use crate::registry::HistoryReadStep;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
+use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::future::BoxFuture;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Maximum number of events per page. A page also ends at about 256 KiB.
 const MAX_PAGE_EVENTS: u32 = 200;
@@ -28,6 +30,7 @@ pub(super) enum CatchUpStepResult {
     },
     /// The pause before a retry is over.
     RetryDue(ConversationId),
+    AheadOfJournal(ConversationId),
 }
 
 /// The conversations of one connection that need events from history.
@@ -68,6 +71,9 @@ impl CatchUpQueue {
                 Some(HistoryReadStep::AccessEnded) => {
                     following::detach_or_report_visitor_left(&client.shared, id)
                 }
+                Some(HistoryReadStep::AheadOfJournal) => {
+                    return Poll::Ready(CatchUpStepResult::AheadOfJournal(id));
+                }
                 Some(HistoryReadStep::UpToDate) | None => {}
             }
         }
@@ -91,7 +97,9 @@ impl CatchUpQueue {
             CatchUpStepResult::PageRead { id, read_number, page: Ok(page) } => {
                 client.shared.metrics.catch_up_pages.increment(1);
                 match registry.deliver_history_page(id, &client.reader, read_number, &page) {
-                    Some(HistoryReadStep::ReadPage { .. }) => self.add_conversation(id),
+                    Some(HistoryReadStep::ReadPage { .. } | HistoryReadStep::AheadOfJournal) => {
+                        self.add_conversation(id)
+                    }
                     Some(HistoryReadStep::RetryLater) => {
                         self.current_step = Some(pause_before_retry(id))
                     }
@@ -100,6 +108,14 @@ impl CatchUpQueue {
                     }
                     Some(HistoryReadStep::UpToDate) | None => {}
                 }
+            }
+            CatchUpStepResult::AheadOfJournal(id)
+            | CatchUpStepResult::PageRead { id, page: Err(ApiError::InvalidArgument(_)), .. } => {
+                let (shared, reader) = (&client.shared, &client.reader);
+                return Some((
+                    id,
+                    following::end_subscription_ahead_of_journal(shared, reader, id),
+                ));
             }
             CatchUpStepResult::PageRead { id, page: Err(error), .. } if error.is_retryable() => {
                 tracing::debug!(
@@ -134,7 +150,9 @@ fn read_missed_events(
             backwards: false,
         };
         let call = client.shared.deps.sessions.read_event_page(query);
+        let started_at = Instant::now();
         let page = with_deadline(CALL_DEADLINE, "sessions", call).await;
+        MessageStep::HistoryRead.report_if_slow(started_at.elapsed(), ("conversation", id));
         CatchUpStepResult::PageRead { id, read_number, page }
     })
 }

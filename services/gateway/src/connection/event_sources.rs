@@ -2,7 +2,9 @@
 
 use super::{ClientConnection, ConnectionEnd, ConnectionEvent, ConnectionStage};
 use crate::transports::ClientTransport;
+use frontdesk_telemetry::slow_steps::MessageStep;
 use std::task::{Context, Poll};
+use tokio::time::Instant;
 
 /// Requests of one connection that run at the same time. No more are read until some are answered.
 const MAX_RUNNING_REQUESTS: usize = 64;
@@ -32,9 +34,9 @@ impl<C: ClientTransport> ClientConnection<C> {
                     return Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Disconnected));
                 }
                 // Writing has made room, so a source may be ready now.
-                Poll::Ready(Ok(true)) => self.is_write_blocked = false,
+                Poll::Ready(Ok(true)) => self.end_blocked_write(),
                 Poll::Ready(Ok(false)) => {
-                    self.is_write_blocked = false;
+                    self.end_blocked_write();
                     let event = self.poll_event_sources(cx);
                     return match event {
                         Poll::Pending if self.is_half_closed_and_answered() => {
@@ -44,10 +46,16 @@ impl<C: ClientTransport> ClientConnection<C> {
                     };
                 }
                 Poll::Pending => {
-                    self.is_write_blocked = true;
+                    self.write_blocked_since.get_or_insert_with(Instant::now);
                     return self.poll_event_sources(cx);
                 }
             }
+        }
+    }
+
+    fn end_blocked_write(&mut self) {
+        if let Some(since) = self.write_blocked_since.take() {
+            MessageStep::ClientSocket.report_if_slow(since.elapsed(), ("connection", self.id));
         }
     }
 

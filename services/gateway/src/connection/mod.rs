@@ -163,7 +163,7 @@ struct ClientConnection<C> {
     next_ping_at: Instant,
     /// The number of bytes written at the last tick, if writing was blocked then.
     bytes_written_when_blocked: Option<u64>,
-    is_write_blocked: bool,
+    write_blocked_since: Option<Instant>,
     is_half_closed: bool,
     events_since_write: u32,
     /// Counts acknowledgements, to select those that are measured. It wraps around.
@@ -189,7 +189,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             last_received_at: now,
             next_ping_at: now + shared.settings.ping_interval(),
             bytes_written_when_blocked: None,
-            is_write_blocked: false,
+            write_blocked_since: None,
             is_half_closed: false,
             events_since_write: 0,
             acknowledgement_count: 0,
@@ -222,9 +222,9 @@ impl<C: ClientTransport> ClientConnection<C> {
             ConnectionEvent::RequestCompleted(CompletedRequest::MessageStored {
                 id,
                 acknowledgement,
-                received_at,
+                duration,
             }) => {
-                self.record_acknowledgement_latency(received_at);
+                self.record_acknowledgement_latency(duration);
                 self.send_acknowledgement(id, &acknowledgement);
             }
             ConnectionEvent::OrderedRequestStarted(result) => {
@@ -378,8 +378,9 @@ impl<C: ClientTransport> ClientConnection<C> {
     fn check_write_stall(&mut self) -> Option<ConnectionEnd> {
         self.shared.metrics.outbox_depth.record(self.outbox.depth() as f64);
         let written = self.transport.bytes_written();
-        let is_stalled = self.is_write_blocked && self.bytes_written_when_blocked == Some(written);
-        self.bytes_written_when_blocked = self.is_write_blocked.then_some(written);
+        let is_blocked = self.write_blocked_since.is_some();
+        let is_stalled = is_blocked && self.bytes_written_when_blocked == Some(written);
+        self.bytes_written_when_blocked = is_blocked.then_some(written);
         is_stalled.then_some(ConnectionEnd::ClosedByGateway(
             CloseCode::ClientTooSlow,
             "the client does not read",

@@ -14,7 +14,6 @@ use frontdesk_telemetry::traces;
 use std::future::poll_fn;
 use std::task::Context;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// The time limit for sending the reason and closing.
 const CLOSE_DEADLINE: Duration = Duration::from_secs(1);
@@ -48,10 +47,10 @@ impl<C: ClientTransport> ClientConnection<C> {
         span.end_as_failed(error.metric_label());
     }
 
-    /// Measures one acknowledgement in 16, because reading the clock is expensive for a message.
-    pub(super) fn record_acknowledgement_latency(&mut self, received_at: Instant) {
+    /// Measures one acknowledgement in 16, because a histogram is expensive for a message.
+    pub(super) fn record_acknowledgement_latency(&mut self, duration: Duration) {
         if self.acknowledgement_count.is_multiple_of(ACKNOWLEDGEMENT_SAMPLE_INTERVAL) {
-            self.shared.metrics.acknowledgement_time.record(received_at.elapsed());
+            self.shared.metrics.acknowledgement_time.record(duration);
         }
         self.acknowledgement_count = self.acknowledgement_count.wrapping_add(1);
     }

@@ -9,11 +9,13 @@ use crate::request_handlers::PendingMessage;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tokio::time::Instant;
 
 pub(super) enum CompletedRequest {
@@ -22,8 +24,8 @@ pub(super) enum CompletedRequest {
     MessageStored {
         id: u32,
         acknowledgement: MessageAcknowledgement,
-        /// When the request was received.
-        received_at: Instant,
+        /// The time since the request was received.
+        duration: Duration,
     },
 }
 
@@ -108,6 +110,8 @@ impl RunningRequest {
     fn into_timeout_reply(self) -> Option<RequestReply> {
         match self {
             Self::Message { id, mut message, .. } => {
+                let subject = ("conversation", message.conversation);
+                MessageStep::Acknowledgement.report_if_slow(COMMAND_DEADLINE, subject);
                 let error = ApiError::unavailable("sessions did not answer in time");
                 let is_traced = message.finish_message_spans(Err(&error));
                 Some(RequestReply { is_traced, ..error_reply(id, &message, error) })
@@ -144,10 +148,12 @@ fn finish_message_request(
     message: &mut PendingMessage,
     outcome: Result<CommandOutcome, ApiError>,
 ) -> CompletedRequest {
+    let duration = received_at.elapsed();
+    MessageStep::Acknowledgement.report_if_slow(duration, ("conversation", message.conversation));
     let acknowledgement = outcome.and_then(|outcome| message.acknowledgement_from_outcome(outcome));
     let is_traced = message.finish_message_spans(acknowledgement.as_ref().map(drop));
     match acknowledgement {
-        Ok(acknowledgement) => CompletedRequest::MessageStored { id, acknowledgement, received_at },
+        Ok(acknowledgement) => CompletedRequest::MessageStored { id, acknowledgement, duration },
         Err(error) => CompletedRequest::Reply(Box::new(RequestReply {
             is_traced,
             ..error_reply(id, message, error)
@@ -167,7 +173,6 @@ mod tests {
     use frontdesk_core::time::Timestamp;
     use frontdesk_rpc::CommandReplyFuture;
     use std::future::poll_fn;
-    use std::time::Duration;
     use tokio::sync::oneshot;
     use uuid::Uuid;
 

@@ -303,6 +303,15 @@ impl ReaderRegistry {
         }
     }
 
+    /// The journal has lost the events of a conversation after `head`.
+    pub(crate) fn handle_journal_loss(&self, id: ConversationId, head: Seq) {
+        let mut conversations = self.lock_conversation_map(id);
+        for s in conversations.get_mut(&id).into_iter().flat_map(|topic| &mut topic.followers) {
+            s.progress.handle_journal_loss(head);
+            s.reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));
+        }
+    }
+
     /// Handles the latest sequence numbers of a conversation. Returns the number of readers who
     /// have missed events.
     pub(crate) fn detect_missed_events(
@@ -318,7 +327,11 @@ impl ReaderRegistry {
                 Audience::Public => public_head,
                 Audience::Internal => internal_head,
             };
-            if s.progress.decide_live_event_action(visible_head, visible_head, false)
+            if s.progress.is_ahead_of(visible_head) {
+                // Usually the beacon is just late. The read fails if the journal has lost events.
+                s.progress.mark_behind();
+                s.reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));
+            } else if s.progress.decide_live_event_action(visible_head, visible_head, false)
                 == LiveEventAction::StartCatchUp
             {
                 s.reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));

@@ -35,6 +35,8 @@ pub(crate) enum HistoryReadStep {
     RetryLater,
     /// The reader has received all events it may see, and stops following.
     AccessEnded,
+    /// The reader has received events that the journal has lost, and stops following.
+    AheadOfJournal,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,6 +48,8 @@ enum CatchUpState {
         target_seq: Seq,
         read_to_end: bool,
     },
+    /// Other events now have the numbers of those that the reader has received.
+    AheadOfJournal,
 }
 
 /// The progress of one reader in one conversation.
@@ -78,6 +82,8 @@ impl ReadProgress {
         let announced = match self.state {
             CatchUpState::Behind { target_seq, .. } => target_seq,
             CatchUpState::Live => self.cursor,
+            CatchUpState::AheadOfJournal if cursor == Seq::ZERO => cursor,
+            CatchUpState::AheadOfJournal => return,
         };
         self.cursor = cursor;
         self.read_number = self.read_number.wrapping_add(1);
@@ -90,9 +96,25 @@ impl ReadProgress {
         let target_seq = match self.state {
             CatchUpState::Behind { target_seq, .. } => target_seq,
             CatchUpState::Live => self.cursor,
+            CatchUpState::AheadOfJournal => return,
         };
         self.read_number = self.read_number.wrapping_add(1);
         self.state = CatchUpState::Behind { target_seq, read_to_end: true };
+    }
+
+    /// The journal has lost the events after `head`.
+    pub(crate) fn handle_journal_loss(&mut self, head: Seq) {
+        self.read_number = self.read_number.wrapping_add(1);
+        if self.cursor > head {
+            self.state = CatchUpState::AheadOfJournal;
+        } else if self.state != CatchUpState::AheadOfJournal {
+            self.state = CatchUpState::Behind { target_seq: self.cursor, read_to_end: true };
+        }
+    }
+
+    /// Whether the reader has received an event after `head`.
+    pub(crate) fn is_ahead_of(&self, head: Seq) -> bool {
+        self.cursor > head
     }
 
     /// Handles a live event that this reader may see. `previous_seq` is the previous event visible
@@ -119,6 +141,7 @@ impl ReadProgress {
                 *target_seq = seq.max(*target_seq);
                 LiveEventAction::Ignore
             }
+            CatchUpState::AheadOfJournal => LiveEventAction::Ignore,
         }
     }
 
@@ -131,8 +154,10 @@ impl ReadProgress {
 
     /// The next step of reading history.
     pub(crate) fn next_history_step(&mut self) -> HistoryReadStep {
-        let CatchUpState::Behind { target_seq, read_to_end } = self.state else {
-            return HistoryReadStep::UpToDate;
+        let (target_seq, read_to_end) = match self.state {
+            CatchUpState::Behind { target_seq, read_to_end } => (target_seq, read_to_end),
+            CatchUpState::Live => return HistoryReadStep::UpToDate,
+            CatchUpState::AheadOfJournal => return HistoryReadStep::AheadOfJournal,
         };
         if self.has_reached_access_end() {
             return HistoryReadStep::AccessEnded;

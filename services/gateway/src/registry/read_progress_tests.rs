@@ -228,3 +228,20 @@ fn live_reader_ends_at_once_when_access_ends() {
     assert_eq!(progress.next_history_step(), HistoryReadStep::UpToDate);
     assert!(progress.end_access_before(Seq::new(5)));
 }
+
+#[test]
+fn only_readers_of_lost_events_start_again() {
+    let progress_after_loss = |cursor| {
+        let mut progress = ReadProgress::starting_after(Seq::ZERO);
+        progress.restart_after_cursor(Seq::new(cursor), Seq::new(10));
+        progress.handle_journal_loss(Seq::new(5));
+        progress
+    };
+    let mut ahead = progress_after_loss(6);
+    ahead.mark_behind();
+    let action = ahead.decide_live_event_action(Seq::new(7), Seq::new(6), true);
+    assert_eq!(action, LiveEventAction::Ignore, "it follows another event 6");
+    assert_eq!(ahead.next_history_step(), HistoryReadStep::AheadOfJournal);
+    let mut behind = progress_after_loss(5);
+    assert_eq!(behind.finish_history_page(false, false), HistoryReadStep::UpToDate);
+}

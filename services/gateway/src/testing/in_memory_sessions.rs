@@ -192,7 +192,8 @@ impl InMemorySessions {
     }
 
     fn publish_to_gateway(&self, gateway: &NodeId, kind: Kind) {
-        let batch = DeliveryBatch { deliveries: vec![Delivery { kind: Some(kind) }] };
+        let batch =
+            DeliveryBatch { deliveries: vec![Delivery { kind: Some(kind) }], published_at_ms: 0 };
         self.bus.publish_to_gateway(gateway, batch.encode_to_vec().into());
     }
 

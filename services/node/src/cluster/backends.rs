@@ -86,7 +86,9 @@ impl GatewayPublisher {
         cluster: &Arc<ClusterClient>,
         direct_batches: Option<mpsc::Receiver<Bytes>>,
     ) -> Result<Self, ClusterRoleError> {
-        let redis = Arc::new(RedisBus::connect_in_background(&process.settings.redis)?);
+        let members = cluster.clone();
+        let find_key = Arc::new(move |gateway: &NodeId| members.find_delivery_key(gateway));
+        let redis = Arc::new(RedisBus::connect_in_background(&process.settings.redis, find_key)?);
         let sender = DirectDeliverySender::new(cluster.clone());
         let direct: SendDirectlyFn =
             Arc::new(move |gateway, batch| sender.send_batch(gateway, batch));

@@ -8,7 +8,7 @@ use super::role_process::{RoleProcess, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk::{AttachmentSweep, DeskService, StatisticsService, VisitorDataService};
-use frontdesk_rpc::{LocalRoles, RemoteSessions, SystemClock};
+use frontdesk_rpc::{LocalRoles, RemoteSessions};
 use frontdesk_store::postgres::PostgresDesk;
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -24,7 +24,7 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     let desk = Arc::new(DeskService::new(Arc::new(store), &process.settings.desk).await?);
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Desk])?;
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
-    let clock = Arc::new(SystemClock::default());
+    let clock = cluster.cluster_clock();
     let sweep = AttachmentSweep::new(desk.clone(), files.clone(), clock.clone());
     // Aborted below. Unfinished work is safe to repeat.
     let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());

@@ -15,7 +15,7 @@ use frontdesk_gateway::{
 };
 use frontdesk_rpc::{
     ClusterClient, ClusterView, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing,
-    RemoteRouting, RemoteSessions, SystemClock,
+    RemoteRouting, RemoteSessions,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -59,7 +59,7 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         rejoin_count,
         render_metrics: Arc::new(move || metrics.render_prometheus_text()),
         check_readiness: readiness.clone(),
-        clock: Arc::new(SystemClock::default()),
+        clock: cluster.cluster_clock(),
     };
     let local = Arc::new(process.build_process_info_service());
     let roles = LocalRoles::default()

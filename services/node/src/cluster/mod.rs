@@ -92,7 +92,7 @@ pub(crate) enum ClusterRoleError {
 
 /// Creates the certificates of a local authority in a folder. Valid existing ones are kept.
 pub(crate) fn create_local_certificates(folder: &Path) -> Result<(), TlsError> {
-    load_or_renew_local_certificates(folder, SystemClock::default().now()).map(drop)
+    load_or_renew_local_certificates(folder, SystemClock.now()).map(drop)
 }
 
 /// Runs a role until SIGINT or SIGTERM.

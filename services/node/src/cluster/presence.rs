@@ -6,7 +6,8 @@ use super::role_process::RoleProcess;
 use super::voter_identity::{self, VoterIdentity};
 use crate::health_listener::DebugPages;
 use frontdesk_presence::{GrpcTransport, PresenceService, PresenceSettings};
-use frontdesk_rpc::{LocalRoles, SystemClock};
+use frontdesk_rpc::{LocalRoles, VoterClocks};
+use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
 use std::sync::Arc;
 
@@ -28,10 +29,11 @@ pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), Cluster
         node_ttl_secs: section.node_ttl_seconds.max(1),
     };
     let transport = Arc::new(GrpcTransport::new(process.channels.clone()));
+    let voter_clocks = VoterClocks::new(process.channels.clone(), section.voter_addresses());
     let presence = PresenceService::start_without_waiting_for_leader(
         &settings,
         transport,
-        Arc::new(SystemClock::default()),
+        voter_clocks.own_clock(),
     )
     .await?;
     let group = presence.presence_group().clone();
@@ -55,6 +57,7 @@ pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), Cluster
             DebugPages::default().with_raft_page(presence.presence_group()),
         )
         .await?;
+    let clock_task = tasks::spawn("cluster.clock", voter_clocks.follow_voter_clocks());
     tracing::info!(voter, "presence started");
     process.wait_for_stop_signal().await;
     if let Err(error) = presence.presence_group().hand_over_leadership().await {
@@ -64,6 +67,7 @@ pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), Cluster
             "failed to transfer Raft leadership, stopping anyway"
         );
     }
+    clock_task.abort();
     listeners.stop_listeners().await;
     presence.shutdown().await;
     Ok(())

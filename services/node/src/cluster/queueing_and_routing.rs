@@ -9,7 +9,7 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::{
     ClusterClient, ClusterTasks, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing,
-    RemoteSessions, ShardHost, ShardOwnership, SystemClock, follow_placement,
+    RemoteSessions, ShardHost, ShardOwnership, follow_placement,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -57,7 +57,7 @@ pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), Cluster
         presence: Arc::new(RemotePresence::new(cluster.clone())),
         desk: Arc::new(RemoteDesk::new(cluster.clone())),
         owned_shards: ShardOwnership::owning_no_shards(),
-        clock: Arc::new(SystemClock::default()),
+        clock: cluster.cluster_clock(),
     };
     let (queueing, queueing_tasks) =
         frontdesk_queueing::start_queueing(deps, &process.settings.queueing);
@@ -65,7 +65,7 @@ pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), Cluster
     let roles = LocalRoles::default().add_process(local).add_queueing(queueing.clone());
     let pages = DebugPages::default()
         .with_placement_page(&cluster)
-        .with_queueing_pages(&queueing, Arc::new(SystemClock::default()));
+        .with_queueing_pages(&queueing, cluster.cluster_clock());
     let listeners = process
         .serve_roles_and_health(listener, roles, cluster_joined_readiness_check(&cluster), pages)
         .await?;
@@ -92,7 +92,7 @@ pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterR
         desk: Arc::new(RemoteDesk::new(cluster.clone())),
         bus: publisher.as_bus(),
         owned_shards: ShardOwnership::owning_no_shards(),
-        clock: Arc::new(SystemClock::default()),
+        clock: cluster.cluster_clock(),
     };
     let (routing, routing_tasks) =
         frontdesk_routing::start_routing(deps, &process.settings.routing);

@@ -10,14 +10,13 @@ use crate::health_listener::{
 };
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::presence::{NodeRole, build_node_id};
-use frontdesk_core::time::Timestamp;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::tls::{TlsError, TlsIdentity, TlsReloadTask};
 use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, LocalRoles};
 use frontdesk_telemetry::traces::{ProcessIdentity, SpanExporterTask, init_traces};
 use frontdesk_telemetry::{LogControl, MetricsHandle};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -100,11 +99,9 @@ impl RoleProcess {
         listener: &InternalListener,
         roles: Vec<NodeRole>,
     ) -> Result<(Arc<ClusterClient>, ClusterTasks), ClusterRoleError> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let now = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
         let section = &self.settings.cluster;
         let settings = ClusterSettings {
-            node: build_node_id(&section.name, Timestamp::from_millis(now).as_millis())?,
+            node: build_node_id(&section.name, rand::random())?,
             roles,
             address: section.advertised_address(listener.listen_address()),
             voter_addresses: section.voter_addresses(),

@@ -7,9 +7,7 @@ use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_rpc::{
-    ClusterClient, LocalRoles, RemoteConversationObserver, SystemClock, follow_placement,
-};
+use frontdesk_rpc::{ClusterClient, LocalRoles, RemoteConversationObserver, follow_placement};
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::journal::Journal;
 use frontdesk_store::postgres::PostgresJournal;
@@ -44,7 +42,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
             Arc::new(RemoteConversationObserver::new(cluster.clone(), NodeRole::Queueing)),
             Arc::new(RemoteConversationObserver::new(cluster.clone(), NodeRole::Routing)),
         ],
-        clock: Arc::new(SystemClock::default()),
+        clock: cluster.cluster_clock(),
     };
     let mut settings = process.settings.sessions.clone();
     settings.announce_event_numbers = true;

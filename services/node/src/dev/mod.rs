@@ -23,8 +23,7 @@ use frontdesk_gateway::{
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
 use frontdesk_queueing::QueueingService;
 use frontdesk_rpc::{
-    ApiError, Clock as _, ConversationObserver, Desk, Presence, Routing, Sessions, ShardOwnership,
-    SystemClock,
+    ApiError, ConversationObserver, Desk, Presence, Routing, Sessions, ShardOwnership, SteadyClock,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
@@ -88,7 +87,7 @@ struct EmbeddedStorage {
     desk_store: Arc<SqliteDesk>,
     files: Arc<dyn AttachmentStore>,
     bus: Arc<LocalBus>,
-    clock: Arc<SystemClock>,
+    clock: Arc<SteadyClock>,
 }
 
 /// The roles, in the order in which they start.
@@ -117,7 +116,8 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
     let mut terminate = signal(SignalKind::terminate())?;
 
     let storage = open_storage(&settings)?;
-    let node = build_node_id("dev", storage.clock.now().as_millis())?;
+    let clock_task = tasks::spawn("dev.clock", storage.clock.clone().follow_system_clock());
+    let node = build_node_id("dev", rand::random())?;
     let roles = start_roles(&settings, &storage, &node).await?;
     let site = roles.desk.ensure_dev_site().await?;
     let DemoAccountsArgs { output, reset_passwords, extra_agents } = args.accounts;
@@ -164,6 +164,7 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
     }
     info!("received a stop signal, shutting down");
     stop_roles_and_storage(gateway, roles, storage).await;
+    clock_task.abort();
     if let Some(traces) = traces {
         traces.stop().await;
     }
@@ -238,7 +239,7 @@ fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, DevErro
         desk_store: Arc::new(SqliteDesk::open(&folder)?),
         files: Arc::new(LocalAttachments::open(folder.path().join("attachments"))?),
         bus: Arc::new(LocalBus::new()),
-        clock: Arc::new(SystemClock::default()),
+        clock: Arc::default(),
         folder,
     })
 }
@@ -251,7 +252,7 @@ async fn start_roles(
     let presence = PresenceService::start_and_wait_for_leader(
         &PresenceSettings::for_single_voter(storage.folder.path().join("presence")),
         Arc::new(LocalRouter::default()),
-        Arc::new(SystemClock::default()),
+        storage.clock.clone(),
     )
     .await?;
     presence.join_node(node.clone(), NodeRole::Gateway).await?;

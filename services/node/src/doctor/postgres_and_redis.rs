@@ -3,9 +3,11 @@
 use super::finding::{DoctorFinding, DoctorVerdict};
 use crate::ctl::now;
 use frontdesk_bus::{Bus as _, RedisBus, RedisServerStatus, RedisSettings, read_redis_status};
+use frontdesk_core::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_store::postgres::{PostgresExamination, PostgresSettings, examine_postgres};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The oldest supported version.
@@ -212,13 +214,14 @@ fn evaluate_redis(examination: &RedisServerStatus) -> Vec<DoctorFinding> {
 
 /// Checks that a published message returns. Gateways use the same test.
 async fn check_redis_echo(settings: &RedisSettings) -> DoctorFinding {
-    let bus = match RedisBus::connect_in_background(settings) {
+    let key = DeliveryKey::from_bytes(rand::random());
+    let bus = match RedisBus::connect_in_background(settings, Arc::new(move |_| Some(key))) {
         Ok(bus) => bus,
         Err(error) => return DoctorFinding::new_failed("redis", error.to_string()),
     };
     let started_at = Instant::now();
     // A unique id, so that no other process listens on its channel.
-    let doctor_id: NodeId = match build_node_id("doctor", now().as_millis()) {
+    let doctor_id: NodeId = match build_node_id("doctor", rand::random()) {
         Ok(id) => id,
         Err(error) => return DoctorFinding::new_failed("redis", error.to_string()),
     };

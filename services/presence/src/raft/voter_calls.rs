@@ -6,8 +6,10 @@ use super::{GroupError, PresenceGroup};
 use async_trait::async_trait;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply, RequestId};
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    ApiError, ClusterView, LocalRoles, MembershipChange, PresenceGroupStatus, Voter, VoterId,
+    ApiError, Clock as _, ClusterView, LocalRoles, MembershipChange, PresenceGroupStatus,
+    SystemClock, Voter, VoterId,
 };
 use std::sync::Arc;
 
@@ -59,6 +61,10 @@ impl Voter for PresenceGroup {
 
     async fn read_group_status(&self) -> Result<PresenceGroupStatus, ApiError> {
         Ok(Self::read_group_status(self))
+    }
+
+    async fn read_system_time(&self) -> Result<Timestamp, ApiError> {
+        Ok(SystemClock.now())
     }
 
     async fn change_voters(&self, change: MembershipChange) -> Result<VoterId, ApiError> {

@@ -122,7 +122,7 @@ impl VoterCluster {
             id,
             members,
             Arc::new(transport),
-            Arc::new(SystemClock::default()),
+            Arc::new(SystemClock),
         )
         .await
     }
@@ -260,6 +260,7 @@ pub async fn bring_agent_online(group: &PresenceGroup, capacity: u32) {
             node: gateway_id(1),
             role: NodeRole::Gateway,
             address: "".into(),
+            delivery_key: None,
         },
         PresenceAction::Connect { key: agent_key(), profile, gateway: gateway_id(1), connection },
         PresenceAction::SetStatus {

@@ -229,3 +229,31 @@ async fn updates_after_stop_are_refused() {
         queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 10)]).await;
     assert!(matches!(late_reply, Err(ApiError::Unavailable { .. })));
 }
+
+#[tokio::test(start_paused = true)]
+async fn wait_from_a_clock_that_was_ahead_is_not_overtaken() {
+    let fixture = QueueingFixture::new();
+    fixture.open_conversation(1, 2 * 3_600);
+    let (queueing, _running) = fixture.start_queueing();
+    sleep(Duration::from_secs(5)).await;
+    queueing.observe_changed_conversations(vec![fixture.open_conversation(2, 5)]).await.unwrap();
+    let_tasks_run().await;
+    let waiting = queueing.list_waiting_conversations(&queue_key("sales"), 10).await.unwrap();
+    let waiting: Vec<_> = waiting.iter().map(|e| e.conversation).collect();
+    assert_eq!(waiting, [conversation_id(1), conversation_id(2)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn conversation_waits_again_when_the_journal_loses_its_assignment() {
+    let fixture = QueueingFixture::new();
+    fixture.open_conversation(1, 0);
+    fixture.offer_conversation(1, 0);
+    fixture.accept_conversation(1, 0);
+    let (queueing, _running) = fixture.start_queueing();
+    let_tasks_run().await;
+    fixture.erase_conversation(1);
+    fixture.open_conversation(1, 0);
+    sleep(Duration::from_secs(120)).await;
+    let waiting = queueing.list_waiting_conversations(&queue_key("sales"), 10).await.unwrap();
+    assert_eq!(waiting.len(), 1);
+}

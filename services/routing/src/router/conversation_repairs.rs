@@ -99,6 +99,7 @@ impl Router {
             self.update_agent(agent.clone());
         }
         for summary in &data.open_conversations {
+            self.conversations.forget_if_lost_by_journal(summary);
             self.apply_summary_and_notify_agents(summary);
         }
         let mut inconsistencies = reconcile::find_inconsistencies(&data, self.saga.now());

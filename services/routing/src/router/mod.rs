@@ -80,6 +80,7 @@ pub(crate) struct Router {
     reconcile_started_at: Option<Instant>,
     /// When to read the list of all queues again.
     list_queues_at: Option<Timestamp>,
+    last_turn_at: Timestamp,
 }
 
 impl Router {
@@ -94,6 +95,7 @@ impl Router {
             next_reconcile: Instant::now(),
             reconcile_started_at: None,
             list_queues_at: None,
+            last_turn_at: saga.now(),
             saga,
         }
     }
@@ -106,6 +108,7 @@ impl Router {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
         let mut queue_changes = self.saga.deps().queueing.subscribe_queue_changes();
         loop {
+            self.end_waits_if_clock_was_set_back();
             let wake_time = self.next_wake_time();
             tokio::select! {
                 () = stop.cancelled() => break,
@@ -264,6 +267,15 @@ impl Router {
         }
         if let Some(routed) = self.conversations.find_conversation(conversation) {
             self.matcher.mark_site_dirty(&routed.site);
+        }
+    }
+
+    fn end_waits_if_clock_was_set_back(&mut self) {
+        let now = self.saga.now();
+        if std::mem::replace(&mut self.last_turn_at, now).is_far_ahead_of(now) {
+            self.conversations.end_all_waits(now);
+            self.matcher.mark_due_sites_dirty(Timestamp::from_millis(u64::MAX));
+            self.list_queues_at = Some(now);
         }
     }
 

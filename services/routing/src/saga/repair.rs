@@ -120,7 +120,7 @@ impl SagaRunner {
             return Ok(AgentRepairResult::AgentRemoved);
         };
         match &summary.phase {
-            ConversationPhase::Offered(open) if self.now() >= open.expires_at => {
+            ConversationPhase::Offered(open) if open.has_expired(self.now()) => {
                 metrics::count_offer_result(OfferResult::Expired);
                 let (offer, outcome) = (open.id, OfferOutcome::Expired);
                 let reason = Arc::from("");

@@ -20,6 +20,7 @@ use frontdesk_rpc::*;
 use prost::Message as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 use tokio::sync::broadcast;
@@ -73,6 +74,8 @@ pub(super) struct RoutingFixture {
     pub(super) agent_changes: broadcast::Sender<PresenceChange>,
     pub(super) queue_changes: broadcast::Sender<QueueChange>,
     started_at: Instant,
+    /// In milliseconds.
+    pub(super) clock_error: AtomicU64,
     pub(super) config: Arc<SiteConfig>,
     /// For futures that outlive the borrow of a trait's `&self`.
     pub(super) self_ref: Weak<Self>,
@@ -119,6 +122,7 @@ impl RoutingFixture {
             agent_changes: broadcast::channel(256).0,
             queue_changes: broadcast::channel(256).0,
             started_at: Instant::now(),
+            clock_error: AtomicU64::new(0),
             config: Arc::new(config),
             self_ref: self_ref.clone(),
         });
@@ -126,6 +130,7 @@ impl RoutingFixture {
             node: gateway_id(),
             role: NodeRole::Gateway,
             address: "".into(),
+            delivery_key: None,
         };
         fixture.expect_presence_action(join_gateway);
         fixture
@@ -136,7 +141,8 @@ impl RoutingFixture {
     }
 
     pub(super) fn now(&self) -> Timestamp {
-        Timestamp::from_millis(1_700_000_000_000) + Millis::from(self.started_at.elapsed())
+        Timestamp::from_millis(1_700_000_000_000 + self.clock_error.load(Ordering::Relaxed))
+            + Millis::from(self.started_at.elapsed())
     }
 
     pub(super) fn routing_deps(self: &Arc<Self>) -> RoutingDeps {

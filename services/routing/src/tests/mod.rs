@@ -5,4 +5,5 @@ mod crashes;
 mod fake_roles;
 mod fixture;
 mod queue_rules;
+mod setbacks;
 mod takeover;

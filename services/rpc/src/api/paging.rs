@@ -4,31 +4,27 @@
 use super::{ConversationPageStart, Sessions};
 use crate::ApiError;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Timestamp;
 
 /// Conversations in a page: about 500 KiB, read and sent in about 20 ms.
 const CONVERSATIONS_PER_PAGE: u32 = 500;
-/// Paging ends at conversations that were changed more than this after its start. Otherwise it
-/// might never end on a busy system. The value exceeds the clock difference between nodes.
-const PAGING_END_MARGIN: Millis = Millis::from_secs(5);
+/// Paging ends after a million conversations, or it might never end on a busy system. A limit by
+/// time would hide conversations that were changed while the clock was ahead.
+const MAX_LISTED_CONVERSATIONS: usize = 1_000_000;
 
 /// Reads all open conversations of all sites, longest unchanged first. It returns every
 /// conversation that stays open throughout. One that changes in the meantime may appear twice.
 #[derive(Debug)]
 pub struct OpenConversationPager {
     next_page: Option<ConversationPageStart>,
-    last_change_time: Timestamp,
+    listed_count: usize,
     is_complete: bool,
 }
 
 impl OpenConversationPager {
-    pub fn start_paging(now: Timestamp) -> Self {
+    pub fn start_paging() -> Self {
         let first = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
-        Self {
-            next_page: Some(first),
-            last_change_time: now + PAGING_END_MARGIN,
-            is_complete: false,
-        }
+        Self { next_page: Some(first), listed_count: 0, is_complete: false }
     }
 
     /// Returns the next page; `None` after the last. Give each call its own deadline. After a
@@ -42,7 +38,8 @@ impl OpenConversationPager {
             .list_changed_conversation_summaries(None, from, CONVERSATIONS_PER_PAGE)
             .await?;
         self.is_complete = page.next_page.is_none();
-        self.next_page = page.next_page.filter(|next| next.changed_since <= self.last_change_time);
+        self.listed_count += page.summaries.len();
+        self.next_page = page.next_page.filter(|_| self.listed_count < MAX_LISTED_CONVERSATIONS);
         Ok(Some(page.summaries))
     }
 

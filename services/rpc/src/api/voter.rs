@@ -136,6 +136,10 @@ role_calls! {
         async fn read_group_status() -> PresenceGroupStatus
             => CallRoute::from_target(CallTarget::ConnectedProcess);
 
+        /// The clock of the voter's own machine.
+        async fn read_system_time() -> Timestamp
+            => CallRoute::from_target(CallTarget::ConnectedProcess);
+
         /// Changes the group's members. Returns the id of the affected voter.
         async fn change_voters(change: MembershipChange) -> VoterId
             => CallRoute::from_target(CallTarget::ConnectedProcess)

@@ -1,8 +1,10 @@
 //! Keeps this process a member of the cluster: it joins, sends heartbeats, joins again if the group
 //! has removed it, and leaves on shutdown.
 
+use super::voter_clocks::VoterClocks;
 use super::voters::VoterClient;
 use crate::Voter as _;
+use frontdesk_core::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{
     NodeRole, PresenceAction, PresenceRefusal, PresenceReply, RequestId,
@@ -22,6 +24,7 @@ pub(super) struct OwnNode {
     pub(super) node_id: NodeId,
     pub(super) roles: Vec<NodeRole>,
     pub(super) address: Arc<str>,
+    pub(super) delivery_key: Option<DeliveryKey>,
 }
 
 /// Joins and sends heartbeats until the task is aborted. `joined` reports whether the group knows
@@ -29,6 +32,7 @@ pub(super) struct OwnNode {
 pub(super) async fn maintain_membership(
     own_node: OwnNode,
     voters: VoterClient,
+    voter_clocks: VoterClocks,
     joined: watch::Sender<bool>,
 ) {
     let mut heartbeat_timer = interval(HEARTBEAT_INTERVAL);
@@ -39,6 +43,8 @@ pub(super) async fn maintain_membership(
             Ok(true) => drop(joined.send_replace(true)),
             Ok(false) => {
                 joined.send_replace(false);
+                // A member gets work at once, and its machine's clock may be wrong.
+                voter_clocks.set_clock_once().await;
                 match join_cluster(&own_node, &voters).await {
                     Ok(()) => {
                         tracing::info!(node = %own_node.node_id, "joined the cluster");
@@ -65,7 +71,9 @@ pub(super) async fn maintain_membership(
 async fn join_cluster(own_node: &OwnNode, voters: &VoterClient) -> Result<(), ApiError> {
     for role in &own_node.roles {
         let (node, role, address) = (own_node.node_id.clone(), *role, own_node.address.clone());
-        match propose_action(voters, PresenceAction::JoinNode { node, role, address }).await? {
+        let delivery_key = own_node.delivery_key;
+        let join = PresenceAction::JoinNode { node, role, address, delivery_key };
+        match propose_action(voters, join).await? {
             PresenceReply::Refused(refusal @ PresenceRefusal::StaleNode) => {
                 return Err(ApiError::InvalidState(refusal.to_string()));
             }

@@ -7,15 +7,18 @@ mod membership;
 mod process_client;
 mod routed_calls;
 mod view;
+mod voter_clocks;
 mod voters;
 
 pub use channels::ChannelPool;
 pub use process_client::ProcessClient;
 pub(crate) use routed_calls::retry_call;
 pub use view::ClusterView;
+pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
-use crate::PresenceChange;
+use crate::{PresenceChange, SteadyClock};
+use frontdesk_core::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
 use frontdesk_proto::ApiError;
@@ -60,6 +63,7 @@ impl ClusterTasks {
 
 pub struct ClusterClient {
     own_node: OwnNode,
+    clock: Arc<SteadyClock>,
     channels: Arc<ChannelPool>,
     voter_client: VoterClient,
     view: watch::Receiver<Arc<ClusterView>>,
@@ -68,15 +72,24 @@ pub struct ClusterClient {
 }
 
 impl ClusterClient {
-    /// Starts to follow the presence group. A process with roles also joins the cluster.
+    /// Starts to follow the presence group. A process with roles also joins the cluster, and
+    /// follows the voters' clocks.
     pub fn start_client(
         settings: ClusterSettings,
         channels: Arc<ChannelPool>,
     ) -> (Arc<Self>, ClusterTasks) {
+        let voter_clocks = VoterClocks::new(channels.clone(), settings.voter_addresses.clone());
+        let clock = voter_clocks.own_clock();
+        let is_gateway = settings.roles.contains(&NodeRole::Gateway);
+        let delivery_key = is_gateway.then(|| DeliveryKey::from_bytes(rand::random()));
         let voter_pool = Arc::new(VoterPool::new(channels.clone(), settings.voter_addresses));
         let voter_client = VoterClient(VoterTarget::Any(voter_pool.clone()));
-        let own_node =
-            OwnNode { node_id: settings.node, roles: settings.roles, address: settings.address };
+        let own_node = OwnNode {
+            node_id: settings.node,
+            roles: settings.roles,
+            address: settings.address,
+            delivery_key,
+        };
         let (view_sender, view) = watch::channel(Arc::new(ClusterView::default()));
         let (joined_sender, joined) = watch::channel(false);
         let (agent_changes, _) = broadcast::channel(AGENT_CHANGE_CAPACITY);
@@ -91,16 +104,31 @@ impl ClusterClient {
                 membership::maintain_membership(
                     own_node.clone(),
                     voter_client.clone(),
+                    voter_clocks.clone(),
                     joined_sender,
                 ),
             ));
+            tasks.push(tasks::spawn("cluster.clock", voter_clocks.follow_voter_clocks()));
         }
-        let cluster = Self { own_node, channels, voter_client, view, agent_changes, joined };
+        let cluster = Self { own_node, clock, channels, voter_client, view, agent_changes, joined };
         (Arc::new(cluster), ClusterTasks { tasks })
     }
 
     pub fn own_node_id(&self) -> &NodeId {
         &self.own_node.node_id
+    }
+
+    /// The time on which the processes of the cluster agree.
+    pub fn cluster_clock(&self) -> Arc<SteadyClock> {
+        self.clock.clone()
+    }
+
+    /// The key for deliveries to a gateway. `None` if the gateway is not known as a member.
+    pub fn find_delivery_key(&self, gateway: &NodeId) -> Option<DeliveryKey> {
+        if *gateway == self.own_node.node_id {
+            return self.own_node.delivery_key;
+        }
+        self.view.borrow().find_node(gateway)?.delivery_key
     }
 
     pub fn channel_pool(&self) -> &Arc<ChannelPool> {

@@ -10,6 +10,7 @@ use frontdesk_core::shard::{SHARD_COUNT, ShardId};
 use frontdesk_proto::convert::{error_from_rpc_status, trace_context_to_proto};
 use frontdesk_proto::internal::command_service_client::CommandServiceClient;
 use frontdesk_proto::internal::{OwnerReply, OwnerReplyBatch, OwnerRequest, OwnerRequestBatch};
+use frontdesk_telemetry::slow_steps::MessageStep;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -145,11 +146,12 @@ impl OwnerLink {
     }
 
     fn deliver_answers(&mut self, batch: OwnerReplyBatch) {
-        let mut moved_shards = BTreeSet::new();
+        let (mut moved_shards, now) = (BTreeSet::new(), tokio::time::Instant::now());
         for OwnerReply { call_number, reply } in batch.replies {
             let Some((shard, pending)) = self.unanswered_calls.remove(&call_number) else {
                 continue;
             };
+            pending.report_if_slow(MessageStep::OwnerAnswer, shard, now);
             if let Some(pending) = pending.deliver_answer(reply) {
                 self.unanswered_calls.insert(call_number, (shard, pending));
                 moved_shards.insert(shard);

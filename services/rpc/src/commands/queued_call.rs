@@ -1,9 +1,11 @@
 //! A call on its way to an owner, with the channel that returns the answer.
 
+use super::MAX_OWNER_WAIT;
 use crate::ApiError;
 use bytes::Bytes;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::Seq;
+use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::error_from_failure;
@@ -11,6 +13,7 @@ use frontdesk_proto::internal::{
     GatewayAttachReply, GatewayAttachRequest, GatewayDetachRequest, OwnerHint, owner_reply,
     owner_request,
 };
+use frontdesk_telemetry::slow_steps::MessageStep;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
@@ -56,6 +59,14 @@ impl QueuedCall {
             LinkRequest::Command(_, answer) => !answer.is_closed(),
             LinkRequest::Attach(_, answer) => !answer.is_closed(),
             LinkRequest::Detach(_) | LinkRequest::VisitorLeft(_) | LinkRequest::Hint(_) => false,
+        }
+    }
+
+    /// Logs a step that ends now, if a caller has waited long for it.
+    pub(super) fn report_if_slow(&self, step: MessageStep, shard: ShardId, now: Instant) {
+        if matches!(self.request, LinkRequest::Command(..) | LinkRequest::Attach(..)) {
+            let waited = (now + MAX_OWNER_WAIT).saturating_duration_since(self.give_up_at);
+            step.report_if_slow(waited, ("shard", shard.get()));
         }
     }
 

@@ -6,6 +6,7 @@ use crate::ApiError;
 use crate::metrics::{CommandRefusal, count_refused_command};
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::shard::{SHARD_COUNT, ShardId};
+use frontdesk_telemetry::slow_steps::MessageStep;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -158,6 +159,7 @@ impl ShardQueues {
             return None;
         }
         while let Some(expired_call) = queue.waiting_calls.pop_front_if(|p| p.give_up_at <= now) {
+            expired_call.report_if_slow(MessageStep::OwnerLookup, shard, now);
             expired_call.answer_with_error(ApiError::unavailable("the shard got no owner in time"));
         }
         if let Some(until) = queue.pause_until.filter(|until| now < *until) {
@@ -174,6 +176,7 @@ impl ShardQueues {
         while let Some(route) = &route
             && let Some(pending) = queue.waiting_calls.pop_front()
         {
+            pending.report_if_slow(MessageStep::OwnerLookup, shard, now);
             if let Err(
                 CallRefusedByLink::LinkFull(pending) | CallRefusedByLink::LinkClosed(pending),
             ) = route.try_send_call(shard, pending)

@@ -17,8 +17,8 @@ use std::time::{Duration, SystemTime};
 /// Names and addresses in the certificate besides the internal name.
 const LOCAL_HOST_NAMES: [&str; 2] = ["localhost", "127.0.0.1"];
 const VALIDITY: Duration = Duration::from_secs(30 * 24 * 3_600);
-/// Certificates start an hour in the past, because clocks may differ.
-const CLOCK_MARGIN: Duration = Duration::from_secs(3_600);
+/// Certificates start a day in the past, because TLS goes by each machine's own clock.
+const CLOCK_MARGIN: Duration = Duration::from_secs(24 * 3_600);
 /// Certificates that expire within this time are replaced.
 const RENEWAL_MARGIN: Millis = Millis::from_secs(10 * 24 * 3_600);
 

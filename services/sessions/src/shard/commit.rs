@@ -6,6 +6,7 @@ use super::submit::{AppendInFlight, FinishedAppend};
 use super::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS, Shard};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_store::journal::AppendOutcome;
+use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;
 use futures::stream::StreamExt as _;
 use tracing::{debug, error, warn};
@@ -92,6 +93,7 @@ impl Shard {
     fn publish_events_and_answer(&mut self, id: ConversationId, append: PendingAppend) {
         let duration = self.turn_started_at.duration_since(append.submitted_at);
         self.deps.metrics.commit_seconds.record(duration);
+        MessageStep::JournalCommit.report_if_slow(duration, ("conversation", id));
         if duration > self.slow_commit_threshold {
             self.slow_commit_threshold =
                 self.statistics.record_slow_commit(id, duration, self.turn_started_at);

@@ -34,6 +34,7 @@ impl Shard {
             conversation_id: bytes::Bytes::copy_from_slice(id.as_bytes()),
             head_seq: conversation.head_seq().get(),
             public_head_seq: conversation.visible_head_seq(Audience::Public).get(),
+            last_event_at_ms: conversation.last_event_at().as_millis(),
         };
         self.outgoing_batches.add_delivery(gateways, Kind::HeadBeacon(beacon));
     }
@@ -44,8 +45,11 @@ impl Shard {
         }
         let removed_gateways = self.deps.removed_gateways.borrow_and_update().0.clone();
         self.visitor_presence.remove_gateways(&removed_gateways, self.deps.clock.now());
-        self.attached_gateways.retain(|_, gateways| {
+        self.attached_gateways.retain(|id, gateways| {
             gateways.retain(|gateway| !removed_gateways.contains(gateway));
+            if gateways.is_empty() {
+                self.durable_heads.remove(id);
+            }
             !gateways.is_empty()
         });
     }

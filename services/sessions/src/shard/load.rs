@@ -11,6 +11,7 @@ use frontdesk_proto::convert::decode_event;
 use frontdesk_store::journal::{
     DedupKey, Journal, JournalError, Record, RecordPage, RecordPageQuery, Snapshot,
 };
+use frontdesk_telemetry::slow_steps::MessageStep;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -75,11 +76,14 @@ pub(super) async fn load_conversation(
     if !retry_delay.is_zero() {
         tokio::time::sleep(retry_delay).await;
     }
+    let started_at = tokio::time::Instant::now();
     let loaded = tokio::time::timeout(
         JOURNAL_TIMEOUT,
         replay_and_find_unpublished(&*journal, conversation, &appends, last_published),
     )
     .await;
+    let subject = ("conversation", conversation);
+    MessageStep::ConversationLoad.report_if_slow(started_at.elapsed(), subject);
     let too_slow =
         |_| Err(JournalError::Unavailable("the journal did not answer within 5 s".into()));
     let result = loaded.unwrap_or_else(too_slow);

@@ -8,6 +8,7 @@ mod active_conversation;
 mod commit;
 mod head_beacons;
 mod inspect;
+mod journal_loss;
 mod load;
 mod outgoing;
 mod reload;
@@ -107,6 +108,9 @@ pub(crate) struct Shard {
     /// The last published event of conversations whose later events may be durable but not in
     /// memory. This happens after a failed load or a late append.
     unpublished_after: HashMap<ConversationId, Seq>,
+    /// The last durable event of conversations that are being loaded again, or that have left memory
+    /// while gateways follow them.
+    durable_heads: HashMap<ConversationId, Seq>,
     /// Whether the last load failed because the journal could not be read. That is logged once.
     load_failure_logged: bool,
     outgoing_batches: OutgoingBatches,
@@ -156,6 +160,7 @@ impl Shard {
             cursor_saves: FuturesUnordered::new(),
             cursor_failure_logged: false,
             unpublished_after: HashMap::new(),
+            durable_heads: HashMap::new(),
             load_failure_logged: false,
             outgoing_batches: OutgoingBatches::default(),
             remaining_beacons: HashMap::new(),
@@ -259,7 +264,7 @@ impl Shard {
             self.submit_new_events(conversation);
         }
         self.unsubmitted_conversations = changed_conversations;
-        self.outgoing_batches.publish_batches(&*self.deps.bus, &self.deps.metrics);
+        self.outgoing_batches.publish_batches(&self.deps);
         self.statistics.conversations_in_memory.store(self.actors.len(), Relaxed);
         self.statistics.appends_in_flight.store(self.appends_in_flight.len(), Relaxed);
         self.statistics.loads_in_flight.store(self.loads_in_flight.len(), Relaxed);

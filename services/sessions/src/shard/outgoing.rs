@@ -1,27 +1,26 @@
 //! Deliveries of a shard to the gateways. They are collected during a turn and published as one
 //! batch per gateway.
 
-use super::Shard;
 use super::active_conversation::EncodedEvent;
 use super::head_beacons::BEACONS_PER_CHANGE;
 use super::trace_spans;
-use crate::metrics::SessionsMetrics;
+use super::{Shard, ShardDeps};
 use crate::shard_requests::ReadersToDetach;
 use bytes::{BufMut as _, Bytes, BytesMut};
-use frontdesk_bus::{Bus, PublishOutcome};
+use frontdesk_bus::PublishOutcome;
 use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into, participant_to_proto};
 use frontdesk_proto::internal::delivery::Kind;
-use frontdesk_proto::internal::{Delivery, HintDelivery};
+use frontdesk_proto::internal::{Delivery, DeliveryBatch, HintDelivery};
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ReadReceiptPush, ServerFrame, TypingPush};
 use prost::Message as _;
 use uuid::Uuid;
 
-/// The tag of the field `deliveries` of `DeliveryBatch` (field 1, length-delimited). A batch
-/// consists only of such fields, so each delivery can be appended to it separately.
+/// The tag of the field `deliveries` of `DeliveryBatch` (field 1, length-delimited). Protobuf fields
+/// may come in any order, so each delivery can be appended to a batch separately.
 const DELIVERIES_FIELD_TAG: u8 = 1 << 3 | 2;
 
 /// The size of a batch buffer in bytes: enough for several turns of a busy shard.
@@ -58,10 +57,16 @@ impl OutgoingBatches {
         }
     }
 
-    pub(super) fn publish_batches(&mut self, bus: &dyn Bus, metrics: &SessionsMetrics) {
+    pub(super) fn publish_batches(&mut self, deps: &ShardDeps) {
         for (gateway, batch) in self.batches.iter_mut().filter(|(_, batch)| !batch.is_empty()) {
-            if bus.publish_to_gateway(gateway, batch.split().freeze()) != PublishOutcome::Accepted {
-                metrics.lost_publishes.increment(1);
+            let published_at_ms = deps.clock.now().as_millis();
+            DeliveryBatch { deliveries: Vec::new(), published_at_ms }
+                .encode(batch)
+                .expect("a growing buffer always has enough space");
+            if deps.bus.publish_to_gateway(gateway, batch.split().freeze())
+                != PublishOutcome::Accepted
+            {
+                deps.metrics.lost_publishes.increment(1);
             }
         }
     }
@@ -135,6 +140,7 @@ impl Shard {
             gateways.retain(|g| g != gateway);
             if gateways.is_empty() {
                 self.attached_gateways.remove(&id);
+                self.durable_heads.remove(&id);
             }
         }
     }

@@ -58,7 +58,9 @@ impl Shard {
                 ActorState::InMemory(active) if active.last_seq() > last_published => {
                     self.unpublished_after.remove(&id);
                 }
-                ActorState::InMemory(_) => {
+                ActorState::InMemory(active) => {
+                    let head = active.last_seq();
+                    self.remember_durable_head(id, head);
                     self.actors.remove_actor(id);
                     self.deps.metrics.conversations_in_memory.decrement(1.0);
                     self.start_loading(id, VecDeque::new(), UnsettledAppends::default());
@@ -109,6 +111,9 @@ impl Shard {
         };
         let first = appends.front().and_then(|append| append.events.first());
         let last_published = first.map(|e| Seq::new(e.record.seq.get() - 1));
+        if let Some(head) = last_published {
+            self.remember_durable_head(id, head);
+        }
         self.start_loading(
             id,
             waiting_requests,
@@ -199,6 +204,7 @@ impl Shard {
             .actors
             .finish_load(id, Some(Box::new(ActiveConversation::new(state, snapshot_seq))));
         self.deps.metrics.conversations_in_memory.increment(1.0);
+        self.report_lost_events(id);
         self.publish_late_events(id, &unpublished_events);
         let now = self.deps.clock.now();
         let mut is_stored = true;

@@ -27,6 +27,10 @@ impl Shard {
             {
                 Some(key) => self.answer_after_duplicate_check(id, pending_command, reject, key),
                 None => {
+                    // Routing may have found the conversation waiting in the journal.
+                    if matches!(pending_command.envelope.command, Command::Offer { .. }) {
+                        self.schedule_journal_check(id);
+                    }
                     self.deps.metrics.count_answered_command(&Err(reject));
                     drop(pending_command.answer.send(Err(reject.into())));
                 }

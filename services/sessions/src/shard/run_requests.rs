@@ -37,6 +37,9 @@ impl Shard {
             // Sending fails when the caller no longer waits, which is fine here.
             return drop(answer.send(Ok(self.inspect_conversation(id, now))));
         }
+        if let ShardRequest::CheckJournal(_) = request {
+            return self.schedule_journal_check(id);
+        }
         let actor_state = match &request {
             // Being listed must not keep a conversation in memory.
             ShardRequest::ReadSummary { only_in_memory: true, .. } => self.actors.peek_actor(id),
@@ -132,7 +135,9 @@ impl Shard {
                 self.detach_gateway(&gateway, id, scope);
                 return;
             }
-            ShardRequest::Hint { .. } | ShardRequest::Inspect(..) => return,
+            ShardRequest::Hint { .. }
+            | ShardRequest::Inspect(..)
+            | ShardRequest::CheckJournal(_) => return,
         };
         match &mut active.uncommitted {
             Some(uncommitted) => {

@@ -64,6 +64,9 @@ impl Shard {
             |active| active.is_durable(),
         ) {
             if let Some(active) = self.actors.remove_actor(id) {
+                if self.attached_gateways.contains_key(&id) {
+                    self.remember_durable_head(id, active.last_durable_seq());
+                }
                 self.finish_eviction(*active);
             }
         }

@@ -20,6 +20,8 @@ struct RecordedDeliveries {
     events: Vec<(NodeId, ConversationId, u32)>,
     hints: Vec<HintDelivery>,
     beacons: Vec<(NodeId, HeadBeacon)>,
+    /// The last event that was left after each loss.
+    journal_losses: Vec<u32>,
     batch_count: usize,
     premature_events: Vec<String>,
 }
@@ -50,6 +52,10 @@ impl RecordingBus {
         let deliveries = self.deliveries.lock().unwrap();
         let matching = deliveries.beacons.iter().filter(|(to, _)| to == gateway);
         matching.map(|(_, beacon)| (beacon.head_seq, beacon.public_head_seq)).collect()
+    }
+
+    pub(crate) fn published_journal_losses(&self) -> Vec<u32> {
+        self.deliveries.lock().unwrap().journal_losses.clone()
     }
 
     pub(crate) fn published_batch_count(&self) -> usize {
@@ -83,6 +89,7 @@ impl Bus for RecordingBus {
                 }
                 Kind::Hint(hint) => deliveries.hints.push(hint),
                 Kind::HeadBeacon(beacon) => deliveries.beacons.push((gateway.clone(), beacon)),
+                Kind::JournalLoss(loss) => deliveries.journal_losses.push(loss.head_seq),
                 Kind::AgentNotice(_) => unreachable!("shards send no notices to agents"),
             }
         }

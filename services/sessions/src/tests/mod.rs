@@ -5,6 +5,7 @@ mod cluster;
 mod commit;
 mod history_pages;
 mod inspection;
+mod journal_loss;
 mod memory_eviction;
 mod proptests;
 mod refused_appends;

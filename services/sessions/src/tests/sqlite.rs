@@ -32,7 +32,7 @@ async fn start_sessions(
         journal: journal.clone(),
         bus: bus.clone(),
         observers: Vec::new(),
-        clock: Arc::new(SystemClock::default()),
+        clock: Arc::new(SystemClock),
     };
     let owned: Vec<_> = ShardId::all().map(|shard| (shard, Epoch::new(epoch))).collect();
     SessionsService::start(SessionsSettings::default(), &owned, deps).await.unwrap()

@@ -1,7 +1,7 @@
 //! Metrics of the infrastructure: journal, files, bus, certificates and the process itself.
 
 use super::labels::{
-    APPEND_OUTCOME, BUS_MODE, EXPORT_OUTCOME, FILE_OPERATION, PUBLISH_OUTCOME,
+    APPEND_OUTCOME, BUS_MODE, EXPORT_OUTCOME, FILE_OPERATION, MESSAGE_STEP, PUBLISH_OUTCOME,
     REDIS_CONNECTION_SIDE, RELOAD_OUTCOME, SPAN_DROP_REASON,
 };
 use super::{Metric, define_counter, define_gauge, define_histogram};
@@ -61,6 +61,21 @@ pub(super) const METRICS: &[Metric] = &[
     define_counter(
         "frontdesk_bus_messages_unreadable_total",
         "Messages from Redis that could not be decoded.",
+    ),
+    define_counter(
+        "frontdesk_bus_messages_forged_total",
+        "Messages from Redis that were dropped because their MAC was wrong. Any increase means \
+         that somebody else publishes on Frontdesk's channels.",
+    ),
+    define_counter(
+        "frontdesk_slow_steps_total",
+        "Steps of acknowledgements and deliveries that took over a second.",
+    )
+    .with_labels(&[MESSAGE_STEP]),
+    define_gauge(
+        "frontdesk_clock_offset_seconds",
+        "How far this machine's clock is ahead of the time that Frontdesk uses. Negative if it is \
+         behind.",
     ),
     define_gauge(
         "frontdesk_bus_connected",

@@ -118,3 +118,6 @@ pub(super) const SPAN_DROP_REASON: MetricLabel =
     define_metric_label("reason", &["queue_full", "too_many_failures", "too_many_incoming"]);
 
 pub(super) const RELOAD_OUTCOME: MetricLabel = define_metric_label("outcome", &["done", "failed"]);
+
+pub(super) const MESSAGE_STEP: MetricLabel =
+    define_metric_label("step", &crate::slow_steps::MessageStep::NAMES);

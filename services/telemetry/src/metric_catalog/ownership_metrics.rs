@@ -41,6 +41,15 @@ pub(super) const METRICS: &[Metric] = &[
         "Conversations reloaded from the journal because a write had failed.",
     ),
     define_counter(
+        "frontdesk_sessions_events_lost_total",
+        "Acknowledged events that the database no longer has, as after a failover to a replica \
+         that was behind. Counts only losses that the owner has noticed.",
+    ),
+    define_counter(
+        "frontdesk_gateway_readers_restarted_total",
+        "Readers who had received events that the database has lost, and must read again.",
+    ),
+    define_counter(
         "frontdesk_sessions_conflicts_total",
         "Writes refused because the journal already held these or newer events.",
     ),

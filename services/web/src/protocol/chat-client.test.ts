@@ -303,6 +303,19 @@ describe("following conversations", () => {
     expect(cursor).toEqual({ conversationId: "c", seq: 0 });
   });
 
+  it("replays all events when the server loses some during a subscription", async () => {
+    const { server, replayedIds, receivedSeqs } = await createFollowingClient();
+    server.lastSocket.pushFrames(createEventPush(1, 0), createEventPush(2, 1), {
+      error: { code: "ERROR_CODE_INVALID_ARGUMENT", conversationId: "c" },
+    });
+    await runPendingPromises();
+    expect(replayedIds).toEqual(["c"]);
+    const { cursor } = server.lastSocket.takeFrame("subscribe").subscribe;
+    expect(cursor).toEqual({ conversationId: "c", seq: 0 });
+    server.lastSocket.pushFrames(createEventPush(1, 0));
+    expect(receivedSeqs).toEqual([1, 2, 1]);
+  });
+
   it("subscribes to new conversations only with followNewConversations", async () => {
     for (const followUnknown of [true, false]) {
       const { server, receivedSeqs } = await createOnlineClient({}, { followUnknown });

@@ -45,5 +45,6 @@ export class ConversationCursor {
   /** Starts again from the first event, when the server does not know the cursor. */
   resetToStart(): void {
     this.#seq = 0;
+    this.headSeq = 0;
   }
 }

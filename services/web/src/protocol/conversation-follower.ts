@@ -129,7 +129,10 @@ export class ConversationFollower {
   /** Handles an error push. Errors that do not concern a followed conversation are ignored. */
   handleErrorPush(error: ServerError): void {
     const { conversationId } = error;
-    if (conversationId && this.#unresumedConversationIds.delete(conversationId)) {
+    if (!conversationId) return;
+    // The server also ends a running subscription if it has lost events of the conversation.
+    const isCursorRefused = error.code === "ERROR_CODE_INVALID_ARGUMENT";
+    if (this.#unresumedConversationIds.delete(conversationId) || isCursorRefused) {
       this.#handleSubscribeError(conversationId, new RequestError(error));
     }
   }

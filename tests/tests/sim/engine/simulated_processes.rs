@@ -83,7 +83,7 @@ impl SimulatedClusterNode {
         direct_batches: Option<mpsc::Receiver<Bytes>>,
     ) -> Result<Self> {
         let settings = ClusterSettings {
-            node: build_node_id(name, current_time().as_millis())?,
+            node: build_node_id(name, rand::random())?,
             roles: vec![role],
             address: Arc::from(internal_address(name)),
             voter_addresses: VOTER_PROCESSES
@@ -163,13 +163,9 @@ pub(crate) async fn run_voter(services: SimulatedServices, voter_index: usize) -
     };
     let transport = Arc::new(GrpcTransport::new(simulated_network::internal_channels()));
     let disk = VoterDisk::Memory(services.voter_disks[voter_index].clone());
-    let presence = PresenceService::start_with_voter_disk(
-        disk,
-        &settings,
-        transport,
-        Arc::new(SystemClock::default()),
-    )
-    .await?;
+    let presence =
+        PresenceService::start_with_voter_disk(disk, &settings, transport, Arc::new(SystemClock))
+            .await?;
     services.presence_groups.lock()[voter_index] = Some(presence.presence_group().clone());
     let mut is_leading = presence.presence_group().subscribe_leadership();
     tokio::spawn(async move {
@@ -201,7 +197,7 @@ pub(crate) async fn run_sessions_process(
             Arc::new(RemoteConversationObserver::new(cluster.clone(), NodeRole::Queueing)),
             Arc::new(RemoteConversationObserver::new(cluster.clone(), NodeRole::Routing)),
         ],
-        clock: Arc::new(frontdesk_rpc::SystemClock::default()),
+        clock: Arc::new(frontdesk_rpc::SystemClock),
     };
     let settings =
         frontdesk_sessions::SessionsSettings { announce_event_numbers: true, ..Default::default() };

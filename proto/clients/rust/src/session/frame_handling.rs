@@ -191,8 +191,10 @@ impl ClientSession {
             self.event_trackers.remove(&conversation).map_or(0, |reading| reading.last_seen_seq());
         if error.code() == ErrorCode::InvalidArgument && last_seen_seq > 0 {
             let violation = EventOrderViolation::LostByServer { last_seen_seq };
-            let conversation = conversation.clone();
+            let cursor = Cursor { conversation_id: conversation.clone(), seq: 0 };
+            self.event_trackers.insert(conversation.clone(), Default::default());
             self.updates.push_back(SessionUpdate::OrderViolation { conversation, violation });
+            return self.resubscribe(cursor);
         }
         self.updates.push_back(SessionUpdate::SubscriptionRefused { conversation, error });
     }

@@ -1,9 +1,10 @@
 //! Tests with servers that crash, freeze or start late.
 
-use super::{TestGateway, connect_bus, parse_gateway_id};
+use super::{TestGateway, connect_bus, connect_bus_with_key, parse_gateway_id};
 use crate::testing::RedisServer;
 use crate::{Bus, PublishOutcome, SubscriptionItem};
 use bytes::Bytes;
+use frontdesk_core::delivery_key::DeliveryKey;
 use std::time::{Duration, Instant};
 
 /// Checks that the gateway receives `Lagged` and then new batches.
@@ -24,6 +25,23 @@ async fn bus_recovers_after_server_restart() {
     gateway.publish_until_outcome(&bus, "lost", PublishOutcome::BusUnavailable).await;
     server.restart();
     check_delivery_recovers(&bus, &mut gateway).await;
+}
+
+#[tokio::test]
+async fn messages_without_the_gateways_key_are_dropped() {
+    let server = RedisServer::start();
+    let bus = connect_bus(&server.settings());
+    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let forger = connect_bus_with_key(&server.settings(), DeliveryKey::from_bytes([2; 32]));
+    gateway.publish_until_outcome(&forger, "forged", PublishOutcome::Accepted).await;
+    // When the forger's own probe has returned, Redis has passed on its earlier message.
+    TestGateway::subscribe_until_live(&forger, "g2").await;
+    gateway.publish_until_outcome(&bus, "real", PublishOutcome::Accepted).await;
+    loop {
+        if let SubscriptionItem::Batch(batch) = gateway.receive_next().await {
+            break assert_eq!(batch, "real");
+        }
+    }
 }
 
 #[tokio::test]

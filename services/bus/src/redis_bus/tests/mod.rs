@@ -8,7 +8,9 @@ mod tls;
 use super::{RedisBus, RedisSettings};
 use crate::{Bus, PublishOutcome, Subscription, SubscriptionItem};
 use bytes::Bytes;
+use frontdesk_core::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// A wait that takes this long has failed.
@@ -19,7 +21,11 @@ fn parse_gateway_id(name: &str) -> NodeId {
 }
 
 fn connect_bus(settings: &RedisSettings) -> RedisBus {
-    RedisBus::connect_in_background(settings).unwrap()
+    connect_bus_with_key(settings, DeliveryKey::from_bytes([1; 32]))
+}
+
+fn connect_bus_with_key(settings: &RedisSettings, key: DeliveryKey) -> RedisBus {
+    RedisBus::connect_in_background(settings, Arc::new(move |_| Some(key))).unwrap()
 }
 
 async fn within_test_deadline<T>(expected: &str, work: impl Future<Output = T>) -> T {

@@ -2,6 +2,7 @@
 
 mod alarm_proptests;
 mod alarms;
+mod clock_jumps;
 mod erase;
 mod guests;
 mod lifecycle;

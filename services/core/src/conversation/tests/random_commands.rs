@@ -109,7 +109,12 @@ fn any_unserved_command() -> impl Strategy<Value = Command> {
 
 pub(super) type RandomCommand = (Origin, Command, u64);
 
-/// Commands whose times jump back and forth by up to a minute.
+/// Commands within about a minute. Their times jump back and forth, within `CLOCK_TOLERANCE`.
 pub(super) fn any_command_sequence() -> impl Strategy<Value = Vec<RandomCommand>> {
-    prop::collection::vec((any_origin(), any_command(), 0..60u64), 0..120)
+    prop::collection::vec((any_origin(), any_command(), 0..=10u64), 0..120).prop_map(
+        |mut commands| {
+            commands.iter_mut().zip(0..).for_each(|((_, _, time), index)| *time += index / 2);
+            commands
+        },
+    )
 }

@@ -20,6 +20,7 @@ fn connected_agent_is_away_until_status_is_set() {
             node: gateway_id("gw", 1),
             role: NodeRole::Gateway,
             address: "".into(),
+            delivery_key: None,
         },
     );
     log.connect_agent(0, 3, 0);
@@ -73,6 +74,7 @@ fn new_gateway_incarnation_drops_old_connections() {
         node: gateway_id("gw", 2),
         role: NodeRole::Gateway,
         address: "".into(),
+        delivery_key: None,
     };
     let joined = log.apply_action(7, join);
     assert_eq!(joined.changed_agents.len(), 1);
@@ -197,6 +199,7 @@ fn shard_epoch_is_its_assignment_index() {
             node: node.clone(),
             role: NodeRole::Sessions,
             address: "".into(),
+            delivery_key: None,
         },
     );
     let shards = crate::shard::ShardId::all().collect();
@@ -210,9 +213,21 @@ fn shard_epoch_is_its_assignment_index() {
 }
 
 #[test]
-fn time_never_runs_backwards() {
+fn slightly_earlier_command_counts_as_the_latest_time() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     log.status(1_000, AgentStatus::Busy);
     log.status(10, AgentStatus::Online);
     assert_eq!((log.agent_view().status_since, log.state.latest_time()), (at(1_000), at(1_000)));
+}
+
+#[test]
+fn offers_and_timeouts_continue_after_the_clock_was_ahead() {
+    const AHEAD: u64 = 2 * 3_600_000;
+    let mut log = PresenceLogFixture::with_online_agent(3);
+    log.reserve_slots(AHEAD, 0, 1, AHEAD + 20_000);
+    assert!(matches!(log.reserve_slots(10_000, 1, 1, 50_000), PresenceReply::Agent(_)));
+    assert_eq!(log.state.next_deadline(), Some(at(30_000)), "20 s were left");
+    log.disconnect_agent(11_000, 0);
+    log.expire_agents(41_000);
+    assert_eq!((log.agent_view().status, log.agent_view().used_slots), (AgentStatus::Offline, 0));
 }

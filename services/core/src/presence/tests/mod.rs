@@ -70,6 +70,7 @@ impl PresenceLogFixture {
                 node: gateway_id("gw", 1),
                 role: NodeRole::Gateway,
                 address: "".into(),
+                delivery_key: None,
             },
         );
         log.connect_agent(0, capacity, 0);

@@ -12,7 +12,10 @@ fn node_id(n: u64) -> NodeId {
 
 fn join_sessions_node(log: &mut PresenceLogFixture, n: u64) {
     let role = NodeRole::Sessions;
-    log.apply_action(0, PresenceAction::JoinNode { node: node_id(n), role, address: "".into() });
+    log.apply_action(
+        0,
+        PresenceAction::JoinNode { node: node_id(n), role, address: "".into(), delivery_key: None },
+    );
 }
 
 /// Applies the plan. Returns the number of its steps.

@@ -65,7 +65,7 @@ fn any_reservation_action() -> impl Strategy<Value = PresenceAction> {
 
 fn any_action() -> impl Strategy<Value = PresenceAction> {
     prop_oneof![
-        2 => any_gateway().prop_map(|node| PresenceAction::JoinNode { node, role: NodeRole::Gateway, address: "".into() }),
+        2 => any_gateway().prop_map(|node| PresenceAction::JoinNode { node, role: NodeRole::Gateway, address: "".into(), delivery_key: None }),
         1 => any_gateway().prop_map(|node| PresenceAction::RemoveNode { node }),
         1 => Just(PresenceAction::Expire),
         5 => any_connection_action(),
@@ -78,16 +78,18 @@ fn any_action() -> impl Strategy<Value = PresenceAction> {
     ]
 }
 
-/// Commands whose clock mostly advances and sometimes jumps back. A few repeat an earlier request
-/// id.
+/// Commands whose clock mostly advances and sometimes jumps, by seconds or by hours. A few repeat
+/// an earlier request id.
 fn any_log() -> impl Strategy<Value = Vec<PresenceCommand>> {
-    let step = (any_action(), prop_oneof![5 => 0..4_000i64, 1 => -9_000..60_000i64], 0..10u8);
+    let pause = prop_oneof![20 => 0..4_000i64, 4 => -9_000..60_000i64];
+    let clock_error = prop_oneof![30 => Just(0), 1 => 0..9_000_000u64];
+    let step = (any_action(), (pause, clock_error), 0..10u8);
     prop::collection::vec(step, 1..150).prop_map(|steps| {
         let mut now = 0i64;
         let mut log: Vec<PresenceCommand> = Vec::new();
-        for (n, (action, step, repeat)) in steps.into_iter().enumerate() {
+        for (n, (action, (step, clock_error), repeat)) in steps.into_iter().enumerate() {
             now = (now + step).max(0);
-            let now = at(now.unsigned_abs());
+            let now = at(now.unsigned_abs() + clock_error);
             let again = log.len().checked_sub(3).filter(|_| repeat == 0);
             log.push(match again {
                 Some(earlier) => PresenceCommand { proposed_at: now, ..log[earlier].clone() },
@@ -116,6 +118,7 @@ fn check_transition(before: &AgentViews, applied: &AppliedPresenceCommand, state
     for (key, view) in &after {
         let sum: u32 = view.reservations.iter().map(|r| r.weight).sum();
         assert_eq!(view.used_slots, sum);
+        assert!(view.status_since.max(view.idle_since).max(view.last_assigned_at) <= now);
         let load_before = before.get(key).map_or(0, |v| v.used_slots);
         assert!(
             view.used_slots <= view.profile.capacity.max(load_before),
@@ -154,8 +157,10 @@ proptest! {
         let mut state = PresenceState::default();
         for (index, command) in log.into_iter().enumerate() {
             let before = agent_views(&state);
+            let proposed_at = command.proposed_at;
             let applied = state.apply_command(index as u64, command);
             check_transition(&before, &applied, &state);
+            prop_assert!(!state.latest_time().is_far_ahead_of(proposed_at));
         }
     }
 

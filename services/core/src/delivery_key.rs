@@ -1,0 +1,27 @@
+//! The secret with which processes authenticate their deliveries to one gateway. It must never
+//! appear in a log or pass through Redis.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// A gateway draws its key at its start. The presence group passes it to the other processes.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct DeliveryKey([u8; 32]);
+
+impl DeliveryKey {
+    /// The bytes must come from a cryptographic random generator.
+    pub const fn from_bytes(bytes: [u8; 32]) -> Self {
+        Self(bytes)
+    }
+
+    pub const fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl fmt::Debug for DeliveryKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DeliveryKey(hidden)")
+    }
+}

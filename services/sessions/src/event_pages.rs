@@ -1,0 +1,69 @@
+//! Reads pages of a conversation's events from the journal. Notices when the reader or the shard's
+//! memory is ahead of the journal, which then has lost events.
+
+use crate::erasure::remove_content_from_page;
+use crate::service::{
+    MAX_PAGE_BYTES, SessionsService, journal_error_to_api_error, with_journal_timeout,
+};
+use crate::shard::reader_audience;
+use crate::shard_requests::ShardRequest;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::Audience;
+use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
+use frontdesk_store::journal::{Record, RecordPageQuery};
+
+impl SessionsService {
+    pub(crate) async fn read_checked_event_page(
+        &self,
+        query: EventPageQuery,
+    ) -> Result<EventPage, ApiError> {
+        let audience = reader_audience(query.principal.as_ref());
+        let summary = self.read_summary(query.conversation, query.principal, false).await?;
+        let durable_head = match audience {
+            Audience::Public => summary.public_head_seq,
+            Audience::Internal => summary.head_seq,
+        };
+        let read = RecordPageQuery {
+            conversation: query.conversation,
+            audience,
+            exclusive_start: query.exclusive_start,
+            limit: query.limit,
+            max_bytes: MAX_PAGE_BYTES,
+            backwards: query.backwards,
+        };
+        let mut page = with_journal_timeout(self.journal.read_record_page(read.clone())).await?;
+        if !query.backwards && !page.has_more {
+            let last_read = page.records.last().map_or(query.exclusive_start, |record| record.seq);
+            if last_read < durable_head {
+                self.post_request(ShardRequest::CheckJournal(query.conversation));
+            } else if page.records.is_empty() && last_read > durable_head {
+                self.check_cursor_exists(read).await?;
+            }
+        }
+        if summary.erased {
+            remove_content_from_page(&mut page).map_err(journal_error_to_api_error)?;
+        }
+        let events = page.records.into_iter().map(|r| record_to_page_event(r, audience)).collect();
+        Ok(EventPage { events, has_more: page.has_more })
+    }
+
+    /// Asks the journal, because a reader may have received an event before this owner knew that it
+    /// was stored.
+    async fn check_cursor_exists(&self, read: RecordPageQuery) -> Result<(), ApiError> {
+        let last =
+            RecordPageQuery { exclusive_start: Seq::ZERO, limit: 1, backwards: true, ..read };
+        let page = with_journal_timeout(self.journal.read_record_page(last)).await?;
+        if page.records.last().is_some_and(|last| last.seq >= read.exclusive_start) {
+            return Ok(());
+        }
+        Err(ApiError::InvalidArgument("the cursor is beyond the last event".into()))
+    }
+}
+
+fn record_to_page_event(record: Record, audience: Audience) -> EventPageEntry {
+    let previous_seq = match audience {
+        Audience::Public => record.previous_public_seq,
+        Audience::Internal => Seq::new(record.seq.get() - 1),
+    };
+    EventPageEntry { seq: record.seq, previous_seq, encoded_event: record.payload }
+}

@@ -1,0 +1,50 @@
+//! Notices that the journal has lost acknowledged events, as after a failover of the database to a
+//! replica that was behind. The journal is then the truth, and readers must start again.
+
+use super::Shard;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_proto::internal::JournalLoss;
+use frontdesk_proto::internal::delivery::Kind;
+use frontdesk_telemetry::LogLimit;
+
+static LOSS_LOG_LIMIT: LogLimit = LogLimit::new();
+
+impl Shard {
+    /// Loads a conversation again at the next sweep, because memory may be ahead of the journal.
+    pub(super) fn schedule_journal_check(&mut self, id: ConversationId) {
+        if let Some(active) = self.actors.get(id) {
+            self.mark_unpublished(id, active.last_seq());
+        }
+    }
+
+    /// Remembers the last durable event of a conversation that leaves memory.
+    pub(super) fn remember_durable_head(&mut self, id: ConversationId, head: Seq) {
+        self.durable_heads.insert(id, head);
+    }
+
+    /// Compares a conversation that was loaded with its state when it left memory. Must run before
+    /// new events are published.
+    pub(super) fn report_lost_events(&mut self, id: ConversationId) {
+        let Some(durable_head) = self.durable_heads.remove(&id) else { return };
+        let head = self.actors.get(id).map_or(Seq::ZERO, |active| active.last_seq());
+        if head >= durable_head {
+            return;
+        }
+        let lost_events = durable_head.get() - head.get();
+        self.deps.metrics.lost_events.increment(lost_events.into());
+        if let Some(skipped_lines) = LOSS_LOG_LIMIT.admit_line() {
+            tracing::error!(
+                event = "sessions.events_lost",
+                conversation = %id,
+                lost_events,
+                skipped_lines,
+                "the database has lost acknowledged events, readers start again without them"
+            );
+        }
+        if let Some(gateways) = self.attached_gateways.get(&id) {
+            let conversation_id = bytes::Bytes::copy_from_slice(id.as_bytes());
+            let loss = JournalLoss { conversation_id, head_seq: head.get() };
+            self.outgoing_batches.add_delivery(gateways, Kind::JournalLoss(loss));
+        }
+    }
+}

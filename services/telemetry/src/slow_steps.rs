@@ -1,0 +1,71 @@
+//! Logs the steps of a message that take over a second, so that a pause in a chat explains itself.
+//! A step that is fast costs one comparison.
+
+use crate::LogLimit;
+use std::fmt::Display;
+use std::time::Duration;
+
+const SLOW_STEP: Duration = Duration::from_secs(1);
+
+/// A step between a client's message and its acknowledgement or delivery.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MessageStep {
+    /// From the gateway's receipt to its answer. Contains the next four steps.
+    Acknowledgement,
+    /// Until the owner in another process has answered. Contains the next three steps.
+    OwnerAnswer,
+    /// Until the shard has an owner that can be reached.
+    OwnerLookup,
+    ConversationLoad,
+    JournalCommit,
+    /// From the owner's publish to the gateway.
+    BusTransit,
+    /// From an event that the bus has lost until the gateway notices the gap.
+    LostDelivery,
+    /// A gateway reads events that a client has missed.
+    HistoryRead,
+    /// The client's socket accepts no more bytes.
+    ClientSocket,
+}
+
+static LOG_LIMITS: [LogLimit; MessageStep::NAMES.len()] =
+    [const { LogLimit::new() }; MessageStep::NAMES.len()];
+
+impl MessageStep {
+    /// In the order of the variants.
+    pub(crate) const NAMES: [&str; 9] = [
+        "acknowledgement",
+        "owner_answer",
+        "owner_lookup",
+        "conversation_load",
+        "journal_commit",
+        "bus_transit",
+        "lost_delivery",
+        "history_read",
+        "client_socket",
+    ];
+
+    /// `subject` is the kind and the id of what has waited, such as `("shard", 7)`.
+    #[inline]
+    pub fn report_if_slow(self, duration: Duration, subject: (&str, impl Display)) {
+        if duration > SLOW_STEP {
+            self.report_slow_step(duration, subject.0, &subject.1);
+        }
+    }
+
+    #[cold]
+    fn report_slow_step(self, duration: Duration, kind: &str, id: &dyn Display) {
+        let step = Self::NAMES[self as usize];
+        ::metrics::counter!("frontdesk_slow_steps_total", "step" => step).increment(1);
+        if let Some(skipped_lines) = LOG_LIMITS[self as usize].admit_line() {
+            tracing::warn!(
+                event = "message.slow_step",
+                step,
+                millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX),
+                subject = %format_args!("{kind} {id}"),
+                skipped_lines,
+                "a step took over a second, people have waited for messages"
+            );
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Tests a server whose machine's clock is wrong for a while.
+
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::AgentStatus;
+use frontdesk_tests::fake_clock::FakeClock;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::TestConnection;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// The process reads the fake clock's file again after a second.
+const CLOCK_CHANGE_DELAY: Duration = Duration::from_millis(2_100);
+
+async fn connect_online_agent(server: &TestServer) -> TestConnection {
+    let account = server.agent_account(0);
+    let mut agent = TestConnection::connect_staff(server, Transport::WebSocketJson, &account).await;
+    agent.set_status(AgentStatus::Online).await;
+    agent
+}
+
+async fn start_conversation(server: &TestServer) -> (TestConnection, String) {
+    let mut visitor = TestConnection::connect_visitor(server, Transport::WebSocketProtobuf).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
+    (visitor, id)
+}
+
+/// Sends a message, which must get the right time.
+async fn check_message_time(sender: &mut TestConnection, conversation: &str) {
+    let stored_at = sender
+        .send_message(conversation, "What time is it?")
+        .await
+        .at
+        .expect("the message has no time");
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    let error = now.abs_diff(stored_at.seconds.unsigned_abs());
+    assert!(error < 600, "the message's time is wrong by {error} s");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn server_recovers_from_a_run_with_a_clock_that_was_ahead() {
+    let clock = FakeClock::with_error(2);
+    let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
+    let mut agent = connect_online_agent(&server).await;
+    let (_visitor, offered_id) = start_conversation(&server).await;
+    agent.wait_for_offer(&offered_id).await;
+    server.kill();
+    clock.set_error(0);
+    server.start_again().await;
+
+    let mut agent = connect_online_agent(&server).await;
+    let (_visitor, new_id) = start_conversation(&server).await;
+    agent.wait_for_offer_and_accept(&new_id).await;
+    agent.wait_for_offer_and_accept(&offered_id).await;
+    check_message_time(&mut agent, &offered_id).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn short_jump_of_the_clock_changes_nothing() {
+    let clock = FakeClock::with_error(0);
+    let options = ServerOptions::default().with_clock(&clock);
+    let server = options.expect_log_event("clock.system_time_ignored").start_server().await;
+    clock.set_error(2);
+    tokio::time::sleep(CLOCK_CHANGE_DELAY).await;
+    let mut agent = connect_online_agent(&server).await;
+    clock.set_error(0);
+    tokio::time::sleep(CLOCK_CHANGE_DELAY).await;
+    let (_visitor, id) = start_conversation(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    check_message_time(&mut agent, &id).await;
+}
