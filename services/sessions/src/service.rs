@@ -16,7 +16,7 @@ use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::trace_context::TraceContext;
