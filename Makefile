@@ -8,7 +8,7 @@ PAGES := $(WEB)/node_modules/.pages
 PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts proto/frontdesk/v1 -type f 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(WEB)/*.yaml $(WEB)/*.ts $(WEB)/*.js $(WEB)/*.mjs)
 
-.PHONY: help run build pages deny verify fix test fuzz soak shift bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test fuzz soak shift attack bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z]+):.*## /  \1\t/' | expand -t 12
@@ -58,6 +58,10 @@ soak: ## Simulate thousands of clusters: make soak SEEDS=200 FIRST_SEED=1
 shift: pages ## Sign in 2,000 agents while 20,000 conversations wait, and kill the Raft leader.
 	cargo build --release --locked -p frontdesk-node
 	cargo run --release --locked -p frontdesk-tests --example shift -- $(ARGS)
+
+attack: pages ## Attack a local server, a minute each: make attack ARGS="--seconds 10 --cluster bombs"
+	cargo build --release --locked -p frontdesk-node
+	ulimit -n $$(ulimit -Hn) && cargo run --release --locked -p frontdesk-tests --example attack -- $(ARGS)
 
 bench: pages ## Measure the CPU time per message, the latency and the memory per connection.
 	loadtest/bench.sh

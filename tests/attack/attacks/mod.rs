@@ -1,0 +1,68 @@
+//! All attacks. Each comes from one network, and uses only what a client can send.
+
+mod bombs;
+mod chats;
+mod every_request;
+mod files;
+mod queries;
+mod readers;
+mod request_generator;
+mod sign_ins;
+mod sockets;
+mod texts;
+
+use crate::suite::{Attack, AttackProof};
+
+macro_rules! attack {
+    ($name:literal, $run:path, accepted: $accepted:literal, refused: $refused:literal) => {
+        Attack {
+            name: $name,
+            run: |attacker| Box::pin($run(attacker)),
+            proof: AttackProof { accepted: $accepted, refused: $refused },
+            restarts_queueing: false,
+        }
+    };
+}
+
+static ATTACKS: &[Attack] = &[
+    attack!("stalled-downloads", files::stall_downloads, accepted: 1, refused: 100),
+    attack!("stalled-transcripts", files::stall_transcripts, accepted: 1, refused: 100),
+    attack!("slow-uploads", files::upload_slowly, accepted: 1, refused: 1),
+    attack!("upload-flood", files::flood_with_uploads, accepted: 1, refused: 1),
+    attack!("half-bodies", sockets::send_half_bodies, accepted: 100, refused: 0),
+    attack!("stream-resets", sockets::open_and_reset_streams, accepted: 100, refused: 0),
+    attack!("chat-flood", chats::flood_with_chats, accepted: 5, refused: 1),
+    attack!("open-chat-race", chats::race_for_open_chats, accepted: 3, refused: 25),
+    attack!("rotating-ipv6", chats::rotate_ipv6_addresses, accepted: 5, refused: 1),
+    attack!("message-flood", chats::flood_with_messages, accepted: 100, refused: 0),
+    attack!("invented-accounts", sign_ins::invent_accounts, accepted: 1, refused: 100),
+    attack!("account-lockout", sign_ins::lock_out_colleagues, accepted: 20, refused: 4),
+    attack!("costly-text", texts::start_with_costly_text, accepted: 5, refused: 0),
+    attack!("control-characters", texts::send_control_characters, accepted: 0, refused: 40),
+    attack!("statistics-flood", queries::flood_with_statistics, accepted: 1, refused: 1),
+    attack!("slow-readers", readers::read_slowly, accepted: 50, refused: 0),
+    attack!("subscriptions", readers::subscribe_by_the_thousand, accepted: 10, refused: 1_000),
+    attack!("old-cursors", readers::reconnect_with_old_cursors, accepted: 10, refused: 0),
+    attack!("transcript-flood", readers::flood_with_transcripts, accepted: 2, refused: 0),
+    attack!("bombs", bombs::send_bombs, accepted: 1, refused: 7),
+    attack!("long-lines", every_request::send_long_lines, accepted: 10, refused: 200),
+    attack!("random-requests", every_request::send_random_requests, accepted: 20, refused: 20),
+    Attack {
+        restarts_queueing: true,
+        ..attack!("large-attributes", texts::start_with_large_attributes, accepted: 5, refused: 1)
+    },
+];
+
+/// All attacks if there are no names.
+pub(crate) fn select_attacks(names: &[String]) -> Result<Vec<&'static Attack>, String> {
+    if names.is_empty() {
+        return Ok(ATTACKS.iter().collect());
+    }
+    let find_attack = |name: &String| {
+        ATTACKS.iter().find(|attack| attack.name == name).ok_or_else(|| {
+            let known_names: Vec<_> = ATTACKS.iter().map(|attack| attack.name).collect();
+            format!("there is no attack {name}; choose from: {}", known_names.join(" "))
+        })
+    };
+    names.iter().map(find_attack).collect()
+}

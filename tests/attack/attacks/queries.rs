@@ -1,0 +1,26 @@
+//! An attack with a stolen supervisor account. It aims at the readers of the database.
+
+use crate::clients::{Refusal, grpc_message};
+use crate::suite::{Attacker, Pace};
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
+use frontdesk_proto::v1::GetStatisticsRequest;
+use prost::Message as _;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+/// Asks for the most detailed statistics of the last day, many times at once.
+pub(super) async fn flood_with_statistics(attacker: &Attacker) -> Result<(), Refusal> {
+    let client = &attacker.client;
+    let token = client.sign_in(&attacker.site.stolen_supervisor).await?;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(Refusal::other)?;
+    let query = GetStatisticsRequest {
+        from: Some(ProtoTimestamp { seconds: now.as_secs() as i64 - 24 * 3_600, nanos: 0 }),
+        group_by: ["queue", "agent", "tag", "hour"].map(str::to_owned).into(),
+        business_hours: true,
+        ..GetStatisticsRequest::default()
+    };
+    let ask = async |_| {
+        let request = client.build_grpc_request("AdminService/GetStatistics", &token);
+        client.call(request, grpc_message(&query.encode_to_vec())).await.map(drop)
+    };
+    attacker.repeat(Pace { at_once: 100, per_second: 500 }, ask).await
+}

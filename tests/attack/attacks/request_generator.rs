@@ -1,0 +1,213 @@
+//! Makes requests from the protocol's schema, so that a new request or field is attacked without a
+//! change here. The requests name only the attacker's own chat, queue and accounts.
+
+use crate::suite::{ATTACKER_CHANNEL, ATTACKER_QUEUE};
+use frontdesk_tests::test_connection::new_uuid;
+use prost::Message as _;
+use prost::encoding::{bytes, string, uint64};
+use prost_types::field_descriptor_proto::Type;
+use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorSet};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
+use std::collections::HashMap;
+use std::fmt;
+use std::sync::LazyLock;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+const PACKAGE: &str = "frontdesk.v1";
+const ODD_TEXTS: [&str; 7] = ["", "a", "\0", "ΣΣ\u{202e}İ", "'; --", "%_*\\", "👨‍👩‍👧\r\n"];
+const ODD_NUMBERS: [u64; 4] = [0, 200, i32::MAX as u64, u64::MAX];
+
+/// A request of the live protocol, or a call of gRPC.
+pub(super) enum SchemaRequest {
+    /// A field of `ClientFrame`.
+    Live(FieldDescriptorProto),
+    Call {
+        method: String,
+        input_type: String,
+    },
+}
+
+impl fmt::Display for SchemaRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Live(field) => f.write_str(field.name()),
+            Self::Call { method, .. } => f.write_str(method),
+        }
+    }
+}
+
+struct ProtocolSchema {
+    messages: HashMap<String, DescriptorProto>,
+    requests: Vec<SchemaRequest>,
+}
+
+static SCHEMA: LazyLock<ProtocolSchema> = LazyLock::new(|| {
+    let files = FileDescriptorSet::decode(frontdesk_proto::FILE_DESCRIPTOR_SET);
+    let (mut messages, mut requests) = (HashMap::new(), Vec::new());
+    for file in files.expect("invalid schema").file {
+        for message in &file.message_type {
+            let name = format!(".{}.{}", file.package(), message.name());
+            let entries = message.nested_type.iter();
+            messages
+                .extend(entries.map(|entry| (format!("{name}.{}", entry.name()), entry.clone())));
+            messages.insert(name, message.clone());
+        }
+        for service in file.service.iter().filter(|_| file.package() == PACKAGE) {
+            let calls = service.method.iter().filter(|method| !method.client_streaming());
+            requests.extend(calls.map(|method| SchemaRequest::Call {
+                method: format!("{}/{}", service.name(), method.name()),
+                input_type: method.input_type().to_owned(),
+            }));
+        }
+    }
+    let fields = messages[&format!(".{PACKAGE}.ClientFrame")].field.iter();
+    requests.extend(fields.filter(|f| f.oneof_index.is_some()).cloned().map(SchemaRequest::Live));
+    ProtocolSchema { messages, requests }
+});
+
+pub(super) fn all_requests() -> &'static [SchemaRequest] {
+    &SCHEMA.requests
+}
+
+/// Text fields are numbered in the order in which a request contains them.
+struct LongLine {
+    texts_before: usize,
+    text: String,
+}
+
+pub(super) struct RequestGenerator {
+    random: StdRng,
+    chat: String,
+    /// The attacker's own people: a visitor first, then staff.
+    people: Vec<String>,
+    long_line: Option<LongLine>,
+    /// The share of fields that are left out or get an odd value.
+    odd_share: f64,
+}
+
+impl RequestGenerator {
+    pub(super) fn new(seed: usize, chat: &str, people: Vec<String>) -> Self {
+        let random = StdRng::seed_from_u64(seed as u64);
+        Self { random, chat: chat.to_owned(), people, long_line: None, odd_share: 0.0 }
+    }
+
+    /// Mostly sensible values, and some odd ones.
+    pub(super) fn encode_random(&mut self, request: &SchemaRequest) -> Vec<u8> {
+        self.odd_share = 0.1;
+        self.encode_request(request)
+    }
+
+    /// One request for each text field, with the line in that field and sensible other values.
+    pub(super) fn encode_with_line(&mut self, request: &SchemaRequest, line: &str) -> Vec<Vec<u8>> {
+        self.odd_share = 0.0;
+        (0..)
+            .map_while(|texts_before| {
+                self.long_line = Some(LongLine { texts_before, text: line.to_owned() });
+                let encoded = self.encode_request(request);
+                self.long_line.take().is_none().then_some(encoded)
+            })
+            .collect()
+    }
+
+    fn encode_request(&mut self, request: &SchemaRequest) -> Vec<u8> {
+        match request {
+            SchemaRequest::Live(field) => {
+                let mut frame = Vec::new();
+                self.encode_field(field, &mut frame);
+                frame
+            }
+            SchemaRequest::Call { input_type, .. } => self.encode_message(input_type),
+        }
+    }
+
+    fn encode_message(&mut self, type_name: &str) -> Vec<u8> {
+        let mut encoded = Vec::new();
+        // A start with a known id is a repetition, and the server would not look at the rest.
+        let is_start = type_name.ends_with(".StartConversation");
+        let own_chat = is_start.then(|| std::mem::replace(&mut self.chat, new_uuid()));
+        for field in &SCHEMA.messages[type_name].field {
+            // Of the alternatives, the last one on the wire counts. A sensible file id or earlier
+            // message is unknown here, and would make nearly every message fail.
+            let is_optional = field.oneof_index.is_some()
+                || ["attachment_ids", "previous_client_msg_id"].contains(&field.name());
+            let is_present = match (is_optional, &mut self.long_line) {
+                (false, _) => !self.is_odd(),
+                (true, None) => self.random.random_bool(self.odd_share * 3.0),
+                (true, Some(LongLine { texts_before: 0, .. })) => true,
+                (true, Some(line)) => {
+                    line.texts_before -= 1;
+                    false
+                }
+            };
+            if is_present {
+                self.encode_field(field, &mut encoded);
+            }
+        }
+        if let Some(own_chat) = own_chat {
+            self.chat = own_chat;
+        }
+        encoded
+    }
+
+    fn encode_field(&mut self, field: &FieldDescriptorProto, encoded: &mut Vec<u8>) {
+        let tag = field.number() as u32;
+        match field.r#type() {
+            Type::Message => bytes::encode(tag, &self.encode_message(field.type_name()), encoded),
+            Type::String | Type::Bytes => string::encode(tag, &self.choose_text(field), encoded),
+            // Requests have no numbers of fixed width.
+            _ => uint64::encode(tag, &self.choose_number(field), encoded),
+        }
+    }
+
+    fn is_odd(&mut self) -> bool {
+        self.random.random_bool(self.odd_share)
+    }
+
+    /// Counts a text field, and returns the line if it is this field's turn.
+    fn take_long_line(&mut self) -> Option<String> {
+        let line = self.long_line.as_mut()?;
+        if line.texts_before > 0 {
+            line.texts_before -= 1;
+            return None;
+        }
+        self.long_line.take().map(|line| line.text)
+    }
+
+    fn choose_text(&mut self, field: &FieldDescriptorProto) -> String {
+        if let Some(line) = self.take_long_line() {
+            return line;
+        }
+        match field.name() {
+            // Never odd, because an empty one would lead to the bystanders' agents.
+            "channel" => ATTACKER_CHANNEL.into(),
+            "queue" => ATTACKER_QUEUE.into(),
+            _ if self.is_odd() => ODD_TEXTS.choose(&mut self.random).copied().unwrap_or("").into(),
+            "conversation_id" => self.chat.clone(),
+            "client_msg_id" | "offer_id" | "attachment_ids" => new_uuid(),
+            "visitor" => self.people[0].clone(),
+            "agent_id" | "mention_agent_ids" => {
+                self.people[1..].choose(&mut self.random).cloned().unwrap_or_default()
+            }
+            "email" => "nobody@attack.example".into(),
+            "phone" => "+49 30 1234".into(),
+            "page" => "https://shop.example/".into(),
+            "language" => "en".into(),
+            "time_zone" => "Europe/Berlin".into(),
+            "group_by" => "hour".into(),
+            "token" | "page_token" | "consent_version" => String::new(),
+            _ => "text".into(),
+        }
+    }
+
+    fn choose_number(&mut self, field: &FieldDescriptorProto) -> u64 {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+        match (field.r#type(), field.name()) {
+            _ if self.is_odd() => ODD_NUMBERS.choose(&mut self.random).copied().unwrap_or(0),
+            (Type::Bool, _) => self.random.random_range(0..2),
+            (_, "seconds") => now - 3_600 + self.random.random_range(0..7_200),
+            _ => self.random.random_range(1..4),
+        }
+    }
+}

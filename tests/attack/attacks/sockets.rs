@@ -1,0 +1,38 @@
+//! Attacks without a token. They aim at the sockets and handshakes that all clients share.
+
+use crate::clients::Refusal;
+use crate::suite::{Attacker, Pace};
+use tokio::io::AsyncWriteExt as _;
+
+/// Sends the headers of a request and half of its body, then nothing.
+pub(super) async fn send_half_bodies(attacker: &Attacker) -> Result<(), Refusal> {
+    let send_half_body = async |number: usize| {
+        let path = ["/v1/visitor/token", "/v1/agent/sign-in"][number % 2];
+        let request = format!(
+            "POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n\
+             content-length: 32000\r\n\r\n{}",
+            " ".repeat(16_000)
+        );
+        let mut socket = attacker.client.open_socket().await?;
+        socket.write_all(request.as_bytes()).await?;
+        attacker.hold_open(socket);
+        Ok(())
+    };
+    attacker.repeat(Pace { at_once: 100, per_second: 100 }, send_half_body).await
+}
+
+/// Opens gRPC streams of the live protocol, and resets each as soon as the server has taken it.
+pub(super) async fn open_and_reset_streams(attacker: &Attacker) -> Result<(), Refusal> {
+    let client = &attacker.client;
+    let open_and_reset = async |_| {
+        let request = client.build_grpc_request("ChatService/Chat", "");
+        let (response, mut stream) = client.begin_request(request).await?;
+        let response = response.await?;
+        stream.send_reset(h2::Reason::CANCEL);
+        match response.status() {
+            status if status.is_success() => Ok(()),
+            status => Err(Refusal::Http(status, String::new())),
+        }
+    };
+    attacker.repeat(Pace { at_once: 100, per_second: 2_700 }, open_and_reset).await
+}

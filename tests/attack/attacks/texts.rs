@@ -1,0 +1,60 @@
+//! Attacks with texts that are costly to compare, to store or to pass between roles.
+
+use crate::clients::{Refusal, new_chat_request};
+use crate::suite::{ATTACKER_CHANNEL, Attacker, Pace};
+use frontdesk_proto::v1::{ErrorCode, SendMessage, StartConversation};
+use frontdesk_tests::test_connection::new_message;
+use tokio::sync::Mutex;
+
+/// Makes all text rules of the site search a long text. The lower case of a sigma depends on its
+/// neighbours, which makes it the slowest letter.
+pub(super) async fn start_with_costly_text(attacker: &Attacker) -> Result<(), Refusal> {
+    let text = "Σ".repeat(15_000);
+    let start_chat = async |_| {
+        let start =
+            StartConversation { channel: ATTACKER_CHANNEL.into(), ..new_chat_request(&text) };
+        start_as_new_visitor(attacker, start).await
+    };
+    attacker.repeat(Pace { at_once: 5, per_second: 50 }, start_chat).await
+}
+
+/// Starts chats whose attributes grow sixfold as JSON. Every other chat stays below 8 KiB.
+pub(super) async fn start_with_large_attributes(attacker: &Attacker) -> Result<(), Refusal> {
+    let start_chat = async |number: usize| {
+        let value = "\u{1}".repeat([1_024, 240][number % 2]);
+        let attributes = (0..32).map(|key| (format!("key{key}"), value.clone())).collect();
+        start_as_new_visitor(attacker, StartConversation { attributes, ..attacker.chat_request() })
+            .await
+    };
+    attacker.repeat(Pace { at_once: 16, per_second: 200 }, start_chat).await
+}
+
+async fn start_as_new_visitor(
+    attacker: &Attacker,
+    start: StartConversation,
+) -> Result<(), Refusal> {
+    let token = attacker.fetch_visitor_token().await?;
+    attacker.connect(&token).await?.request(start).await.map(drop)
+}
+
+/// Sends messages with a NUL in their id. PostgreSQL would refuse them together with the messages
+/// of others.
+pub(super) async fn send_control_characters(attacker: &Attacker) -> Result<(), Refusal> {
+    let mut chats = Vec::new();
+    for _ in 0..10 {
+        chats.push(Mutex::new(attacker.start_chat().await?));
+    }
+    let send_message = async |number: usize| {
+        let mut chat = chats[number % chats.len()].lock().await;
+        let client_msg_id = format!("a\0{number}");
+        let message = SendMessage { client_msg_id, ..new_message(&chat.id, "a\0b") };
+        let reply = chat.connection.request(message).await;
+        match &reply {
+            Err(Refusal::Request(error))
+                if matches!(error.code(), ErrorCode::InvalidArgument | ErrorCode::RateLimited) => {}
+            _ => attacker.report_breach(format!("an id with a NUL was answered with {reply:?}")),
+        }
+        reply.map(drop)
+    };
+    attacker.repeat(Pace { at_once: 10, per_second: 400 }, send_message).await
+}

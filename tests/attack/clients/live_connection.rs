@@ -1,0 +1,96 @@
+//! One connection of the live protocol. It answers pings and keeps no frames that nobody waits for.
+
+use super::Refusal;
+use frontdesk_client::{GatewayAddress, GatewayConnection, Transport, TypedRequest};
+use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{ClientBatch, ClientFrame, Hello, Pong, ServerFrame};
+use std::collections::VecDeque;
+
+pub(crate) struct LiveConnection {
+    connection: GatewayConnection,
+    received_frames: VecDeque<ServerFrame>,
+    last_request_id: u32,
+}
+
+impl LiveConnection {
+    pub(super) async fn open(
+        transport: Transport,
+        address: &GatewayAddress,
+        hello: Hello,
+    ) -> Result<Self, Refusal> {
+        let connection = GatewayConnection::open_with_hello(transport, address, hello).await;
+        let connection = connection.map_err(Refusal::other)?;
+        let mut opened = Self { connection, received_frames: VecDeque::new(), last_request_id: 1 };
+        while !matches!(opened.next_frame().await?, Frame::Welcome(_)) {}
+        Ok(opened)
+    }
+
+    /// Does not wait for the reply.
+    pub(crate) async fn send(&mut self, request: impl TypedRequest) -> Result<(), Refusal> {
+        self.send_batch(vec![request.into_request()]).await
+    }
+
+    pub(crate) async fn send_batch(&mut self, requests: Vec<Request>) -> Result<(), Refusal> {
+        let number_request = |request| {
+            self.last_request_id += 1;
+            ClientFrame { id: self.last_request_id, request: Some(request) }
+        };
+        let batch = ClientBatch { frames: requests.into_iter().map(number_request).collect() };
+        Ok(self.connection.sender.send_batch(&batch).await?)
+    }
+
+    pub(crate) async fn request<R: TypedRequest>(
+        &mut self,
+        request: R,
+    ) -> Result<R::Answer, Refusal> {
+        let reply = self.request_all(vec![request.into_request()]).await?.remove(0)?;
+        R::parse_answer(reply).map_err(|_| Refusal::other("an answer of another kind"))
+    }
+
+    /// Sends the requests as one batch, and returns the replies in the order of their arrival.
+    pub(crate) async fn request_all(
+        &mut self,
+        requests: Vec<Request>,
+    ) -> Result<Vec<Result<Frame, Refusal>>, Refusal> {
+        let (count, earlier_id) = (requests.len(), self.last_request_id);
+        self.send_batch(requests).await?;
+        let mut replies = Vec::new();
+        while replies.len() < count {
+            let frame = self.receive_frame().await?;
+            if frame.id > earlier_id {
+                replies.push(frame_or_refusal(frame));
+            }
+        }
+        Ok(replies)
+    }
+
+    /// The next reply or push.
+    pub(crate) async fn next_frame(&mut self) -> Result<Frame, Refusal> {
+        frame_or_refusal(self.receive_frame().await?)
+    }
+
+    async fn receive_frame(&mut self) -> Result<ServerFrame, Refusal> {
+        loop {
+            match self.received_frames.pop_front() {
+                Some(ServerFrame { frame: Some(Frame::Ping(_)), .. }) => {
+                    let pong = ClientFrame { id: 0, request: Some(Request::Pong(Pong {})) };
+                    self.connection.sender.send_batch(&ClientBatch { frames: vec![pong] }).await?;
+                }
+                Some(frame) => return Ok(frame),
+                None => {
+                    let batch = self.connection.receiver.receive_batch().await?;
+                    self.received_frames.extend(batch.frames);
+                }
+            }
+        }
+    }
+}
+
+fn frame_or_refusal(frame: ServerFrame) -> Result<Frame, Refusal> {
+    match frame.frame {
+        Some(Frame::Error(error)) => Err(Refusal::Request(Box::new(error))),
+        Some(frame) => Ok(frame),
+        None => Err(Refusal::other("an empty frame")),
+    }
+}

@@ -1,0 +1,68 @@
+//! Why a client did not get what it asked for.
+
+use frontdesk_client::DisconnectReason;
+use frontdesk_proto::v1::Error;
+use http::StatusCode;
+use std::fmt;
+
+#[derive(Debug)]
+pub(crate) enum Refusal {
+    Http(StatusCode, String),
+    Grpc(tonic::Code),
+    Request(Box<Error>),
+    Disconnected(DisconnectReason),
+    Other(String),
+}
+
+impl Refusal {
+    pub(crate) fn other(reason: impl ToString) -> Self {
+        Self::Other(reason.to_string())
+    }
+
+    pub(crate) fn is_disconnect(&self) -> bool {
+        matches!(self, Self::Disconnected(_))
+    }
+
+    /// Short, and the same for all refusals of a kind.
+    pub(crate) fn label(&self) -> String {
+        match self {
+            Self::Http(status, _) => format!("HTTP {}", status.as_u16()),
+            Self::Grpc(code) => format!("gRPC {code:?}"),
+            Self::Request(error) => format!("{:?}", error.code()),
+            Self::Disconnected(DisconnectReason::ClosedByServer { code, .. }) => {
+                format!("close {code}")
+            }
+            Self::Disconnected(_) => "connection lost".to_owned(),
+            Self::Other(reason) => reason.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Http(_, body) => write!(f, "{}: {body}", self.label()),
+            Self::Request(error) => write!(f, "{}: {}", self.label(), error.message),
+            Self::Disconnected(reason) => reason.fmt(f),
+            Self::Grpc(_) | Self::Other(_) => f.write_str(&self.label()),
+        }
+    }
+}
+
+impl From<DisconnectReason> for Refusal {
+    fn from(reason: DisconnectReason) -> Self {
+        Self::Disconnected(reason)
+    }
+}
+
+impl From<std::io::Error> for Refusal {
+    fn from(error: std::io::Error) -> Self {
+        DisconnectReason::ConnectionLost(error.to_string()).into()
+    }
+}
+
+impl From<h2::Error> for Refusal {
+    fn from(error: h2::Error) -> Self {
+        DisconnectReason::ConnectionLost(error.to_string()).into()
+    }
+}

@@ -1,0 +1,108 @@
+//! The site that attackers and bystanders share: its queues, rules and accounts.
+
+use crate::clients::{NetworkClient, new_chat_request};
+use frontdesk_client::{Transport, connect_admin_client};
+use frontdesk_core::queue_routes::MAX_ROUTES;
+use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest, StartConversation};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::ready_message::StaffAccount;
+use serde_json::json;
+use std::net::{Ipv4Addr, SocketAddr};
+
+/// The attackers' chats wait here. The bystanders' agents do not serve this queue, so they need not
+/// tell the chats apart.
+pub(crate) const ATTACKER_QUEUE: &str = "unattended";
+/// The last rule of the site sends chats of this channel to [`ATTACKER_QUEUE`].
+pub(crate) const ATTACKER_CHANNEL: &str = "attack";
+const BYSTANDER_QUEUE: &str = "general";
+
+pub(crate) struct AttackedSite {
+    gateway: SocketAddr,
+    pub(crate) name: String,
+    pub(crate) key: String,
+    /// They answer the bystanders' chats.
+    pub(super) agents: Vec<SignInRequest>,
+    /// Bystanders who only sign in.
+    pub(crate) colleagues: Vec<SignInRequest>,
+    /// Accounts in the hands of an attacker.
+    pub(crate) stolen_agent: SignInRequest,
+    pub(crate) stolen_supervisor: SignInRequest,
+}
+
+impl AttackedSite {
+    pub(super) async fn set_up(url: &str, name: &str, key: &str, staff: &[StaffAccount]) -> Self {
+        let gateway = url.trim_start_matches("http://").parse().expect("invalid gateway address");
+        let operator = NetworkClient::new(gateway, Ipv4Addr::LOCALHOST);
+        let credentials = |email: &str, password: &str| SignInRequest {
+            site: name.to_owned(),
+            email: email.to_owned(),
+            password: password.to_owned(),
+        };
+        let supervisor = staff.iter().find(|a| a.role == "supervisor").expect("no supervisor");
+        let password = supervisor.password.as_deref().expect("the password is unknown");
+        let token = operator.sign_in(&credentials(&supervisor.email, password)).await;
+        let token = token.expect("cannot sign in");
+        let admin = connect_admin_client(&operator.gateway_address(), &token).await;
+        let request = ApplyConfigurationRequest { document: site_document(), ..Default::default() };
+        let applied = admin.expect("cannot connect").apply_configuration(request).await;
+        let applied = applied.expect("cannot configure the site").into_inner();
+        assert!(applied.problems.is_empty(), "{:?}", applied.problems);
+        let accounts_named = |prefix: &str| -> Vec<SignInRequest> {
+            let accounts = applied.created_accounts.iter().filter(|a| a.email.starts_with(prefix));
+            accounts.map(|account| credentials(&account.email, &account.password)).collect()
+        };
+        wait_for_attacker_queue(&operator, key).await;
+        Self {
+            gateway,
+            name: name.to_owned(),
+            key: key.to_owned(),
+            agents: accounts_named("answering"),
+            colleagues: accounts_named("colleague"),
+            stolen_agent: accounts_named("stolen-agent").remove(0),
+            stolen_supervisor: accounts_named("stolen-supervisor").remove(0),
+        }
+    }
+
+    pub(crate) fn client_from(&self, source: Ipv4Addr) -> NetworkClient {
+        NetworkClient::new(self.gateway, source)
+    }
+}
+
+/// JSON is also YAML. The site has as many text rules as it may have.
+fn site_document() -> String {
+    let account = |name: &str, role: &str, queue: &str| {
+        let email = format!("{name}@attack.example");
+        json!({ "email": email, "name": name, "role": role, "capacity": 100, "queues": [queue] })
+    };
+    let mut accounts = vec![
+        account("stolen-agent", "agent", ATTACKER_QUEUE),
+        account("stolen-supervisor", "supervisor", ATTACKER_QUEUE),
+    ];
+    accounts.extend((0..2).map(|n| account(&format!("answering-{n}"), "agent", BYSTANDER_QUEUE)));
+    accounts.extend((0..4).map(|n| account(&format!("colleague-{n}"), "agent", BYSTANDER_QUEUE)));
+    let text_rule = |n| {
+        let word = format!("word{n}");
+        json!({ "name": word, "when": { "text": [word] }, "queue": ATTACKER_QUEUE })
+    };
+    let mut routes: Vec<_> = (1..MAX_ROUTES).map(text_rule).collect();
+    let condition = json!({ "channel": [ATTACKER_CHANNEL] });
+    routes.push(json!({ "name": "attackers", "when": condition, "queue": ATTACKER_QUEUE }));
+    let queues = json!([{ "name": BYSTANDER_QUEUE }, { "name": ATTACKER_QUEUE }]);
+    json!({ "queues": queues, "routes": routes, "agents": accounts }).to_string()
+}
+
+/// The gateway of a cluster learns a new configuration some seconds later.
+async fn wait_for_attacker_queue(operator: &NetworkClient, site_key: &str) {
+    let token = operator.fetch_visitor_token(site_key).await.expect("no visitor token");
+    wait_until("the new configuration is in force", || async {
+        let mut visitor = operator.connect(Transport::Grpc, &token, Vec::new()).await.ok()?;
+        let start = StartConversation { queue: ATTACKER_QUEUE.into(), ..new_chat_request("Hello") };
+        let started = visitor.request(start).await;
+        if started.is_err() {
+            // Keeps the attempts within the visitor's limits.
+            tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        }
+        started.ok()
+    })
+    .await;
+}
