@@ -30,6 +30,7 @@ mod frame_queue;
 pub mod fuzzing;
 mod gateway_state;
 mod grpc_auth;
+mod history_budget;
 mod http;
 mod limiter;
 mod listener;

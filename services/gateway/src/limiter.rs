@@ -78,6 +78,19 @@ impl Limiter {
         Ok(())
     }
 
+    /// Replaces an estimate that `spend` has granted by the true amount.
+    pub(crate) fn correct_spending(
+        &self,
+        resource: Resource,
+        requester: &Requester,
+        estimate: u64,
+        amount: u64,
+    ) {
+        if !self.is_unlimited(requester) {
+            self.rates[&resource].lock().correct_spending(requester, estimate, amount);
+        }
+    }
+
     /// Holds an amount of a resource that is counted as held, until the permit is dropped.
     pub(crate) fn hold(
         &self,

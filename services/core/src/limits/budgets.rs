@@ -130,6 +130,19 @@ impl RateBudgets {
         Ok(())
     }
 
+    /// Replaces an estimate that `spend` has granted by the true amount. A budget that this
+    /// overdraws refuses until it has recovered.
+    pub fn correct_spending(&mut self, requester: &Requester, estimate: u64, amount: u64) {
+        for (limit, owner) in applicable_budgets(&self.limits, requester) {
+            let cost_of =
+                |amount| refill_time(amount, limit.amount, self.rate.period).unwrap_or_default();
+            if let Some(full_at) = self.full_at.get_mut(&owner) {
+                *full_at =
+                    full_at.saturating_add(cost_of(amount)).saturating_sub(cost_of(estimate));
+            }
+        }
+    }
+
     /// Removes entries that do not fit. Also removes some budgets that are full again, but never so
     /// many that one request takes long.
     fn forget_oldest_entries(&mut self, now: Duration) {

@@ -28,6 +28,8 @@ pub enum Resource {
     ChatStarts,
     /// Bytes that messages add to the journal.
     MessageBytes,
+    /// Bytes of stored events that are read for a client: to catch up, as history or as a transcript.
+    HistoryBytes,
     SignInAttempts,
     PasswordChecks,
     /// A sign-in with an OpenID provider has three steps.
@@ -79,6 +81,7 @@ impl Resource {
             Self::Requests => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
             Self::MessageBytes => rate(3_600, 1),
+            Self::HistoryBytes => rate(1, 10),
 
             Self::Uploads | Self::Downloads => Counting::Held,
             Self::UploadBytes | Self::DownloadBytes => rate(3_600, 1),
@@ -134,6 +137,8 @@ pub const LIMITS: &[Limit] = &[
     limit("person_message_bytes_per_hour", Resource::MessageBytes, Person, 8 * MIB),
     limit("network_message_bytes_per_hour", Resource::MessageBytes, Network, 64 * MIB),
     limit("site_message_bytes_per_hour", Resource::MessageBytes, Site, 4_096 * MIB),
+    limit("person_history_bytes_per_second", Resource::HistoryBytes, Person, MIB),
+    limit("network_history_bytes_per_second", Resource::HistoryBytes, Network, 2 * MIB),
     limit("network_sign_in_attempts_per_minute", Resource::SignInAttempts, Network, 300),
     limit("network_password_checks", Resource::PasswordChecks, Network, 4),
     limit("process_password_checks", Resource::PasswordChecks, Process, 64),

@@ -35,6 +35,18 @@ fn rate_allows_the_burst_and_then_the_average() {
 }
 
 #[test]
+fn corrected_estimate_gives_back_or_overdraws() {
+    let mut budgets = RateBudgets::new(nested_limits([20, 99, 99, 99]), PER_SECOND, 100);
+    let ada = requester(1, 1, 1);
+    budgets.spend(&ada, 40, Duration::ZERO).unwrap();
+    budgets.correct_spending(&ada, 40, 10);
+    budgets.spend(&ada, 30, Duration::ZERO).unwrap();
+    budgets.correct_spending(&ada, 30, 49);
+    let refusal = budgets.spend(&ada, 1, Duration::ZERO).unwrap_err();
+    assert_eq!(refusal.retry_after, Duration::from_secs(1));
+}
+
+#[test]
 fn one_ipv6_subnet_is_one_network() {
     let mut budgets = HeldBudgets::new(nested_limits([9, 1, 9, 9]));
     let mut hold =

@@ -4,17 +4,15 @@
 use super::client::ConnectedClient;
 use super::requests::RequestReply;
 use crate::following;
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::history_budget::read_page_within_budget;
 use crate::registry::HistoryReadStep;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
-use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::future::BoxFuture;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// Maximum number of events per page. A page also ends at about 256 KiB.
 const MAX_PAGE_EVENTS: u32 = 200;
@@ -149,10 +147,7 @@ fn read_missed_events(
             limit: MAX_PAGE_EVENTS,
             backwards: false,
         };
-        let call = client.shared.deps.sessions.read_event_page(query);
-        let started_at = Instant::now();
-        let page = with_deadline(CALL_DEADLINE, "sessions", call).await;
-        MessageStep::HistoryRead.report_if_slow(started_at.elapsed(), ("conversation", id));
+        let page = read_page_within_budget(&client.shared, &client.requester, query).await;
         CatchUpStepResult::PageRead { id, read_number, page }
     })
 }

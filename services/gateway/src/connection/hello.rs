@@ -37,7 +37,8 @@ use tokio::time::Instant;
 
 /// Maximum number of cursors in a Hello.
 const MAX_RESUMED_CONVERSATIONS: usize = 100;
-/// A Hello counts as at most so many requests, so that the tabs of an agent can reconnect together.
+/// A Hello counts as at most so many requests of its person, so that the tabs of an agent can
+/// reconnect together. Further cursors count only for the network.
 const MAX_REQUESTS_FOR_HELLO: usize = 10;
 /// Conversations that are resumed at the same time.
 const MAX_CONCURRENT_RESUMES: usize = 16;
@@ -136,6 +137,10 @@ fn admit_person(
     let permit = shared.limiter.hold(Resource::SignedInConnections, requester, 1)?;
     let requests = hello.resume_cursors.len().clamp(1, MAX_REQUESTS_FOR_HELLO);
     shared.limiter.spend(Resource::Requests, requester, requests as u64)?;
+    if let Some(further @ 1..) = hello.resume_cursors.len().checked_sub(requests) {
+        let network = Requester::from_address(requester.address());
+        shared.limiter.spend(Resource::Requests, &network, further as u64)?;
+    }
     Ok(permit)
 }
 

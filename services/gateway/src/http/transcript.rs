@@ -6,6 +6,7 @@ use super::error::HttpError;
 use crate::audit;
 use crate::file_transfers::{DownloadPlace, PROGRESS_BYTES};
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::history_budget::read_page_within_budget;
 use crate::peer_address::PeerAddress;
 use crate::request_handlers::common::history_event_to_push;
 use axum::Extension;
@@ -16,6 +17,7 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::limits::Requester;
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, event::Body as EventBody};
@@ -73,6 +75,7 @@ pub(super) async fn serve_transcript(
     let state = summary_to_conversation_state(&summary, audience);
     let writer = TranscriptWriter {
         shared,
+        requester,
         principal,
         conversation,
         format,
@@ -110,6 +113,7 @@ impl TranscriptFormat {
 
 struct TranscriptWriter {
     shared: Arc<GatewayState>,
+    requester: Requester,
     principal: Principal,
     conversation: ConversationId,
     format: TranscriptFormat,
@@ -156,8 +160,7 @@ impl TranscriptWriter {
             limit: MAX_PAGE_EVENTS,
             backwards: false,
         };
-        with_deadline(CALL_DEADLINE, "sessions", self.shared.deps.sessions.read_event_page(query))
-            .await
+        read_page_within_budget(&self.shared, &self.requester, query).await
     }
 
     fn write_transcript_start(

@@ -8,6 +8,7 @@ use crate::audit;
 use crate::connection::ConnectedClient;
 use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::history_budget::read_page_within_budget;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     Attachment, Command, CommandOutcome, ConversationPhase, MAX_ATTACHMENTS,
@@ -328,8 +329,7 @@ async fn audit_and_load_history(
         query.conversation,
     )
     .await?;
-    let call = client.shared.deps.sessions.read_event_page(query);
-    with_deadline(CALL_DEADLINE, "sessions", call).await
+    read_page_within_budget(&client.shared, &client.requester, query).await
 }
 
 /// Converts an event of a page for clients.
