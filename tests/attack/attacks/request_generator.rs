@@ -196,7 +196,7 @@ impl RequestGenerator {
             "language" => "en".into(),
             "time_zone" => "Europe/Berlin".into(),
             "group_by" => "hour".into(),
-            "token" | "page_token" | "consent_version" => String::new(),
+            "token" | "browser_token" | "page_token" | "consent_version" => String::new(),
             _ => "text".into(),
         }
     }

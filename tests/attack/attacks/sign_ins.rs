@@ -22,7 +22,12 @@ pub(super) async fn lock_out_colleagues(attacker: &Attacker) -> Result<(), Refus
 
 /// Succeeds if the server has checked the password.
 async fn guess_password(attacker: &Attacker, email: String) -> Result<(), Refusal> {
-    let guess = SignInRequest { site: attacker.site.name.clone(), email, password: "wrong".into() };
+    let guess = SignInRequest {
+        site: attacker.site.name.clone(),
+        email,
+        password: "wrong".into(),
+        ..SignInRequest::default()
+    };
     match attacker.client.sign_in(&guess).await {
         Err(Refusal::Http(StatusCode::UNAUTHORIZED, _)) => {}
         Err(refusal) => return Err(refusal),

@@ -37,6 +37,7 @@ impl AttackedSite {
             site: name.to_owned(),
             email: email.to_owned(),
             password: password.to_owned(),
+            ..SignInRequest::default()
         };
         let supervisor = staff.iter().find(|a| a.role == "supervisor").expect("no supervisor");
         let password = supervisor.password.as_deref().expect("the password is unknown");
