@@ -9,6 +9,8 @@ x-frontdesk: &frontdesk
   environment:
     FRONTDESK_POSTGRES__URL: postgresql://frontdesk:local-only@postgres/frontdesk
     FRONTDESK_REDIS__HOST: redis
+    # Metrics and health checks, for other containers only.
+    FRONTDESK_CLUSTER__HEALTH_LISTEN: 0.0.0.0:9090
     FRONTDESK_GATEWAY__TOKEN_KEYS: '[{kid="local",secret="bG9jYWwtb25seS1sb2NhbC1vbmx5LWxvY2FsLW9ubHk="}]'
     FRONTDESK_CLUSTER__TLS: '{cert="/certificates/cert.pem",key="/certificates/key.pem",ca="/certificates/ca.pem"}'
     FRONTDESK_CLUSTER__VOTERS: >-

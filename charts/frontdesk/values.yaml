@@ -522,7 +522,7 @@ gateway:
   extraContainers: []
 
 # @section -- Access for clients
-# Clients never reach /metrics and the health checks through these routes.
+# Clients never reach the health checks through these routes.
 routes:
   # -- Make the demo shop (`/demo/`) reachable. Gateways serve it only if you also set the variable `FRONTDESK_GATEWAY__DEMO__SITE_KEY` in `gateway.extraEnv` to the key of a site.
   demo: false

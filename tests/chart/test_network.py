@@ -255,7 +255,7 @@ class Routes(unittest.TestCase):
         )
 
     def check_public_paths(self, rules, demo):
-        internal_paths = {"/metrics", "/livez", "/readyz"}
+        internal_paths = {"/livez", "/readyz"}
         self.assertLessEqual(internal_paths, self.paths)
         for path in self.paths:
             is_demo = path == "/demo" or path.startswith("/demo/")

@@ -15,6 +15,7 @@ pub mod http_client;
 pub mod linearizability;
 pub mod load_test;
 pub mod log_warnings;
+pub mod parallel_openings;
 pub mod process;
 pub mod program_paths;
 pub mod ready_message;

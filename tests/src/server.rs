@@ -157,8 +157,9 @@ impl TestServer {
         let ready_message: ServerReadyMessage = serde_json::from_str(&first_line)
             .unwrap_or_else(|e| panic!("invalid ready message ({e}): {first_line}"));
         assert_eq!(ready_message.event, "ready");
-        if self.ready_message.is_none() {
-            (self.ready_message, self.ready_json) = (Some(ready_message), first_line);
+        match &mut self.ready_message {
+            Some(first_message) => first_message.health = ready_message.health,
+            None => (self.ready_message, self.ready_json) = (Some(ready_message), first_line),
         }
     }
 
@@ -228,6 +229,11 @@ impl TestServer {
     /// An HTTP client for this server.
     pub fn http_client(&self) -> TestHttpClient {
         TestHttpClient::new(self.listen_address())
+    }
+
+    /// An HTTP client for the health checks, metrics and debug pages.
+    pub fn operator_http_client(&self) -> TestHttpClient {
+        TestHttpClient::new(self.ready_message().health.expect("the server has no health address"))
     }
 
     pub fn accounts_with_role(&self, role: &str) -> Vec<StaffAccount> {

@@ -79,7 +79,7 @@ struct RunArgs {
     /// times
     #[arg(long = "server-pid", value_name = "PID", conflicts_with = "server_metrics")]
     server_pids: Vec<u32>,
-    /// The server's metrics page (http://HOST:PORT/metrics); may be given several times
+    /// The server's metrics page (http://HOST:PORT/metrics, at its health address); may be given several times
     #[arg(long = "server-metrics", value_name = "URL")]
     server_metrics: Vec<String>,
     /// Number of worker processes; by default as many as the scenario needs

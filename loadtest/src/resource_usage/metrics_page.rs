@@ -32,7 +32,7 @@ pub struct MetricsPage {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MetricsPageUrlError {
-    #[error("{0:?} is not a URL such as http://127.0.0.1:8080/metrics")]
+    #[error("{0:?} is not a URL such as http://127.0.0.1:9090/metrics")]
     InvalidUrl(String),
     #[error("{0:?}: metrics can only be read over http://")]
     NotHttp(String),

@@ -3,7 +3,7 @@
 //! The number of shards and the hash are fixed for the life of a cluster. Changing either would
 //! send conversations to owners without their journal.
 
-use crate::ids::{ConversationId, SiteId};
+use crate::ids::{ConversationId, SiteId, VisitorId};
 use serde::{Deserialize, Serialize};
 
 /// The number of shards of a cluster. Fixed when the cluster is founded.
@@ -30,6 +30,11 @@ impl ShardId {
 
     /// 64-bit FNV-1a of the 16 bytes of the id, modulo `SHARD_COUNT`.
     pub fn of_conversation(id: ConversationId) -> Self {
+        Self::hash_to_shard(id.as_bytes())
+    }
+
+    /// The owner of this shard counts the visitor's open conversations.
+    pub fn of_visitor(id: VisitorId) -> Self {
         Self::hash_to_shard(id.as_bytes())
     }
 

@@ -11,7 +11,9 @@ use frontdesk_core::audit::{
 use frontdesk_core::ids::{AgentId, AuditId, SiteId, VisitorId};
 use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::{AgentAccount, AuditPage, ProviderSignIn, SignInTimeAndAddress};
+use frontdesk_rpc::{
+    AgentAccount, AuditPage, ProviderSignIn, SignInTimeAndAddress, truncate_list_by_bytes,
+};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -40,8 +42,9 @@ impl DeskService {
         let limit = query.limit.clamp(1, MAX_PAGE_ENTRIES);
         let mut entries =
             self.store.list_audit_entries(AuditQuery { limit: limit + 1, ..query }).await?;
-        let has_more = entries.len() > limit as usize;
+        let is_full = entries.len() > limit as usize;
         entries.truncate(limit as usize);
+        let has_more = truncate_list_by_bytes(&mut entries) || is_full;
         let next = entries.last().filter(|_| has_more).map(AuditEntry::position);
         Ok(AuditPage { entries, next_page: next })
     }

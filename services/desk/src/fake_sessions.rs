@@ -13,9 +13,9 @@ use frontdesk_core::statistics::RecordBuilder;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_to_proto;
 use frontdesk_rpc::{
-    ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner,
-    ConversationPageStart, ConversationSummaryPage, EventPage, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
+    ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationOwner, ConversationPageStart,
+    ConversationSummaryPage, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    ScannedEventPage, Sessions, StatisticsRecordPage,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -147,43 +147,38 @@ impl ConversationOwner for FakeSessions {
     fn send_hint_to_gateways(&self, _: ConversationId, _: bool, _: Bytes) {}
 }
 
+/// Ends a page after two conversations, as if they were large.
+fn cut_short_page(mut summaries: Vec<ConversationSummary>) -> ConversationSummaryPage {
+    let has_more = summaries.len() > 2;
+    summaries.truncate(2);
+    let next_page = summaries.last().filter(|_| has_more).map(|last| ConversationPageStart {
+        changed_since: last.last_event_at,
+        after_id: Some(last.id),
+    });
+    ConversationSummaryPage { summaries, next_page }
+}
+
 #[async_trait]
 impl Sessions for FakeSessions {
-    async fn list_conversation_summaries(
-        &self,
-        _: Option<SiteId>,
-        filter: ConversationFilter,
-        limit: u32,
-    ) -> Result<Vec<ConversationSummary>, ApiError> {
-        let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
-        let mut found = match filter {
-            ConversationFilter::ChangedSince(page_start) => {
-                self.conversations_changed_since(page_start)
-            }
-            ConversationFilter::OfVisitor(visitor) => {
-                let mut found = self.conversations_changed_since(first_page);
-                found.retain(|summary| summary.visitor.id == visitor.as_uuid());
-                found
-            }
-            other => return Err(ApiError::Unimplemented(format!("{other:?}"))),
-        };
-        found.truncate(limit as usize);
-        Ok(found)
-    }
-
     async fn list_changed_conversation_summaries(
         &self,
         _: Option<SiteId>,
-        from: ConversationPageStart,
-        limit: u32,
+        page_start: ConversationPageStart,
+        _: u32,
     ) -> Result<ConversationSummaryPage, ApiError> {
-        let mut summaries = self.conversations_changed_since(from);
-        summaries.truncate(limit.min(2) as usize);
-        let next_page = summaries.last().map(|summary| ConversationPageStart {
-            changed_since: summary.last_event_at,
-            after_id: Some(summary.id),
-        });
-        Ok(ConversationSummaryPage { summaries, next_page })
+        Ok(cut_short_page(self.conversations_changed_since(page_start)))
+    }
+
+    async fn list_visitor_conversation_summaries(
+        &self,
+        _: &SiteId,
+        visitor: VisitorId,
+        page_start: ConversationPageStart,
+        _: u32,
+    ) -> Result<ConversationSummaryPage, ApiError> {
+        let mut found = self.conversations_changed_since(page_start);
+        found.retain(|summary| summary.visitor.id == visitor.as_uuid());
+        Ok(cut_short_page(found))
     }
 
     /// Returns one event at a time.
@@ -248,14 +243,8 @@ impl Sessions for FakeSessions {
         page_start: ConversationPageStart,
         _: u32,
     ) -> Result<StatisticsRecordPage, ApiError> {
-        let mut found = self.conversations_changed_since(page_start);
-        let is_last = found.len() <= 2;
-        found.truncate(2);
-        let last = found.last().filter(|_| !is_last);
-        let next = last.map(|summary| ConversationPageStart {
-            changed_since: summary.last_event_at,
-            after_id: Some(summary.id),
-        });
+        let ConversationSummaryPage { summaries: found, next_page: next } =
+            cut_short_page(self.conversations_changed_since(page_start));
         let records = found.iter().map(|summary| {
             let mut builder = RecordBuilder::new(summary.id);
             self.conversation_events(summary.id)

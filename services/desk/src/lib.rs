@@ -11,6 +11,7 @@ mod error;
 mod expiring_cache;
 #[cfg(test)]
 mod fake_sessions;
+mod known_networks;
 mod login_throttle;
 mod metrics;
 mod password;

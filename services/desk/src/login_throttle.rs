@@ -1,10 +1,14 @@
-//! Delays sign-ins to an account after wrong passwords. The client's network address and the
-//! gateway do not matter. E-mail addresses without an account are treated in the same way, so the
-//! delay does not reveal which accounts exist.
+//! Delays sign-ins to an account after wrong passwords, whichever gateway they come through.
+//! E-mail addresses without an account are treated in the same way, so the delay does not reveal
+//! which accounts exist.
+//!
+//! Browsers and networks that have signed in to the account before have their own allowance of
+//! failures, so a stranger cannot lock the owner out.
 //!
 //! The counts are in memory: a restart clears them, and each desk process has its own.
 
 use frontdesk_core::failure_throttle::{FailureThrottle, FailureThrottleLimits};
+use frontdesk_core::limits::Network;
 use parking_lot::{Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -24,11 +28,29 @@ pub(crate) const FORGET_FAILURES_AFTER: Duration = Duration::from_secs(15 * 60);
 /// Limit for the typed site and address together.
 const MAX_THROTTLE_KEY_BYTES: usize = 320;
 
+/// The clients who share one count of failures for an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum SignInAllowance {
+    /// One count for all of them. Otherwise somebody who once knew the password could collect
+    /// browser tokens, and guess with each.
+    KnownBrowsers,
+    KnownNetwork(Network),
+    Strangers,
+}
+
+/// The key by which failures are counted.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(crate) struct SignInThrottleKey {
+    /// From `typed_account_name`.
+    pub(crate) account: String,
+    pub(crate) allowance: SignInAllowance,
+}
+
 /// Failed sign-ins by account.
 #[derive(Debug)]
 pub(crate) struct AccountLoginThrottle {
     started_at: Instant,
-    failures: Mutex<FailureThrottle<String>>,
+    failures: Mutex<FailureThrottle<SignInThrottleKey>>,
 }
 
 impl Default for AccountLoginThrottle {
@@ -42,32 +64,32 @@ impl Default for AccountLoginThrottle {
 
 impl AccountLoginThrottle {
     /// Starts an attempt. If it is too early, returns the remaining delay.
-    pub(crate) fn begin_attempt(&self, account: &str) -> Result<(), Duration> {
-        self.lock_failures_mutex().begin_attempt(account.to_owned(), self.started_at.elapsed())
+    pub(crate) fn begin_attempt(&self, key: &SignInThrottleKey) -> Result<(), Duration> {
+        self.lock_failures_mutex().begin_attempt(key.clone(), self.started_at.elapsed())
     }
 
     /// Returns whether this refusal is the first of its series.
-    pub(crate) fn mark_refusal_reported(&self, account: &str) -> bool {
-        self.lock_failures_mutex().mark_refusal_reported(&account.to_owned())
+    pub(crate) fn mark_refusal_reported(&self, key: &SignInThrottleKey) -> bool {
+        self.lock_failures_mutex().mark_refusal_reported(key)
     }
 
     /// Clears the failures after a correct password.
-    pub(crate) fn clear_failures(&self, account: &str) {
-        self.lock_failures_mutex().clear_failures(&account.to_owned());
+    pub(crate) fn clear_failures(&self, key: &SignInThrottleKey) {
+        self.lock_failures_mutex().clear_failures(key);
     }
 
     /// The attempt does not count as failed, for example because the password was not checked.
-    pub(crate) fn take_back_attempt(&self, account: &str) {
-        self.lock_failures_mutex().take_back_attempt(&account.to_owned());
+    pub(crate) fn take_back_attempt(&self, key: &SignInThrottleKey) {
+        self.lock_failures_mutex().take_back_attempt(key);
     }
 
-    fn lock_failures_mutex(&self) -> MutexGuard<'_, FailureThrottle<String>> {
+    fn lock_failures_mutex(&self) -> MutexGuard<'_, FailureThrottle<SignInThrottleKey>> {
         self.failures.lock()
     }
 }
 
-/// The key by which failures are counted.
-pub(crate) fn account_throttle_key(site: &str, email: &str) -> String {
+/// The site and the address as one text, whether or not such an account exists.
+pub(crate) fn typed_account_name(site: &str, email: &str) -> String {
     let mut key = format!("{site}/{}", email.trim().to_lowercase());
     let mut end = key.len().min(MAX_THROTTLE_KEY_BYTES);
     while !key.is_char_boundary(end) {

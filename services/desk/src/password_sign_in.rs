@@ -3,7 +3,7 @@
 
 use crate::audit_log::{self, SignInMethod};
 use crate::error::DeskError;
-use crate::login_throttle;
+use crate::login_throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
 use crate::metrics::{self, SignInOutcome};
 use crate::refused_sign_ins::SignInRefusalReason;
 use crate::service::DeskService;
@@ -21,12 +21,12 @@ impl DeskService {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<AgentAccount, ApiError> {
-        let PasswordSignIn { site, email, password, origin } = attempt;
+        let throttle_key = self.select_throttle_key(&attempt);
+        let PasswordSignIn { site, email, password, origin, .. } = attempt;
         if password.len() > validate::MAX_PASSWORD_BYTES {
             return Err(ApiError::InvalidArgument("the password is too long".into()));
         }
         // Checked before the account is read, so that the answer does not reveal whether it exists.
-        let throttle_key = login_throttle::account_throttle_key(&site, &email);
         let site_and_email = parse_site_id_and_email(&site, &email);
         if let Err(retry_after) = self.login_throttle.begin_attempt(&throttle_key) {
             metrics::count_sign_in(SignInOutcome::Throttled);
@@ -74,6 +74,18 @@ impl DeskService {
         }
     }
 
+    fn select_throttle_key(&self, attempt: &PasswordSignIn) -> SignInThrottleKey {
+        let account = typed_account_name(&attempt.site, &attempt.email);
+        let allowance = if attempt.is_known_browser {
+            SignInAllowance::KnownBrowsers
+        } else {
+            self.known_networks
+                .find_known_network(&account, &attempt.origin.client_address)
+                .map_or(SignInAllowance::Strangers, SignInAllowance::KnownNetwork)
+        };
+        SignInThrottleKey { account, allowance }
+    }
+
     /// Writes a successful sign-in to the audit log.
     pub(crate) async fn record_successful_sign_in(
         &self,
@@ -82,6 +94,7 @@ impl DeskService {
         origin: &SignInTimeAndAddress,
     ) -> Result<(), DeskError> {
         self.write_audit_entry(audit_log::sign_in_audit_entry(account, method, origin)).await?;
+        self.known_networks.remember_sign_in(account, &origin.client_address);
         self.refused_sign_in_log.end_refusal_series(account.id);
         metrics::count_sign_in(SignInOutcome::Ok);
         Ok(())
@@ -95,12 +108,52 @@ fn parse_site_id_and_email(site: &str, email: &str) -> Option<(SiteId, String)> 
 
 #[cfg(test)]
 mod tests {
-    use crate::tests::{demo_site_id, password_sign_in};
+    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_desk};
     use crate::{DeskService, DeskSettings, PasswordCost};
     use frontdesk_rpc::{ApiError, Desk as _};
     use frontdesk_store::desk::DeskStore as _;
     use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
     use std::sync::Arc;
+
+    #[tokio::test(start_paused = true)]
+    async fn stranger_cannot_lock_out_known_networks_and_browsers() {
+        const HOME: &str = "2001:db8::1";
+        const STRANGER: &str = "203.0.113.1";
+        let sign_in =
+            async |desk: &DeskService, address: &str, is_known_browser, password: &str| {
+                let mut attempt = password_sign_in("demo", "kim@demo.example", password);
+                attempt.origin.client_address = address.into();
+                attempt.is_known_browser = is_known_browser;
+                desk.sign_in_with_password(attempt).await.map(drop)
+            };
+        let guess_until_throttled = async |desk: &DeskService, address: &str| {
+            let mut last_answer = Ok(());
+            for _ in 0..10 {
+                last_answer = sign_in(desk, address, false, "a wrong password").await;
+            }
+            assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })), "{address}");
+            desk.refused_sign_in_log.wait_for_writes().await;
+        };
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        sign_in(&desk, HOME, false, "correct horse").await.unwrap();
+
+        // Another process knows the network only from the audit log.
+        let settings = DeskSettings {
+            password_cost: PasswordCost { memory_kib: 64, passes: 1 },
+            ..DeskSettings::default()
+        };
+        let other_desk = DeskService::new(desk.store.clone(), &settings).await.unwrap();
+        for desk in [&desk, &other_desk] {
+            guess_until_throttled(desk, STRANGER).await;
+            assert_eq!(sign_in(desk, "2001:db8::2", false, "correct horse").await, Ok(()));
+            assert!(sign_in(desk, STRANGER, false, "correct horse").await.is_err());
+            guess_until_throttled(desk, HOME).await;
+            assert_eq!(sign_in(desk, HOME, true, "correct horse").await, Ok(()));
+        }
+    }
 
     #[tokio::test]
     async fn unchecked_passwords_do_not_delay_sign_ins() {

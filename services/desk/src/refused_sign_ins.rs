@@ -103,7 +103,8 @@ impl DeskService {
         self.refused_sign_in_log.spawn_write_task(writer.write_if_first_of_series(entry));
     }
 
-    /// Records a sign-in that came too soon after failures, if the account exists.
+    /// Records a sign-in that came too soon after failures, if the account exists. Also restores
+    /// the account's known networks, which matter from now on.
     pub(crate) fn audit_throttled_sign_in(
         &self,
         site: SiteId,
@@ -112,9 +113,19 @@ impl DeskService {
     ) {
         let (store, started_at) = (self.store.clone(), self.refused_sign_in_log.started_at);
         let series_filter = self.refused_sign_in_log.series_filter.clone();
+        let known_networks = self.known_networks.clone();
         self.refused_sign_in_log.spawn_write_task(async move {
             match store.find_account_by_email(&site, &email).await {
                 Ok(Some(account)) => {
+                    let restored =
+                        known_networks.restore_from_audit_log(&*store, &account, origin.at);
+                    if let Err(error) = restored.await {
+                        tracing::warn!(
+                            event = "sign_in.known_networks_failed",
+                            %error,
+                            "failed to read an account's earlier sign-ins, its owner may be delayed"
+                        );
+                    }
                     let entry = audit_log::refused_sign_in_audit_entry(
                         &account,
                         SignInRefusalReason::TooManyFailures,

@@ -2,6 +2,7 @@
 
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
+use crate::known_networks::KnownNetworks;
 use crate::login_throttle::AccountLoginThrottle;
 use crate::password::PasswordChecker;
 use crate::refused_sign_ins::RefusedSignInLog;
@@ -36,6 +37,7 @@ pub struct DeskService {
     accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
     token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
     pub(crate) login_throttle: AccountLoginThrottle,
+    pub(crate) known_networks: Arc<KnownNetworks>,
     pub(crate) refused_sign_in_log: RefusedSignInLog,
 }
 
@@ -57,6 +59,7 @@ impl DeskService {
             accounts_by_id: ExpiringCache::new(keep_for),
             token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
             login_throttle: AccountLoginThrottle::default(),
+            known_networks: Arc::default(),
             refused_sign_in_log: RefusedSignInLog::default(),
         })
     }

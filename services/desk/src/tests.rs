@@ -36,7 +36,7 @@ pub(crate) fn sign_in_origin() -> SignInTimeAndAddress {
 
 pub(crate) fn password_sign_in(site: &str, email: &str, password: &str) -> PasswordSignIn {
     let (site, email, password) = (site.into(), email.into(), password.into());
-    PasswordSignIn { site, email, password, origin: sign_in_origin() }
+    PasswordSignIn { site, email, password, is_known_browser: false, origin: sign_in_origin() }
 }
 
 pub(crate) fn operator_author() -> AuditAuthor {
@@ -54,7 +54,7 @@ fn agent_profile(name: &str, capacity: u32, queue: &str) -> AgentProfile {
     AgentProfile { name: name.into(), capacity, queues, ..AgentProfile::default() }
 }
 
-fn sample_new_agent(email: &str) -> NewAgent {
+pub(crate) fn sample_new_agent(email: &str) -> NewAgent {
     NewAgent {
         site: demo_site_id(),
         email: email.into(),

@@ -1,6 +1,7 @@
 //! `AdminService`: gRPC calls for supervisors. Each call sees only the caller's site.
 
 use crate::accounts;
+use crate::admin_stream::{AdminStream, AdminStreamPermit};
 use crate::audit;
 use crate::auth;
 use crate::connection_table::ConnectionCredentials;
@@ -35,7 +36,6 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 const DEFAULT_LIST_LIMIT: u32 = 100;
@@ -66,8 +66,7 @@ impl GrpcAdminService {
         &self,
         request: &Request<T>,
     ) -> Result<(Principal, ConnectionCredentials), Status> {
-        let value = request.metadata().get("authorization").and_then(|v| v.to_str().ok());
-        let token = auth::parse_bearer_token(value).map_err(|e| error_to_client_grpc_status(&e))?;
+        let token = bearer_token_of_request(request)?;
         let caller = auth::authenticate_token(&self.shared, peer_of_request(request), token)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
@@ -84,6 +83,12 @@ impl GrpcAdminService {
         let principal = self.authenticate_supervisor(request).await?;
         let permit = begin_expensive_query(&self.shared, &principal, peer_of_request(request));
         Ok((principal, permit.map_err(|e| error_to_client_grpc_status(&e))?))
+    }
+
+    fn admit_stream<T>(&self, request: &Request<T>) -> Result<AdminStreamPermit, Status> {
+        let (token, peer) = (bearer_token_of_request(request)?, peer_of_request(request));
+        AdminStreamPermit::admit_stream(&self.shared, token, peer)
+            .map_err(|e| error_to_client_grpc_status(&e))
     }
 
     /// Records in the audit log that the caller reads a conversation, then returns it.
@@ -133,9 +138,9 @@ impl GrpcAdminService {
 
 #[tonic::async_trait]
 impl AdminService for GrpcAdminService {
-    type ListRecordedArrivalsStream = ReceiverStream<Result<v1::RecordedArrivalsPage, Status>>;
-    type ExportVisitorStream = ReceiverStream<Result<v1::ExportVisitorPage, Status>>;
-    type FollowConversationStream = ReceiverStream<Result<v1::EventPush, Status>>;
+    type ListRecordedArrivalsStream = AdminStream<v1::RecordedArrivalsPage>;
+    type ExportVisitorStream = AdminStream<v1::ExportVisitorPage>;
+    type FollowConversationStream = AdminStream<v1::EventPush>;
 
     async fn list_agents(
         &self,
@@ -334,7 +339,9 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ListRecordedArrivalsRequest>,
     ) -> Result<Response<Self::ListRecordedArrivalsStream>, Status> {
-        let (principal, permit) = self.authenticate_and_begin_expensive_query(&request).await?;
+        let (principal, query_permit) =
+            self.authenticate_and_begin_expensive_query(&request).await?;
+        let permit = self.admit_stream(&request)?;
         let v1::ListRecordedArrivalsRequest { from, to } = request.get_ref();
         let (action, details) = (AuditAction::READ_ARRIVALS, json!({ "from": from, "to": to }));
         audit::record_principal_action_if_supervisor(
@@ -353,9 +360,15 @@ impl AdminService for GrpcAdminService {
         tasks::spawn_tracked(
             &self.shared.tasks,
             "gateway.recorded_arrivals",
-            stream_recorded_conversations(shared, principal, request.into_inner(), pages, permit),
+            stream_recorded_conversations(
+                shared,
+                principal,
+                request.into_inner(),
+                pages,
+                query_permit,
+            ),
         );
-        Ok(Response::new(ReceiverStream::new(stream)))
+        Ok(Response::new(permit.forward_until_token_ends(stream)))
     }
 
     async fn follow_conversation(
@@ -364,6 +377,7 @@ impl AdminService for GrpcAdminService {
     ) -> Result<Response<Self::FollowConversationStream>, Status> {
         let (principal, credentials) =
             self.authenticate_supervisor_returning_credentials(&request).await?;
+        let permit = self.admit_stream(&request)?;
         let peer = peer_of_request(&request);
         let cursor = request.into_inner().cursor.unwrap_or_default();
         let id = parse_conversation_id(&cursor.conversation_id)?;
@@ -381,7 +395,7 @@ impl AdminService for GrpcAdminService {
         )
         .await
         .map_err(|e| error_to_client_grpc_status(&e))?;
-        Ok(Response::new(ReceiverStream::new(stream)))
+        Ok(Response::new(permit.forward_until_token_ends(stream)))
     }
 
     async fn export_visitor(
@@ -390,13 +404,14 @@ impl AdminService for GrpcAdminService {
     ) -> Result<Response<Self::ExportVisitorStream>, Status> {
         let (principal, peer) =
             (self.authenticate_supervisor(&request).await?, peer_of_request(&request));
+        let permit = self.admit_stream(&request)?;
         let place = DownloadPlace::reserve(&self.shared, &peer.signed_in_requester(&principal))
             .map_err(|e| error_to_client_grpc_status(&e))?;
         let (pages, stream) = mpsc::channel(MAX_QUEUED_EXPORT_PAGES);
         export_visitor(&self.shared, &principal, peer, &request.into_inner().visitor, pages)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
-        let mut response = Response::new(ReceiverStream::new(stream));
+        let mut response = Response::new(permit.forward_until_token_ends(stream));
         response.extensions_mut().insert(place);
         Ok(response)
     }
@@ -417,6 +432,11 @@ impl AdminService for GrpcAdminService {
             .await;
         erased.map(Response::new).map_err(|e| error_to_client_grpc_status(&e))
     }
+}
+
+fn bearer_token_of_request<T>(request: &Request<T>) -> Result<&str, Status> {
+    let value = request.metadata().get("authorization").and_then(|v| v.to_str().ok());
+    auth::parse_bearer_token(value).map_err(|e| error_to_client_grpc_status(&e))
 }
 
 fn peer_of_request<T>(request: &Request<T>) -> PeerAddress {

@@ -1,11 +1,12 @@
 //! Issues tokens and checks callers, in the same way for HTTP and gRPC.
 
-use crate::connection::token_lifetime;
+use crate::browser_tokens::{is_known_browser, issue_browser_token};
 use crate::connection_table::ConnectionCredentials;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
 use crate::page_origins::{CallingPage, check_page_origin};
 use crate::peer_address::PeerAddress;
+use crate::token_lifetimes::token_lifetime;
 use crate::tokens::TokenContent;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
@@ -108,6 +109,7 @@ pub(crate) async fn sign_in_with_password(
         site: request.site.clone(),
         email: request.email.clone(),
         password: request.password.clone(),
+        is_known_browser: is_known_browser(&shared.token_issuer, request, shared.now()),
         origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
     };
     let call = shared.deps.desk.sign_in_with_password(attempt);
@@ -121,7 +123,9 @@ pub(crate) async fn sign_in_with_password(
     if account.disabled {
         return Err(ApiError::Unauthenticated("site, email or password is wrong".into()));
     }
-    issue_staff_token(shared, &account)
+    let browser_token = issue_browser_token(&shared.token_issuer, request, shared.now())
+        .map_err(|e| ApiError::Internal(e.to_string()))?;
+    Ok(v1::Token { browser_token, ..issue_staff_token(shared, &account)? })
 }
 
 /// Applies all limits of the network before the check takes a place that other networks share. The
@@ -210,5 +214,6 @@ fn issue_token(shared: &GatewayState, grant: TokenContent<'_>) -> Result<v1::Tok
         expires_at: Some(timestamp_to_proto(issued.expires_at)),
         subject: Some(participant_to_proto(&principal.to_participant())),
         site: principal.site.to_string(),
+        browser_token: String::new(),
     })
 }

@@ -12,9 +12,6 @@ use futures::stream::BoxStream;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Renders all metrics of the process in the Prometheus text format.
-pub type MetricsRenderer = Arc<dyn Fn() -> String + Send + Sync>;
-
 /// Checks whether the process can serve. `Err` names the part that cannot.
 pub type ReadinessCheck = Arc<dyn Fn() -> BoxFuture<'static, Result<(), String>> + Send + Sync>;
 
@@ -61,7 +58,6 @@ pub struct GatewayDeps {
     /// Increases each time the presence group has declared this gateway dead although it was alive.
     /// Never changes when all roles run in one process.
     pub rejoin_count: watch::Receiver<u64>,
-    pub render_metrics: MetricsRenderer,
     pub check_readiness: ReadinessCheck,
     pub clock: Arc<dyn Clock>,
 }

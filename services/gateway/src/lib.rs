@@ -9,9 +9,11 @@
 
 mod accounts;
 mod admin;
+mod admin_stream;
 mod agent_profiles;
 mod audit;
 mod auth;
+mod browser_tokens;
 mod call_traces;
 mod codec;
 mod connection;
@@ -54,6 +56,7 @@ mod supervisor_board;
 mod testing;
 #[cfg(test)]
 mod tls_tests;
+mod token_lifetimes;
 mod tokens;
 mod transports;
 mod visitor_export;
@@ -61,7 +64,7 @@ mod visitor_export;
 pub use connection_inspector::{
     ConnectionInspector, ConnectionStateStatistics, ConversationReader, SlowReader,
 };
-pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, MetricsRenderer, ReadinessCheck};
+pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, ReadinessCheck};
 pub use direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
 pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use oidc::{OidcSettings, SiteAccessGrant, StaffRole, check_oidc_provider};

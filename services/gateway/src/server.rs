@@ -222,15 +222,6 @@ impl TokenKeyring {
 }
 
 fn build_gateway_router(shared: &Arc<GatewayState>) -> Result<Router, GatewayStartError> {
-    let schema_error =
-        |e: tonic_reflection::server::Error| GatewayStartError::Schema(e.to_string());
-    let reflection = || {
-        tonic_reflection::server::Builder::configure()
-            .register_encoded_file_descriptor_set(FILE_DESCRIPTOR_SET)
-            .with_service_name("frontdesk.v1.ChatService")
-            .with_service_name("frontdesk.v1.AuthService")
-            .with_service_name("frontdesk.v1.AdminService")
-    };
     let traced_services =
         tonic::service::Routes::new(AuthServiceServer::new(GrpcAuthService::new(shared.clone())))
             .add_service(AdminServiceServer::new(GrpcAdminService::new(shared.clone())))
@@ -238,14 +229,27 @@ fn build_gateway_router(shared: &Arc<GatewayState>) -> Result<Router, GatewaySta
             .into_axum_router()
             .reset_fallback()
             .route_layer(axum::middleware::from_fn(call_traces::trace_grpc_call));
-    let grpc = tonic::service::Routes::new(GrpcChatService::new(shared.clone()))
-        .add_service(reflection().build_v1().map_err(schema_error)?)
-        // The older reflection version, for clients such as grpcurl before 1.8.8.
-        .add_service(reflection().build_v1alpha().map_err(schema_error)?)
-        .prepare()
-        .into_axum_router();
+    let mut grpc = tonic::service::Routes::new(GrpcChatService::new(shared.clone()));
+    if shared.settings.grpc_reflection {
+        grpc = add_reflection(grpc).map_err(|e| GatewayStartError::Schema(e.to_string()))?;
+    }
+    let grpc = grpc.prepare().into_axum_router();
     // The fallback of the HTTP routes answers all unknown paths.
     Ok(grpc.reset_fallback().merge(traced_services).merge(http::build_http_router(shared.clone())))
+}
+
+fn add_reflection(
+    routes: tonic::service::Routes,
+) -> Result<tonic::service::Routes, tonic_reflection::server::Error> {
+    let reflection = || {
+        tonic_reflection::server::Builder::configure()
+            .register_encoded_file_descriptor_set(FILE_DESCRIPTOR_SET)
+            .with_service_name("frontdesk.v1.ChatService")
+            .with_service_name("frontdesk.v1.AuthService")
+            .with_service_name("frontdesk.v1.AdminService")
+    };
+    // The older version is for clients such as grpcurl before 1.8.8.
+    Ok(routes.add_service(reflection().build_v1()?).add_service(reflection().build_v1alpha()?))
 }
 
 fn load_tls(files: TlsFiles) -> Result<TlsIdentity, GatewayStartError> {

@@ -40,6 +40,8 @@ pub struct GatewaySettings {
     pub visitor_token_hours: u64,
     /// Lifetime of an agent's token.
     pub agent_token_hours: u64,
+    /// Greatest age of an agent's or supervisor's session. Then they must sign in again.
+    pub agent_session_hours: u64,
     /// The interval between pings. A client that is silent for twice as long is disconnected.
     pub ping_interval_seconds: u64,
     /// The time limit for the Hello of a new connection.
@@ -65,6 +67,8 @@ pub struct GatewaySettings {
     /// These are `localhost` and its subdomains, 127.0.0.1 and ::1, on any port.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub loopback_origins: bool,
+    /// Publishes the gRPC schema, including `AdminService`, for tools such as grpcurl.
+    pub grpc_reflection: bool,
     /// The demo shop. Absent when it is off.
     pub demo: Option<DemoSettings>,
 }
@@ -81,6 +85,7 @@ impl Default for GatewaySettings {
             token_keys_file: None,
             visitor_token_hours: 24,
             agent_token_hours: 12,
+            agent_session_hours: 24,
             ping_interval_seconds: 25,
             hello_timeout_seconds: 5,
             attachment_max_bytes: 10 * 1024 * 1024,
@@ -91,6 +96,7 @@ impl Default for GatewaySettings {
             stop_grace_seconds: 10,
             oidc: None,
             loopback_origins: false,
+            grpc_reflection: false,
             demo: None,
         }
     }

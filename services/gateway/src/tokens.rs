@@ -11,6 +11,7 @@ use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use parking_lot::RwLock;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -66,6 +67,9 @@ struct TokenClaims {
     /// Seconds since the Unix epoch.
     exp: u64,
     iat: u64,
+    /// When the person signed in, if that was before `iat`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    auth_time: Option<u64>,
     sub: Uuid,
     site: SiteId,
     role: UserRole,
@@ -106,6 +110,8 @@ pub(crate) struct IssuedToken {
 pub(crate) struct VerifiedToken {
     pub(crate) principal: Principal,
     pub(crate) expires_at: Timestamp,
+    /// Renewing a token does not change this.
+    pub(crate) signed_in_at: Timestamp,
     /// Attributes of the visitor that the site confirms.
     pub(crate) attributes: BTreeMap<String, String>,
     /// The generation of the account when the token was issued.
@@ -148,20 +154,31 @@ impl TokenIssuer {
         self.keys.read().clone()
     }
 
+    /// Issues the first token of a session.
     pub(crate) fn issue(
         &self,
         grant: TokenContent<'_>,
         now: Timestamp,
         lifetime: Millis,
     ) -> Result<IssuedToken, ClientTokenError> {
+        self.issue_in_session(grant, now, now, lifetime)
+    }
+
+    /// Issues a token for a session that began at `signed_in_at`.
+    pub(crate) fn issue_in_session(
+        &self,
+        grant: TokenContent<'_>,
+        signed_in_at: Timestamp,
+        now: Timestamp,
+        lifetime: Millis,
+    ) -> Result<IssuedToken, ClientTokenError> {
         let TokenContent { principal, attributes, generation } = grant;
-        let keys = self.keys();
-        let key = keys.first().ok_or(ClientTokenError::UnknownKey)?;
         let exp = (now + lifetime).as_millis() / 1_000;
         let claims = TokenClaims {
             aud: AUDIENCE.to_owned(),
             exp,
             iat: now.as_millis() / 1_000,
+            auth_time: (signed_in_at < now).then(|| signed_in_at.as_millis() / 1_000),
             sub: principal.id,
             site: principal.site.clone(),
             role: principal.role,
@@ -169,12 +186,22 @@ impl TokenIssuer {
             attributes: attributes.clone(),
             generation,
         };
+        let (token, kid) = self.sign_claims(&claims)?;
+        Ok(IssuedToken { token, expires_at: Timestamp::from_millis(exp * 1_000), kid })
+    }
+
+    /// Returns the token and the name of the key that signed it.
+    pub(crate) fn sign_claims(
+        &self,
+        claims: &impl Serialize,
+    ) -> Result<(String, Arc<str>), ClientTokenError> {
+        let keys = self.keys();
+        let key = keys.first().ok_or(ClientTokenError::UnknownKey)?;
         let mut header = Header::new(key.algorithm);
         header.kid = Some(key.kid.to_string());
-        let token = jsonwebtoken::encode(&header, &claims, &key.signing_key)
+        let token = jsonwebtoken::encode(&header, claims, &key.signing_key)
             .map_err(|_| ClientTokenError::Malformed)?;
-        let expires_at = Timestamp::from_millis(exp * 1_000);
-        Ok(IssuedToken { token, expires_at, kid: key.kid.clone() })
+        Ok((token, key.kid.clone()))
     }
 
     /// Verifies a token that must not have expired.
@@ -193,23 +220,7 @@ impl TokenIssuer {
         now: Timestamp,
         grace: Millis,
     ) -> Result<VerifiedToken, ClientTokenError> {
-        if token.is_empty() || token.len() > MAX_TOKEN_BYTES {
-            return Err(ClientTokenError::Malformed);
-        }
-        let header = jsonwebtoken::decode_header(token).map_err(|_| ClientTokenError::Malformed)?;
-        let kid = header.kid.ok_or(ClientTokenError::UnknownKey)?;
-        let keys = self.keys();
-        let key = keys.iter().find(|key| *key.kid == *kid).ok_or(ClientTokenError::UnknownKey)?;
-
-        let mut rules = Validation::new(key.algorithm);
-        rules.set_audience(&[AUDIENCE]);
-        rules.set_required_spec_claims(&["exp", "aud", "sub"]);
-        // The expiry is checked below, with the given time.
-        rules.validate_exp = false;
-        let claims = jsonwebtoken::decode::<TokenClaims>(token, &key.verifying_key, &rules)
-            .map_err(|_| ClientTokenError::Untrusted)?
-            .claims;
-
+        let (claims, kid): (TokenClaims, _) = self.verify_signature(token, AUDIENCE)?;
         let expires_at = Timestamp::from_millis(claims.exp.saturating_mul(1_000));
         if now >= expires_at + grace {
             return Err(ClientTokenError::Expired);
@@ -221,7 +232,33 @@ impl TokenIssuer {
             name: claims.name.into(),
         };
         let (attributes, generation) = (claims.attributes, claims.generation);
-        Ok(VerifiedToken { principal, expires_at, attributes, generation, kid: key.kid.clone() })
+        let signed_in_at =
+            Timestamp::from_millis(claims.auth_time.unwrap_or(claims.iat).saturating_mul(1_000));
+        Ok(VerifiedToken { principal, expires_at, signed_in_at, attributes, generation, kid })
+    }
+
+    /// Returns the claims and the name of the key. The caller must check the expiry.
+    pub(crate) fn verify_signature<Claims: DeserializeOwned>(
+        &self,
+        token: &str,
+        audience: &str,
+    ) -> Result<(Claims, Arc<str>), ClientTokenError> {
+        if token.is_empty() || token.len() > MAX_TOKEN_BYTES {
+            return Err(ClientTokenError::Malformed);
+        }
+        let header = jsonwebtoken::decode_header(token).map_err(|_| ClientTokenError::Malformed)?;
+        let kid = header.kid.ok_or(ClientTokenError::UnknownKey)?;
+        let keys = self.keys();
+        let key = keys.iter().find(|key| *key.kid == *kid).ok_or(ClientTokenError::UnknownKey)?;
+
+        let mut rules = Validation::new(key.algorithm);
+        rules.set_audience(&[audience]);
+        rules.set_required_spec_claims(&["exp", "aud", "sub"]);
+        rules.validate_exp = false;
+        let claims = jsonwebtoken::decode::<Claims>(token, &key.verifying_key, &rules)
+            .map_err(|_| ClientTokenError::Untrusted)?
+            .claims;
+        Ok((claims, key.kid.clone()))
     }
 }
 

@@ -78,6 +78,9 @@ async fn send_conversation_pages(
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
     let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
+    // Lists leave the attributes out.
+    let complete_summary = shared.deps.sessions.read_conversation_summary(summary.id, None);
+    let summary = &with_deadline(CALL_DEADLINE, "sessions", complete_summary).await?;
     // The staff's own notes about a visitor are not part of the visitor's data.
     let state = v1::ConversationState {
         tags: Vec::new(),

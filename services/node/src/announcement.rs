@@ -3,6 +3,7 @@
 use crate::cli::OutputFormat;
 use serde::Serialize;
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::Path;
 
 /// An account for signing in. Its password is known only if it was created or reset just now.
@@ -29,6 +30,8 @@ impl fmt::Display for DemoAccount {
 pub(crate) struct DevAnnouncement<'a> {
     event: &'static str,
     listen: String,
+    /// The address of the health listener.
+    health: SocketAddr,
     demo: String,
     console: String,
     supervisor: String,
@@ -42,6 +45,7 @@ impl<'a> DevAnnouncement<'a> {
     /// `listen` is the URL of the gateway.
     pub(crate) fn new(
         listen: String,
+        health: SocketAddr,
         site: &'a str,
         site_key: &'a str,
         agents: &'a [DemoAccount],
@@ -53,6 +57,7 @@ impl<'a> DevAnnouncement<'a> {
             console: format!("{listen}/console/"),
             supervisor: format!("{listen}/supervisor/"),
             listen,
+            health,
             site,
             site_key,
             agents,
@@ -81,6 +86,7 @@ impl<'a> DevAnnouncement<'a> {
         for account in self.agents {
             println!("  {account}");
         }
+        println!("  Metrics        http://{}/metrics", self.health);
         println!("  Data           {}\n", self.data.display());
         println!("  Press Ctrl-C to stop it.\n");
     }

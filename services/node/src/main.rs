@@ -15,6 +15,8 @@ mod keys;
 mod local_cluster;
 mod open_file_limit;
 mod operator_identity;
+mod private_folder;
+mod secrets;
 mod settings;
 mod sign_in;
 
@@ -31,7 +33,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const EXIT_USAGE: u8 = 2;
 
 fn main() -> ExitCode {
-    let cli = FrontdeskCli::parse();
+    let cli = FrontdeskCli::try_parse()
+        .unwrap_or_else(|error| secrets::hide_secret_arguments(error).exit());
     open_file_limit::raise_open_file_limit();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,

@@ -3,6 +3,7 @@
 
 use crate::cli::{RoleProcessArgs, SettingsArgs};
 use crate::cluster::settings::ClusterSettingsSection;
+use crate::secrets::{find_misplaced_secret, hide_secrets, is_secret_key, seems_to_contain_secret};
 use figment::Figment;
 use figment::error::{Actual, Kind};
 use figment::providers::{Env, Format as _, Serialized, Toml};
@@ -12,8 +13,6 @@ use std::path::PathBuf;
 
 /// Variables that start with `FRONTDESK_` but are not settings.
 const IGNORED_VARIABLES: [&str; 3] = ["config", "password", "test_binary"];
-/// Keys with one of these endings are secrets and are never printed.
-const SECRET_ENDINGS: [&str; 5] = ["secret", "password", "token", "url", "secret_access_key"];
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -57,6 +56,11 @@ impl Default for FrontdeskSettings {
 pub(crate) enum SettingsError {
     #[error("{0}")]
     Invalid(String),
+    #[error(
+        "{0} must not contain a login, a query or a private key, because logs may show it: \
+         use the setting that is meant for the secret"
+    )]
+    MisplacedSecret(String),
     #[error("{0}: no such file")]
     NoFile(String),
     #[error("cannot print the settings: {0}")]
@@ -81,6 +85,11 @@ pub(crate) fn load_settings(args: &SettingsArgs) -> Result<FrontdeskSettings, Se
         figment = figment.merge(Serialized::default(key.as_str(), value));
     }
     let mut settings = extract_settings(&figment)?;
+    let values =
+        serde_json::to_value(&settings).map_err(|e| SettingsError::Invalid(e.to_string()))?;
+    if let Some(name) = find_misplaced_secret("", &values) {
+        return Err(SettingsError::MisplacedSecret(name));
+    }
     if let Some(listen) = args.listen {
         settings.gateway.listen = listen;
     }
@@ -125,6 +134,7 @@ fn format_error_without_value(mut error: figment::Error) -> String {
         Kind::InvalidType(value, _) | Kind::InvalidValue(value, _) => {
             *value = Actual::Other("something else".to_owned());
         }
+        Kind::UnknownVariant(value, _) => "something else".clone_into(value),
         // The TOML parser quotes the line between the position and the reason.
         Kind::Message(text) => {
             if let (Some((place, _)), Some((_, reason))) =
@@ -132,14 +142,13 @@ fn format_error_without_value(mut error: figment::Error) -> String {
             {
                 *text = format!("{place}: {reason}");
             }
+            if seems_to_contain_secret(text) {
+                "invalid value".clone_into(text);
+            }
         }
         _ => {}
     }
     error.to_string()
-}
-
-fn is_secret_key(key: &str) -> bool {
-    SECRET_ENDINGS.iter().any(|ending| key.ends_with(ending))
 }
 
 /// Formats the settings as a settings file, with secrets hidden.
@@ -147,22 +156,6 @@ pub(crate) fn printable_settings(settings: &FrontdeskSettings) -> Result<String,
     let mut value = toml::Value::try_from(settings)?;
     hide_secrets(&mut value);
     Ok(toml::to_string_pretty(&value)?)
-}
-
-fn hide_secrets(value: &mut toml::Value) {
-    match value {
-        toml::Value::Table(table) => {
-            for (key, value) in table.iter_mut() {
-                if is_secret_key(key) {
-                    *value = toml::Value::String("(hidden)".into());
-                } else {
-                    hide_secrets(value);
-                }
-            }
-        }
-        toml::Value::Array(array) => array.iter_mut().for_each(hide_secrets),
-        _ => {}
-    }
 }
 
 #[cfg(test)]

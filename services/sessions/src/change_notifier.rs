@@ -41,6 +41,10 @@ impl ChangeNotifier {
         summary: Arc<ConversationSummary>,
         metrics: &SessionsMetrics,
     ) {
+        let summary = match summary.attributes.is_empty() {
+            true => summary,
+            false => Arc::new(Arc::unwrap_or_clone(summary).without_attributes()),
+        };
         if self.changes.try_send(summary).is_err() {
             metrics.dropped_notifications.increment(1);
         }

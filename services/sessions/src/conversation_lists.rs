@@ -6,7 +6,10 @@ use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::{ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage};
+use frontdesk_rpc::{
+    ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
+    truncate_list_by_bytes,
+};
 use frontdesk_store::journal::{ConversationListQuery, RecordPageQuery};
 use futures::stream::{StreamExt as _, TryStreamExt as _, iter};
 use std::cmp::Reverse;
@@ -14,8 +17,8 @@ use std::sync::Arc;
 
 /// Rows of a list that are refreshed at the same time.
 const MAX_CONCURRENT_REFRESHES: usize = 32;
-/// The maximum number of rows in a page: 1 MiB at 1 KiB each.
-const MAX_PAGE_ROWS: u32 = 1_000;
+/// The maximum number of rows in a list or a page: 1 MiB at 1 KiB each.
+const MAX_LIST_ROWS: u32 = 1_000;
 
 /// Converts a filter to a query of the journal.
 pub(crate) fn list_query_from_filter(
@@ -43,14 +46,34 @@ pub(crate) fn list_query_from_filter(
         ConversationFilter::AllAssigned => ConversationListQuery::AllAssigned(require_site()?),
         ConversationFilter::AllOfSite => ConversationListQuery::AllOfSite(require_site()?),
         ConversationFilter::AllOpen => ConversationListQuery::AllOpen,
-        ConversationFilter::ChangedSince(ConversationPageStart { changed_since, after_id }) => {
-            ConversationListQuery::ChangedSince { site: require_site()?, changed_since, after_id }
-        }
     })
 }
 
+/// Converts a row of the journal. Only agents' consoles and the search for a visitor's address need
+/// the attributes.
+fn row_to_list_entry(
+    row: ConversationSummary,
+    query: &ConversationListQuery,
+) -> ConversationSummary {
+    match query {
+        ConversationListQuery::OfAgent { .. } | ConversationListQuery::ChangedSince { .. } => row,
+        _ => row.without_attributes(),
+    }
+}
+
 impl SessionsService {
-    pub(crate) async fn list_current_summaries(
+    pub(crate) async fn read_summary_list(
+        &self,
+        query: ConversationListQuery,
+        limit: u32,
+    ) -> Result<Vec<ConversationSummary>, ApiError> {
+        let rows = self.list_current_summaries(query.clone(), limit.min(MAX_LIST_ROWS)).await?;
+        let mut list: Vec<_> = rows.into_iter().map(|row| row_to_list_entry(row, &query)).collect();
+        truncate_list_by_bytes(&mut list);
+        Ok(list)
+    }
+
+    async fn list_current_summaries(
         &self,
         query: ConversationListQuery,
         limit: u32,
@@ -63,7 +86,6 @@ impl SessionsService {
             ConversationListQuery::AllOpen
                 | ConversationListQuery::InAnyQueue(_)
                 | ConversationListQuery::AllAssigned(_)
-                | ConversationListQuery::ChangedSince { .. }
         );
         if is_current_in_journal {
             // Reconcilers and boards use only fields that are always current in the journal's
@@ -80,32 +102,24 @@ impl SessionsService {
         Ok(list)
     }
 
-    /// A page of the open conversations, or of those changed at a site. The rows come from the
-    /// journal as they are: callers use only fields that are always current there.
-    pub(crate) async fn read_changed_summaries_page(
+    /// A page of a list in the order of the last change. The rows come from the journal as they
+    /// are: callers use only fields that are always current there.
+    pub(crate) async fn read_summary_page(
         &self,
-        site: Option<&SiteId>,
-        from: ConversationPageStart,
+        query: ConversationListQuery,
         limit: u32,
     ) -> Result<ConversationSummaryPage, ApiError> {
-        let limit = limit.clamp(1, MAX_PAGE_ROWS);
-        let ConversationPageStart { changed_since, after_id } = from;
-        let query = match site.cloned() {
-            Some(site) => ConversationListQuery::ChangedSince { site, changed_since, after_id },
-            None => ConversationListQuery::OpenChangedSince { changed_since, after_id },
-        };
-        let rows =
-            with_journal_timeout(self.journal.list_conversation_summaries(query, limit)).await?;
-        let is_full = rows.len() >= limit as usize;
-        let position = |row: &Arc<ConversationSummary>| ConversationPageStart {
-            changed_since: row.last_event_at,
-            after_id: Some(row.id),
-        };
-        let next = rows.last().map(position).filter(|_| is_full);
-        Ok(ConversationSummaryPage {
-            summaries: rows.into_iter().map(Arc::unwrap_or_clone).collect(),
-            next_page: next,
-        })
+        let limit = limit.clamp(1, MAX_LIST_ROWS);
+        let rows = self.journal.list_conversation_summaries(query.clone(), limit);
+        let rows = with_journal_timeout(rows).await?.into_iter().map(Arc::unwrap_or_clone);
+        let mut summaries: Vec<_> = rows.map(|row| row_to_list_entry(row, &query)).collect();
+        let is_full = summaries.len() >= limit as usize;
+        let has_more = truncate_list_by_bytes(&mut summaries) || is_full;
+        let next_page = summaries.last().filter(|_| has_more).map(|last| ConversationPageStart {
+            changed_since: last.last_event_at,
+            after_id: Some(last.id),
+        });
+        Ok(ConversationSummaryPage { summaries, next_page })
     }
 
     /// Updates a row, whose sequence numbers may be out of date.
@@ -153,6 +167,8 @@ fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQu
         // These queries are not used here, or their rows are not refreshed.
         ConversationListQuery::ChangedSince { .. }
         | ConversationListQuery::OpenChangedSince { .. }
+        | ConversationListQuery::OpenOfVisitor(..)
+        | ConversationListQuery::OfVisitorChangedSince { .. }
         | ConversationListQuery::InAnyQueue(_)
         | ConversationListQuery::AllAssigned(_) => true,
         ConversationListQuery::InQueue(_, queue) => {

@@ -14,6 +14,7 @@ mod event_pages;
 mod event_scan;
 mod mailboxes;
 mod metrics;
+mod open_conversation_limit;
 mod service;
 mod settings;
 mod shard;

@@ -5,6 +5,7 @@ use crate::conversation_lists::list_query_from_filter;
 use crate::error::SessionsStartError;
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
+use crate::open_conversation_limit::OpenConversationLimit;
 use crate::settings::SessionsSettings;
 use crate::shard::RemovedGateways;
 use crate::shard::{Shard, ShardDeps};
@@ -14,8 +15,8 @@ use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::Bus;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
+use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
@@ -26,7 +27,7 @@ use frontdesk_rpc::{
     EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
     Sessions, ShardHost, StatisticsRecordPage, with_deadline,
 };
-use frontdesk_store::journal::{Journal, JournalError};
+use frontdesk_store::journal::{ConversationListQuery, Journal, JournalError};
 use frontdesk_telemetry::{tasks, traces};
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryFutureExt as _};
@@ -59,6 +60,7 @@ pub struct SessionsDeps {
 pub struct SessionsService {
     mailboxes: ShardMailboxes<ShardRequest>,
     epochs: ShardEpochs,
+    open_conversation_limit: OpenConversationLimit,
     pub(crate) journal: Arc<dyn Journal>,
     metrics: SessionsMetrics,
     shard_deps: Mutex<Option<ShardDeps>>,
@@ -101,6 +103,7 @@ impl SessionsService {
             let service = Self {
                 mailboxes: ShardMailboxes::default(),
                 epochs: ShardEpochs::default(),
+                open_conversation_limit: OpenConversationLimit::new(),
                 journal: deps.journal,
                 metrics,
                 shard_deps: Mutex::new(Some(shard_deps)),
@@ -391,7 +394,7 @@ impl Sessions for SessionsService {
         filter: ConversationFilter,
         limit: u32,
     ) -> Result<Vec<ConversationSummary>, ApiError> {
-        self.list_current_summaries(list_query_from_filter(site.as_ref(), filter)?, limit).await
+        self.read_summary_list(list_query_from_filter(site.as_ref(), filter)?, limit).await
     }
 
     async fn list_changed_conversation_summaries(
@@ -400,7 +403,42 @@ impl Sessions for SessionsService {
         from: ConversationPageStart,
         limit: u32,
     ) -> Result<ConversationSummaryPage, ApiError> {
-        self.read_changed_summaries_page(site.as_ref(), from, limit).await
+        let ConversationPageStart { changed_since, after_id } = from;
+        let query = match site {
+            Some(site) => ConversationListQuery::ChangedSince { site, changed_since, after_id },
+            None => ConversationListQuery::OpenChangedSince { changed_since, after_id },
+        };
+        self.read_summary_page(query, limit).await
+    }
+
+    async fn list_visitor_conversation_summaries(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<ConversationSummaryPage, ApiError> {
+        let (site, ConversationPageStart { changed_since, after_id }) = (site.clone(), from);
+        let query =
+            ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id };
+        self.read_summary_page(query, limit).await
+    }
+
+    async fn begin_conversation_opening(
+        &self,
+        opening: &ConversationOpening,
+    ) -> Result<(), ApiError> {
+        let shard = ShardId::of_visitor(opening.visitor);
+        self.epochs.owned_epoch(shard).ok_or(ApiError::OwnedByOtherNode)?;
+        self.open_conversation_limit.admit_opening(&*self.journal, opening).await
+    }
+
+    async fn end_conversation_opening(
+        &self,
+        opening: &ConversationOpening,
+    ) -> Result<(), ApiError> {
+        self.open_conversation_limit.end_opening(opening);
+        Ok(())
     }
 
     async fn list_statistics_records(

@@ -7,7 +7,7 @@ use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::statistics::{ConversationRecord, RecordBuilder};
 use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::{ApiError, ConversationPageStart, StatisticsRecordPage};
+use frontdesk_rpc::{ApiError, ConversationPageStart, ListByteBudget, StatisticsRecordPage};
 use frontdesk_store::journal::{ConversationListQuery, RecordPageQuery};
 use futures::stream::{StreamExt as _, iter};
 use std::sync::Arc;
@@ -38,7 +38,7 @@ impl SessionsService {
             with_journal_timeout(self.journal.list_conversation_summaries(query, limit)).await?;
         let is_last = rows.len() < limit as usize;
         let mut page = StatisticsRecordPage::default();
-        let mut event_total = 0;
+        let (mut event_total, mut budget) = (0, ListByteBudget::default());
         let read = |row: Arc<ConversationSummary>| async move {
             let position =
                 ConversationPageStart { changed_since: row.last_event_at, after_id: Some(row.id) };
@@ -47,6 +47,9 @@ impl SessionsService {
         let mut records = iter(rows).map(read).buffered(MAX_CONCURRENT_READS);
         while let Some((position, record)) = records.next().await {
             let (record, event_count) = record?;
+            if !budget.admit_entry(&record) {
+                return Ok(page);
+            }
             page.records.extend(record);
             page.next_page = Some(position);
             event_total += event_count;

@@ -189,6 +189,15 @@ pub struct StoredConversation {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConversationListQuery {
     OfVisitor(SiteId, VisitorId),
+    /// Open conversations of a visitor, in any order.
+    OpenOfVisitor(SiteId, VisitorId),
+    /// Conversations of a visitor, in the order and from the position of `ChangedSince`.
+    OfVisitorChangedSince {
+        site: SiteId,
+        visitor: VisitorId,
+        changed_since: Timestamp,
+        after_id: Option<ConversationId>,
+    },
     /// Conversations that an agent has or is offered.
     OfAgent {
         site: SiteId,
@@ -301,7 +310,8 @@ pub trait Journal: Send + Sync + 'static {
 
     /// Lists at most `limit` conversations, like `load_conversation_summary`. They contain the
     /// latest saved read cursors, except in lists that are not for a reader: `AllOpen`,
-    /// `OpenChangedSince`, `InAnyQueue`, `AllAssigned`, `ChangedSince`.
+    /// `OpenChangedSince`, `InAnyQueue`, `AllAssigned`, `ChangedSince`, `OpenOfVisitor`,
+    /// `OfVisitorChangedSince`.
     async fn list_conversation_summaries(
         &self,
         query: ConversationListQuery,

@@ -141,6 +141,7 @@ fn body_and_token_targets() -> Vec<FuzzTarget> {
         site: "demo".into(),
         email: "ada@shop.example".into(),
         password: "secret".into(),
+        ..Default::default()
     };
     let sign_in = serde_json::to_vec(&sign_in).expect("cannot encode the sample as JSON");
     let claims = format!(

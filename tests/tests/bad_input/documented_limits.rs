@@ -168,6 +168,10 @@ async fn conversation_start_limits_are_enforced() {
             attributes: build_attributes(1, 2, 1_025).into_iter().collect(),
             ..new_start_request()
         },
+        StartConversation {
+            attributes: build_attributes(32, 64, 193).into_iter().collect(),
+            ..new_start_request()
+        },
         StartConversation { page: "p".repeat(2_049), ..new_start_request() },
         StartConversation { language: "l".repeat(36), ..new_start_request() },
         StartConversation { visitor_name: "n".repeat(81), ..new_start_request() },
@@ -175,7 +179,7 @@ async fn conversation_start_limits_are_enforced() {
     for request in invalid_starts {
         expect_refusal(&mut connection, Request::Start(request), ErrorCode::InvalidArgument).await;
     }
-    let largest_attributes = build_attributes(32, 64, 1_024).into_iter().collect();
+    let largest_attributes = build_attributes(32, 64, 192).into_iter().collect();
     connection
         .request_or_panic(StartConversation {
             attributes: largest_attributes,

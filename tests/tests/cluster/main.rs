@@ -9,6 +9,7 @@ mod faults;
 mod internal_ports;
 mod network_partitions;
 mod object_store;
+mod open_conversation_limit;
 mod operator_commands;
 mod presence_founding;
 mod rolling_restart;

@@ -158,7 +158,10 @@ async fn only_file_requests_fail_without_object_store() {
         object_store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the stored objects").len(),
         2
     );
-    let metrics = http.get("/metrics").await.expect_ok().body_text();
+    let health =
+        cluster.find_process("gateway-1").health.expect("the gateway has no health address");
+    let operator_http = TestHttpClient::new(health.parse().expect("invalid address"));
+    let metrics = operator_http.get("/metrics").await.expect_ok().body_text();
     let failure_metric = "frontdesk_file_operation_failures_total{operation=\"put\"} 1";
     assert!(metrics.lines().any(|line| line == failure_metric), "{metrics}");
 

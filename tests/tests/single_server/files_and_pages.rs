@@ -130,7 +130,8 @@ async fn gateway_serves_health_api_description_and_pages() {
     assert_eq!(http.get("/livez").await.status, 200);
     assert_eq!(http.get("/readyz").await.status, 200);
     let visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let metrics = http.get("/metrics").await.expect_ok().body_text();
+    assert_eq!(http.get("/metrics").await.status, 404, "clients must not read metrics");
+    let metrics = server.operator_http_client().get("/metrics").await.expect_ok().body_text();
     assert!(metrics.lines().any(|l| l.starts_with("frontdesk_")), "{metrics}");
     drop(visitor);
     let api_description: Value = http.get("/openapi.json").await.expect_ok().parse_json_body();

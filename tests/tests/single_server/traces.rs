@@ -192,7 +192,7 @@ impl TracedWebSocket {
 /// Number of frames that should have been traced but were not.
 async fn count_untraced_frames(server: &TestServer) -> usize {
     let series = r#"frontdesk_traces_dropped_spans_total{reason="too_many_incoming"} "#;
-    let page = server.http_client().get("/metrics").await.expect_ok().body_text();
+    let page = server.operator_http_client().get("/metrics").await.expect_ok().body_text();
     let value = page.lines().find_map(|line| line.strip_prefix(series));
     value.expect("the metrics page lacks the series").parse().expect("the metric is not a number")
 }

@@ -1,5 +1,5 @@
 {{/*
-What of a gateway is for the outside. Its /metrics, /readyz and /livez are not, and the
+What of a gateway is for the outside. Its /readyz and /livez are not, and the
 demo shop is not unless it is asked for.
 */}}
 {{- define "frontdesk.paths" -}}

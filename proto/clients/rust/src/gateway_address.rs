@@ -62,6 +62,9 @@ pub enum GatewayAddressError {
     /// No address.
     #[error("{0} is not an address such as http://127.0.0.1:8080")]
     InvalidAddress(String),
+    /// The address is not repeated, because it may contain a password.
+    #[error("a gateway's address must not contain a login or a query")]
+    LoginOrQuery,
     /// Nothing that a certificate could be for.
     #[error("{0:?} is not a name such as chat.example")]
     InvalidTlsServerName(String),
@@ -74,9 +77,12 @@ impl FromStr for GatewayAddress {
     type Err = GatewayAddressError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text.contains(['@', '?']) {
+            return Err(GatewayAddressError::LoginOrQuery);
+        }
         let error = || GatewayAddressError::InvalidAddress(text.to_owned());
         let uri: http::Uri = text.parse().map_err(|_| error())?;
-        let bare = matches!(uri.path(), "" | "/") && uri.query().is_none();
+        let bare = matches!(uri.path(), "" | "/");
         let uses_tls = match uri.scheme_str() {
             Some("http") if bare => false,
             Some("https") if bare => true,

@@ -71,6 +71,7 @@ impl TokenClient {
             site: site.to_owned(),
             email: email.to_owned(),
             password: password.to_owned(),
+            ..SignInRequest::default()
         };
         self.call_with_retries(|mut client| {
             let request = build_request_with_timeout(message.clone());

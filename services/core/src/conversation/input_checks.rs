@@ -28,10 +28,13 @@ pub(super) fn check_start_request(
     let too_long = |k: &str, v: &str| {
         k.is_empty() || k.len() > MAX_ATTRIBUTE_KEY_BYTES || v.len() > MAX_ATTRIBUTE_VALUE_BYTES
     };
+    let attribute_bytes: usize = start.attributes.iter().map(|(k, v)| k.len() + v.len()).sum();
     let problem = if start.attributes.len() > MAX_ATTRIBUTES {
         "more than 32 attributes"
     } else if start.attributes.iter().any(|(k, v)| too_long(k, v)) {
         "an attribute's key or value is too long"
+    } else if attribute_bytes > MAX_ALL_ATTRIBUTES_BYTES {
+        "all attributes together are longer than 8 KiB"
     } else if start.page.len() > MAX_PAGE_URL_BYTES {
         "the page's address is too long"
     } else if start.language.len() > MAX_LANGUAGE_BYTES {

@@ -2,6 +2,8 @@
 
 use crate::time::Millis;
 
+/// For one visitor.
+pub const MAX_OPEN_CONVERSATIONS: usize = 5;
 /// For messages and notes.
 pub const MAX_TEXT_BYTES: usize = 32 * 1024;
 /// For one message.
@@ -9,6 +11,8 @@ pub const MAX_ATTACHMENTS: usize = 10;
 pub const MAX_ATTRIBUTES: usize = 32;
 pub const MAX_ATTRIBUTE_KEY_BYTES: usize = 64;
 pub const MAX_ATTRIBUTE_VALUE_BYTES: usize = 1_024;
+/// All keys and values of one conversation together.
+pub const MAX_ALL_ATTRIBUTES_BYTES: usize = 8 * 1024;
 pub const MAX_PAGE_URL_BYTES: usize = 2_048;
 pub const MAX_LANGUAGE_BYTES: usize = 35;
 pub const MAX_CHANNEL_BYTES: usize = 32;

@@ -14,6 +14,7 @@ mod event;
 mod guests;
 mod input_checks;
 mod limits;
+mod openings;
 mod permissions;
 mod recent_messages;
 mod state;
@@ -42,6 +43,7 @@ pub use event::{
 pub use guests::{AttentionRequest, AttentionRequestKind};
 pub use input_checks::is_valid_channel_name;
 pub use limits::*;
+pub use openings::{ConversationOpening, PendingOpenings, has_room_to_open};
 pub use state::{AppliedCommand, Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;
 pub use unserved::{ContactStatus, QueueArrival};

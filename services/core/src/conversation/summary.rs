@@ -47,7 +47,7 @@ pub struct ConversationSummary {
     pub last_agent: Option<Participant>,
     /// Sorted.
     pub tags: Vec<Arc<str>>,
-    /// Pre-chat attributes.
+    /// Pre-chat attributes. Most lists and all notifications leave them out.
     pub attributes: BTreeMap<Arc<str>, Arc<str>>,
     /// BCP 47 tag or empty.
     pub language: Arc<str>,
@@ -109,6 +109,11 @@ impl Conversation {
 }
 
 impl ConversationSummary {
+    /// For receivers that do not need the attributes, which may be most of a summary's bytes.
+    pub fn without_attributes(self) -> Self {
+        Self { attributes: BTreeMap::new(), ..self }
+    }
+
     /// The agent who has the conversation or an open offer for it.
     pub fn assigned_or_offered_agent(&self) -> Option<AgentId> {
         self.phase.assigned_or_offered_agent().and_then(Participant::agent_id)

@@ -34,7 +34,7 @@ pub struct RoutingFacts {
     pub first_message: Arc<str>,
 }
 
-/// Bytes that are kept of a first message. A page of 500 records stays below 1 MiB.
+/// Bytes that are kept of a first message.
 pub const MAX_FIRST_MESSAGE_BYTES: usize = 1_024;
 
 /// An episode, as defined in the module `statistics`.

@@ -7,13 +7,15 @@ use frontdesk_core::ids::{Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_rpc::{ApiError, ConversationFilter, ConversationPageStart};
+use frontdesk_rpc::{ApiError, ConversationPageStart};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of conversations of one visitor: 20 MiB at about 1 KiB each.
-const MAX_VISITOR_CONVERSATIONS: u32 = 20_000;
+const MAX_VISITOR_CONVERSATIONS: usize = 20_000;
 /// Number of conversations in a page.
 const CONVERSATIONS_PER_PAGE: u32 = 500;
+const FIRST_PAGE: ConversationPageStart =
+    ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
 
 impl VisitorDataService {
     pub(super) async fn find_visitors_with_conversations(
@@ -33,15 +35,7 @@ impl VisitorDataService {
         };
         let mut found = BTreeMap::new();
         for visitor in visitors {
-            let filter = ConversationFilter::OfVisitor(visitor);
-            let list = self
-                .sessions
-                .list_conversation_summaries(Some(site.clone()), filter, MAX_VISITOR_CONVERSATIONS)
-                .await?;
-            if list.len() >= MAX_VISITOR_CONVERSATIONS as usize {
-                let reason = format!("visitor {visitor} has too many conversations");
-                return Err(ApiError::InvalidState(reason));
-            }
+            let list = self.list_conversations_of_visitor(site, visitor).await?;
             if !list.is_empty() {
                 found.insert(visitor, list);
             }
@@ -52,36 +46,54 @@ impl VisitorDataService {
         Ok(found)
     }
 
+    /// All conversations of a visitor, oldest first.
+    async fn list_conversations_of_visitor(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+    ) -> Result<Vec<ConversationSummary>, ApiError> {
+        let (mut found, mut next_page) = (BTreeMap::new(), Some(FIRST_PAGE));
+        while let Some(from) = next_page {
+            let page = self
+                .sessions
+                .list_visitor_conversation_summaries(site, visitor, from, CONVERSATIONS_PER_PAGE)
+                .await?;
+            found.extend(page.summaries.into_iter().map(|summary| (summary.id, summary)));
+            if found.len() >= MAX_VISITOR_CONVERSATIONS {
+                let reason = format!("visitor {visitor} has too many conversations");
+                return Err(ApiError::InvalidState(reason));
+            }
+            next_page = page.next_page;
+        }
+        Ok(found.into_values().collect())
+    }
+
     /// Searches all conversations of the site.
     async fn find_visitors_by_email(
         &self,
         site: &SiteId,
         email: &str,
     ) -> Result<BTreeSet<VisitorId>, ApiError> {
-        let mut visitors = BTreeSet::new();
-        let mut page_start =
-            ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
-        loop {
-            let filter = ConversationFilter::ChangedSince(page_start);
-            let list = self
+        let (mut visitors, mut next_page) = (BTreeSet::new(), Some(FIRST_PAGE));
+        while let Some(from) = next_page {
+            let page = self
                 .sessions
-                .list_conversation_summaries(Some(site.clone()), filter, CONVERSATIONS_PER_PAGE)
+                .list_changed_conversation_summaries(
+                    Some(site.clone()),
+                    from,
+                    CONVERSATIONS_PER_PAGE,
+                )
                 .await?;
-            for summary in &list {
-                page_start = ConversationPageStart {
-                    changed_since: summary.last_event_at,
-                    after_id: Some(summary.id),
-                };
+            for summary in &page.summaries {
                 let has_attribute =
                     summary.attributes.values().any(|value| is_same_email(value, email));
                 if has_attribute || self.has_left_contact_email(summary, email).await? {
                     visitors.insert(VisitorId::from_uuid(summary.visitor.id));
                 }
             }
-            if (list.len() as u32) < CONVERSATIONS_PER_PAGE {
-                return Ok(visitors);
-            }
+            next_page = page.next_page;
         }
+        Ok(visitors)
     }
 
     /// Whether the visitor has provided this contact address.

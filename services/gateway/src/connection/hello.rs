@@ -15,6 +15,7 @@ use crate::outbox::{FrameDurability, Outbox};
 use crate::page_origins::{CallingPage, check_page_origin};
 use crate::peer_address::PeerAddress;
 use crate::registry::ReaderConnection;
+use crate::token_lifetimes::TokenTimes;
 use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{ConversationPhase, MAX_TEXT_BYTES};
@@ -59,6 +60,7 @@ pub(super) struct AuthenticatedConnection {
     pub(super) client: Arc<ConnectedClient>,
     pub(super) hello_id: u32,
     pub(super) token_expires_at: Instant,
+    pub(super) token_times: TokenTimes,
     /// Must be sent before any other frame.
     pub(super) welcome: Option<Box<v1::Welcome>>,
     /// Conversations that could not be resumed, with their errors.
@@ -83,7 +85,8 @@ pub(super) async fn open_connection(
         .token_issuer
         .verify(&hello.token, shared.now())
         .map_err(token_error_to_hello_error)?;
-    let VerifiedToken { mut principal, expires_at, attributes, generation, kid } = verified;
+    let VerifiedToken { mut principal, expires_at, signed_in_at, attributes, generation, kid } =
+        verified;
     check_connection_origin(&shared, &principal, page.as_ref()).await?;
     let profile = check_account_and_load_profile(&shared, &mut principal, generation).await?;
     let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello)
@@ -122,6 +125,7 @@ pub(super) async fn open_connection(
         client,
         hello_id,
         token_expires_at,
+        token_times: TokenTimes { signed_in_at, expires_at },
         welcome,
         resume_errors,
         startup_tasks,

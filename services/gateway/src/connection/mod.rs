@@ -21,7 +21,7 @@ mod staff_tests;
 mod tests;
 
 pub(crate) use client::ConnectedClient;
-pub(crate) use requests::token_lifetime;
+pub(crate) use requests::token_expiry_instant;
 
 use crate::call_traces;
 use crate::codec::{self, build_push_frame};

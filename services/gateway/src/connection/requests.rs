@@ -4,10 +4,10 @@ use super::hello::{self, AuthenticatedConnection, HelloRefusal};
 use super::{ClientConnection, ConnectionEnd, ConnectionStage};
 use crate::connection_table::ConnectionCredentials;
 use crate::request_handlers::{self, RequestExecution};
-use crate::settings::GatewaySettings;
+use crate::token_lifetimes::{TokenTimes, renewed_token_lifetime};
 use crate::tokens::TokenContent;
 use crate::transports::ClientTransport;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, ClientFrame, client_frame::Request, server_frame::Frame};
@@ -217,14 +217,23 @@ impl<C: ClientTransport> ClientConnection<C> {
         let account = credentials.and_then(|credentials| credentials.account);
         // A token that the gateway renews keeps the generation, so that a sign-out also ends it.
         let generation = account.map_or(0, |account| account.2);
+        let mut signed_in_at = open.token_times.signed_in_at;
         let (token, expires_at, kid, generation) = if token.is_empty() {
-            let lifetime = token_lifetime(&self.shared.settings, principal.role);
+            let lifetime = renewed_token_lifetime(
+                &self.shared.settings,
+                principal.role,
+                open.token_times,
+                now,
+            );
+            let lifetime = lifetime.ok_or_else(|| {
+                ApiError::Unauthenticated("the session cannot be extended, sign in again".into())
+            })?;
             let grant =
                 TokenContent { principal, attributes: &open.client.signed_attributes, generation };
             let issued = self
                 .shared
                 .token_issuer
-                .issue(grant, now, lifetime)
+                .issue_in_session(grant, signed_in_at, now, lifetime)
                 .map_err(|e| ApiError::Internal(e.to_string()))?;
             (issued.token, issued.expires_at, issued.kid, generation)
         } else {
@@ -244,6 +253,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             if verified.generation < generation {
                 return Err(ApiError::Unauthenticated("the account has been signed out".into()));
             }
+            signed_in_at = verified.signed_in_at;
             (token.to_owned(), verified.expires_at, verified.kid, verified.generation)
         };
         self.shared.connection_table.set_credentials(
@@ -251,6 +261,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             ConnectionCredentials::new(principal, generation, kid),
             &self.shared.token_issuer,
         );
+        open.token_times = TokenTimes { signed_in_at, expires_at };
         open.token_expires_at = token_expiry_instant(expires_at, now);
         self.reset_deadline_timer();
         let expires_at = Some(timestamp_to_proto(expires_at));
@@ -258,20 +269,8 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 }
 
-/// The lifetime of a new token for this role.
-pub(crate) fn token_lifetime(
-    settings: &GatewaySettings,
-    role: frontdesk_core::principal::UserRole,
-) -> Millis {
-    let hours = match role {
-        frontdesk_core::principal::UserRole::Visitor => settings.visitor_token_hours,
-        _ => settings.agent_token_hours,
-    };
-    Millis::from_mins(hours * 60)
-}
-
 /// Converts the expiry of a token to this process's clock.
-pub(super) fn token_expiry_instant(expires_at: Timestamp, now: Timestamp) -> Instant {
+pub(crate) fn token_expiry_instant(expires_at: Timestamp, now: Timestamp) -> Instant {
     // No connection lives for a year. The limit prevents an overflow of the addition.
     let remaining = expires_at.since(now).to_duration();
     Instant::now() + remaining.min(std::time::Duration::from_secs(365 * 24 * 3_600))

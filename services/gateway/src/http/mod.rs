@@ -114,7 +114,6 @@ fn routes_without_role_calls() -> RouteList {
         .add_get_route("/v1/ws", websocket_upgrade::serve_websocket_upgrade)
         .add_get_route("/livez", operator_routes::serve_liveness)
         .add_get_route("/readyz", operator_routes::serve_readiness)
-        .add_get_route("/metrics", operator_routes::serve_metrics)
         .add_get_route("/openapi.json", operator_routes::serve_openapi_of_all_routes)
         .add_get_route("/", pages::redirect_to_start_page)
         .add_get_route("/demo/config.json", pages::serve_demo_config)

@@ -1,11 +1,10 @@
-//! Routes for operators: health, metrics and the API description.
+//! Routes for load balancers and developers: health and the API description. Metrics must not be
+//! served here, because every client could read them.
 
-use super::error::HttpError;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState};
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 /// The OpenAPI 3.1 description of every route.
@@ -29,18 +28,6 @@ pub(super) async fn serve_readiness(State(shared): State<Arc<GatewayState>>) -> 
             (StatusCode::SERVICE_UNAVAILABLE, "not ready: a check timed out\n").into_response()
         }
     }
-}
-
-pub(super) async fn serve_metrics(
-    State(shared): State<Arc<GatewayState>>,
-) -> Result<Response, HttpError> {
-    let render = shared.deps.render_metrics.clone();
-    // Rendering visits every series, so it must not block a thread that serves clients.
-    let text = tokio::task::spawn_blocking(move || render())
-        .await
-        .map_err(|e| ApiError::Internal(format!("metrics cannot be rendered: {e}")))?;
-    let kind = [(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")];
-    Ok((kind, text).into_response())
 }
 
 pub(super) async fn serve_openapi_of_all_routes() -> Response {

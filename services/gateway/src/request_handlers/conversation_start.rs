@@ -1,26 +1,21 @@
 //! Starts a conversation.
 
-use super::{RequestAnswer, submit_command_envelope};
+use super::RequestAnswer;
+use super::conversation_opening::submit_opening_command;
 use crate::connection::ConnectedClient;
 use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::{
-    Command, ConversationPhase, MAX_NAME_CHARS, StartRequest, is_valid_channel_name,
-};
-use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, VisitorId};
+use frontdesk_core::conversation::{Command, MAX_NAME_CHARS, StartRequest, is_valid_channel_name};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq};
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_core::queue_routes::{self, VisitContext};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
+use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
-/// Maximum number of open conversations of one visitor.
-const MAX_OPEN_CONVERSATIONS: usize = 5;
-/// Maximum number of a visitor's conversations that are checked for this limit.
-const MAX_COUNTED_CONVERSATIONS: u32 = 100;
 /// The allowed difference between the time in a client's UUIDv7 and the server's time.
 const MAX_ID_CLOCK_SKEW: Millis = Millis::from_mins(24 * 60);
 
@@ -111,7 +106,6 @@ pub(super) async fn start_and_follow_conversation(
     new_conversation: NewConversation,
 ) -> RequestAnswer {
     let id = new_conversation.id;
-    check_open_conversation_limit(client, id).await?;
     let attributes = merge_signed_attributes(client, new_conversation.attributes);
     let text = new_conversation.first_message.as_ref().map_or("", |(_, text)| text);
     let call = client.shared.deps.desk.find_site_config(&client.principal().site);
@@ -144,33 +138,10 @@ pub(super) async fn start_and_follow_conversation(
         origin: Origin::Client(new_conversation.visitor),
         command,
     };
-    submit_command_envelope(client, envelope).await?;
+    submit_opening_command(client, envelope).await?;
     let attached =
         following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?;
     Ok(Some(Frame::Conversation(client.visible_conversation_state(&attached.summary).await)))
-}
-
-/// Checks the limit of open conversations. A retry for an open conversation does not count.
-async fn check_open_conversation_limit(
-    client: &ConnectedClient,
-    id: ConversationId,
-) -> Result<(), ApiError> {
-    let principal = client.principal();
-    let filter = ConversationFilter::OfVisitor(VisitorId::from_uuid(principal.id));
-    let call = client.shared.deps.sessions.list_conversation_summaries(
-        Some(principal.site.clone()),
-        filter,
-        MAX_COUNTED_CONVERSATIONS,
-    );
-    let own_conversations = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-    let open_count = own_conversations
-        .iter()
-        .filter(|s| !matches!(s.phase, ConversationPhase::Closed { .. }))
-        .count();
-    if open_count >= MAX_OPEN_CONVERSATIONS && own_conversations.iter().all(|s| s.id != id) {
-        return Err(ApiError::InvalidState("the visitor already has 5 open conversations".into()));
-    }
-    Ok(())
 }
 
 /// The accepted consent. It must match the text that the site requires.

@@ -7,6 +7,7 @@ mod agent;
 mod agent_lookup;
 mod board;
 pub(crate) mod common;
+mod conversation_opening;
 mod conversation_start;
 mod guests;
 mod request_names;

@@ -1,12 +1,14 @@
 //! Requests that only visitors may send.
 
+use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
 use super::{RequestExecution, StartedRequest, submit_and_answer_done};
 use crate::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, ContactDetails};
 use frontdesk_core::limits::Resource;
-use frontdesk_proto::v1;
-use frontdesk_rpc::ApiError;
+use frontdesk_core::principal::Origin;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{ApiError, CommandEnvelope};
 use std::sync::Arc;
 
 /// Starts a conversation and follows it from its beginning.
@@ -56,5 +58,11 @@ pub(super) fn reopen_conversation(
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
     client.shared.limiter.spend(Resource::ChatStarts, &client.requester, 1)?;
-    submit_and_answer_done(client, id, Command::Reopen)
+    let origin = Origin::Client(client.principal().clone());
+    let envelope = CommandEnvelope { conversation: id.parse()?, origin, command: Command::Reopen };
+    let client = client.clone();
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        let reopened = submit_opening_command(&client, envelope).await;
+        StartedRequest::with_answer(reopened.map(|()| Some(Frame::Done(v1::Done {}))))
+    })))
 }

@@ -4,8 +4,8 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::{Bus, LocalBus};
 use frontdesk_core::conversation::{
-    Command, CommandOutcome, Conversation, ConversationPhase, ConversationSummary, Event,
-    EventBody, StartRequest,
+    Command, CommandOutcome, Conversation, ConversationOpening, ConversationPhase,
+    ConversationSummary, Event, EventBody, StartRequest, has_room_to_open,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
@@ -324,6 +324,24 @@ impl Sessions for InMemorySessions {
         let is_on_page = |e: &&Event| e.seq > after && audience.may_see_event(e.body.audience());
         let events = state.conversations[&conversation].1.iter().filter(is_on_page);
         Ok(ScannedEventPage { events: events.map(event_to_proto).collect(), next_page: None })
+    }
+
+    async fn begin_conversation_opening(
+        &self,
+        opening: &ConversationOpening,
+    ) -> Result<(), ApiError> {
+        let open = self.find_conversations(|summary| {
+            summary.visitor.id == opening.visitor.as_uuid()
+                && !matches!(summary.phase, ConversationPhase::Closed { .. })
+        });
+        match has_room_to_open(opening.conversation, open) {
+            true => Ok(()),
+            false => Err(ApiError::InvalidState("too many open conversations".into())),
+        }
+    }
+
+    async fn end_conversation_opening(&self, _: &ConversationOpening) -> Result<(), ApiError> {
+        Ok(())
     }
 
     async fn read_conversation_summary(

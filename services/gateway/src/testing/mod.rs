@@ -116,7 +116,6 @@ impl GatewayFixture {
             blobs: blobs.clone(),
             node_id: "gateway-1".parse().unwrap(),
             rejoin_count: rejoin_count_receiver,
-            render_metrics: Arc::new(|| "metrics 1\n".to_owned()),
             check_readiness: Arc::new(|| Box::pin(async { Ok(()) })),
             clock: Arc::new(system_time),
         };

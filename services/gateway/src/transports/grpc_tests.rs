@@ -123,6 +123,7 @@ async fn agent_signs_in_over_grpc() {
         site: "demo".into(),
         email: AGENT_EMAIL.into(),
         password: PASSWORD.into(),
+        ..Default::default()
     };
     assert_eq!(auth.sign_in(request.clone()).await.unwrap().into_inner().site, "demo");
     request.password = "wrong".into();

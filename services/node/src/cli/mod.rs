@@ -282,6 +282,9 @@ pub(crate) struct DemoAccountsArgs {
 pub(crate) struct DevArgs {
     #[command(flatten)]
     pub(crate) settings: SettingsArgs,
+    /// Address for health checks, metrics and debug pages [default: a free port of 127.0.0.1].
+    #[arg(long, value_name = "ADDR")]
+    pub(crate) health_listen: Option<SocketAddr>,
     #[command(flatten)]
     pub(crate) accounts: DemoAccountsArgs,
 }

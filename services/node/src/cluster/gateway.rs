@@ -43,7 +43,6 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
     let draining = Arc::new(AtomicBool::new(false));
     let readiness = gateway_readiness_check(&cluster, draining.clone());
     let bus = DirectDeliveryFallbackBus::new(publisher.as_bus(), cluster.clone());
-    let metrics = process.metrics.clone();
     let desk = Arc::new(RemoteDesk::new(cluster.clone()));
     let deps = GatewayDeps {
         sessions,
@@ -57,7 +56,6 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         blobs: Arc::new(GatewayAttachments(files)),
         node_id: cluster.own_node_id().clone(),
         rejoin_count,
-        render_metrics: Arc::new(move || metrics.render_prometheus_text()),
         check_readiness: readiness.clone(),
         clock: cluster.cluster_clock(),
     };

@@ -5,6 +5,7 @@ use super::process_info::ProcessInfoService;
 use super::role_process::RoleProcess;
 use super::voter_identity::{self, VoterIdentity};
 use crate::health_listener::DebugPages;
+use crate::private_folder::create_private_folder;
 use frontdesk_presence::{GrpcTransport, PresenceService, PresenceSettings};
 use frontdesk_rpc::{LocalRoles, VoterClocks};
 use frontdesk_telemetry::tasks;
@@ -13,7 +14,7 @@ use std::sync::Arc;
 
 pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let folder = process.settings.data.join("presence");
-    std::fs::create_dir_all(&folder)?;
+    create_private_folder(&folder)?;
     let Some(identity) = voter_identity::determine_voter_identity(&mut process, &folder).await?
     else {
         return Ok(());

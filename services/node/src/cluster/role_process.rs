@@ -30,7 +30,7 @@ const LISTENER_STOP_TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) struct RoleProcess {
     role: ProcessRole,
     pub(super) settings: FrontdeskSettings,
-    pub(super) metrics: MetricsHandle,
+    metrics: MetricsHandle,
     /// Set on a gateway once it runs.
     pub(super) gateway_inspector: GatewayInspectorCell,
     logs: LogControl,
@@ -68,6 +68,12 @@ impl RoleProcess {
         let interrupt = signal(SignalKind::interrupt())?;
         let terminate = signal(SignalKind::terminate())?;
         let tls = load_cluster_tls(&settings.cluster)?;
+        if tls.is_none() {
+            tracing::warn!(
+                event = "cluster.tls_missing",
+                "cluster.tls is not set, anybody who reaches the internal port has full access"
+            );
+        }
         let channels = Arc::new(ChannelPool::new(tls.clone()));
         let _tls_reload = tls.as_ref().map(TlsIdentity::watch_files);
         Ok(Self {
@@ -139,7 +145,7 @@ impl RoleProcess {
                 };
                 let serving =
                     health_listener::serve_health_listener(address, state, stop.clone()).await;
-                Some(serving.map_err(|source| ClusterRoleError::Listen { address, source })?)
+                Some(serving.map_err(|source| ClusterRoleError::Listen { address, source })?.1)
             }
             None => None,
         };

@@ -25,7 +25,8 @@ pub(crate) struct ClusterSettingsSection {
     pub(crate) listen: SocketAddr,
     /// `host:port` that other processes use, if it differs from `listen`.
     pub(crate) advertise: String,
-    /// Plain HTTP for `/livez`, `/readyz` and `/metrics`. Without it there is no health listener.
+    /// Plain HTTP for `/livez`, `/readyz` and `/metrics`. Without it a process of a cluster has no
+    /// health listener, and `frontdesk dev` uses a free loopback port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) health_listen: Option<SocketAddr>,
     /// The founders of the presence group: 1, 3 or 5.

@@ -9,6 +9,7 @@ use crate::gateway_attachments::GatewayAttachments;
 use crate::health_listener::{
     self, AdminToken, AdminTokenTooShort, DebugPages, GatewayInspectorCell, HealthListenerState,
 };
+use crate::private_folder::create_private_folder;
 use crate::settings::FrontdeskSettings;
 use crate::{demo_accounts, keys};
 use frontdesk_bus::{Bus, LocalBus};
@@ -30,11 +31,10 @@ use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
 use frontdesk_store::journal::Journal;
 use frontdesk_store::sqlite::{DataFolder, SqliteDesk, SqliteJournal, SqliteOpenError};
 use frontdesk_telemetry::traces::{ProcessIdentity, TracesError, init_traces};
-use frontdesk_telemetry::{LogError, MetricsError, MetricsHandle, tasks};
+use frontdesk_telemetry::{LogError, MetricsError, tasks};
 use futures::FutureExt as _;
 use observer_relay::ObserverRelay;
-use std::fs::DirBuilder;
-use std::os::unix::fs::DirBuilderExt as _;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
@@ -138,7 +138,7 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
     let site_key = site.site.widget_key.clone();
     gateway_settings.loopback_origins = true;
     gateway_settings.demo.get_or_insert(DemoSettings { site_key: site_key.clone() });
-    let gateway_deps = build_gateway_deps(&storage, &roles, &node, metrics.clone());
+    let gateway_deps = build_gateway_deps(&storage, &roles, &node);
     let gateway = Gateway::start(gateway_settings, gateway_deps).await?;
     let _keys = keys::reload_keys_on_change(gateway.token_keyring(), &settings.gateway);
     let state = HealthListenerState {
@@ -148,11 +148,20 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
         admin_token: AdminToken::new(&settings.telemetry.admin_token)?,
         debug: build_debug_pages(&storage, &roles, &gateway),
     };
-    let health_listener_guard = start_health_listener(&settings, state).await?;
+    let health_listen = args.health_listen.or(settings.cluster.health_listen);
+    let (health_address, health_listener_guard) =
+        start_health_listener(health_listen, state).await?;
     let scheme = if settings.gateway.tls.is_some() { "https" } else { "http" };
     let url = format!("{scheme}://{}", gateway.local_addr());
-    DevAnnouncement::new(url, site.site.id.as_str(), &site_key, &accounts, storage.folder.path())
-        .print_dev_announcement(output)?;
+    DevAnnouncement::new(
+        url,
+        health_address,
+        site.site.id.as_str(),
+        &site_key,
+        &accounts,
+        storage.folder.path(),
+    )
+    .print_dev_announcement(output)?;
 
     let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
     loop {
@@ -190,16 +199,17 @@ fn build_debug_pages(
         .with_bus_page(&bus)
 }
 
-/// Starts the health listener if it is configured. It stops when the guard is dropped.
+/// Starts the health listener, by default on a free loopback port so that several servers can run
+/// side by side. It stops when the guard is dropped.
 async fn start_health_listener(
-    settings: &FrontdeskSettings,
+    address: Option<SocketAddr>,
     state: HealthListenerState,
-) -> Result<Option<DropGuard>, DevError> {
-    let Some(address) = settings.cluster.health_listen else { return Ok(None) };
+) -> Result<(SocketAddr, DropGuard), DevError> {
+    let address = address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let stop = CancellationToken::new();
     // The task ends when the guard is dropped.
-    drop(health_listener::serve_health_listener(address, state, stop.clone()).await?);
-    Ok(Some(stop.drop_guard()))
+    let (address, _) = health_listener::serve_health_listener(address, state, stop.clone()).await?;
+    Ok((address, stop.drop_guard()))
 }
 
 /// Stops in this order: new clients, new work, current work, storage.
@@ -231,8 +241,7 @@ async fn stop_roles_and_storage(
 }
 
 fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, DevError> {
-    // Chats and password hashes are for this user only.
-    DirBuilder::new().recursive(true).mode(0o700).create(&settings.data)?;
+    create_private_folder(&settings.data)?;
     let folder = DataFolder::lock(&settings.data)?;
     Ok(EmbeddedStorage {
         journal: Arc::new(SqliteJournal::open(&folder)?),
@@ -324,7 +333,6 @@ fn build_gateway_deps(
     storage: &EmbeddedStorage,
     roles: &RunningRoles,
     node: &NodeId,
-    metrics: MetricsHandle,
 ) -> GatewayDeps {
     let sessions: Arc<dyn Sessions> = roles.sessions.clone();
     let presence: Arc<dyn Presence> = roles.presence.clone();
@@ -342,7 +350,6 @@ fn build_gateway_deps(
         blobs: Arc::new(GatewayAttachments(storage.files.clone())),
         node_id: node.clone(),
         rejoin_count: tokio::sync::watch::channel(0).1,
-        render_metrics: Arc::new(move || metrics.render_prometheus_text()),
         check_readiness: journal_readiness_check(storage.journal.clone()),
         clock: storage.clock.clone(),
     }

@@ -35,15 +35,16 @@ pub(crate) struct HealthListenerState {
     pub(crate) debug: DebugPages,
 }
 
-/// Serves in a task that ends with `stop`.
+/// Serves in a task that ends with `stop`. Also returns the address with its real port.
 pub(crate) async fn serve_health_listener(
     address: SocketAddr,
     state: HealthListenerState,
     stop: CancellationToken,
-) -> Result<JoinHandle<()>, std::io::Error> {
+) -> Result<(SocketAddr, JoinHandle<()>), std::io::Error> {
     let listener = TcpListener::bind(address).await?;
     let router = build_health_router(state);
-    Ok(tasks::spawn("health.listener", async move {
+    let address = listener.local_addr()?;
+    let task = tasks::spawn("health.listener", async move {
         let served = axum::serve(listener, router).with_graceful_shutdown(stop.cancelled_owned());
         if let Err(error) = served.await {
             tracing::error!(
@@ -52,7 +53,8 @@ pub(crate) async fn serve_health_listener(
                 "health listener failed, health checks and metrics are unavailable"
             );
         }
-    }))
+    });
+    Ok((address, task))
 }
 
 fn build_health_router(state: HealthListenerState) -> Router {
@@ -73,15 +75,16 @@ fn build_health_router(state: HealthListenerState) -> Router {
     Router::new()
         .route("/livez", get(|| async { "ok\n" }))
         .route("/readyz", get(answer_readiness_request))
-        .route(
-            "/metrics",
-            get(|State(state): State<HealthListenerState>| async move {
-                state.metrics.render_prometheus_text()
-            }),
-        )
+        .route("/metrics", get(serve_metrics))
         .merge(guarded)
         .layer(from_fn(security_headers::add_security_headers))
         .with_state(state)
+}
+
+async fn serve_metrics(State(state): State<HealthListenerState>) -> Result<String, StatusCode> {
+    // Rendering visits every series, so it must not block a thread that serves clients.
+    let rendered = tokio::task::spawn_blocking(move || state.metrics.render_prometheus_text());
+    rendered.await.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
 }
 
 async fn answer_readiness_request(State(state): State<HealthListenerState>) -> impl IntoResponse {

@@ -3,6 +3,7 @@
 use super::LocalClusterError;
 use super::layout::{ClusterLayout, ProcessKind};
 use crate::keys;
+use crate::private_folder::create_private_folder;
 use base64::Engine as _;
 use frontdesk_rpc::tls::create_local_ca_and_certificate;
 use std::fs::{self, OpenOptions, Permissions};
@@ -26,7 +27,9 @@ impl ClusterFiles {
         folder: &Path,
         layout: &ClusterLayout,
     ) -> Result<Self, LocalClusterError> {
-        fs::create_dir_all(folder.join("logs"))?;
+        create_private_folder(folder)?;
+        // Private by itself, because the user of PostgreSQL may be allowed to enter the folder.
+        create_private_folder(&folder.join("logs"))?;
         create_local_ca_and_certificate(&folder.join(CERTIFICATES_FOLDER))
             .map_err(|e| LocalClusterError::Settings(e.to_string()))?;
         let folder = fs::canonicalize(folder)?;

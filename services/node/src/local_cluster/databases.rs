@@ -29,6 +29,10 @@ pub(super) async fn initialise_postgres_files(
 ) -> Result<(), LocalClusterError> {
     let folder = files.folder.join("postgres");
     fs::create_dir_all(files.folder.join("redis"))?;
+    if find_postgres_user().is_some() {
+        // The other user must be able to enter the cluster's folder.
+        fs::set_permissions(&files.folder, fs::Permissions::from_mode(0o711))?;
+    }
     if folder.join("PG_VERSION").exists() {
         return Ok(());
     }
@@ -40,9 +44,7 @@ pub(super) async fn initialise_postgres_files(
     initdb.arg(format!("--pwfile={}", password.display()));
     initdb.args(["-E", "UTF8", "--locale=C", "--no-instructions"]);
     if let Some((uid, gid)) = find_postgres_user() {
-        // The other user must be able to enter the cluster's folder, and must own the database's
-        // files.
-        fs::set_permissions(&files.folder, fs::Permissions::from_mode(0o711))?;
+        // The other user must own the database's files.
         chown(&folder, Some(uid), Some(gid))?;
         chown(&password, Some(uid), Some(gid))?;
         initdb.uid(uid).gid(gid);

@@ -2,8 +2,12 @@
 //!
 //! A caller holds an `Arc<dyn Trait>` and cannot tell whether the role runs in this process or in
 //! another one. Types are those of `core`: bytes are parsed at the edge and trusted inside.
+//!
+//! A list that clients can make grow ends by count and by bytes (`list_size`). A list that must be
+//! complete, such as that of all sites, travels in parts (`calls::answer_parts`).
 
 mod desk;
+mod list_size;
 mod paging;
 mod presence;
 mod presence_backend;
@@ -24,6 +28,7 @@ pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
+pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use paging::OpenConversationPager;
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 pub use presence_backend::{PresenceBackend, refusal_to_default_error};

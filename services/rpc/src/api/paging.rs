@@ -12,8 +12,8 @@ const CONVERSATIONS_PER_PAGE: u32 = 500;
 /// time would hide conversations that were changed while the clock was ahead.
 const MAX_LISTED_CONVERSATIONS: usize = 1_000_000;
 
-/// Reads all open conversations of all sites, longest unchanged first. It returns every
-/// conversation that stays open throughout. One that changes in the meantime may appear twice.
+/// Reads all open conversations of all sites, longest unchanged first, without their attributes. It
+/// returns every conversation that stays open throughout. One that changes may appear twice.
 #[derive(Debug)]
 pub struct OpenConversationPager {
     next_page: Option<ConversationPageStart>,

@@ -70,7 +70,7 @@ role_calls! {
     /// `ConversationObserver`, and rebuilds its state from them when it starts.
     pub trait Queueing: ConversationObserver, QueueChangeSource {
         /// The first `limit` waiting conversations in order, without those that are offered to an
-        /// agent.
+        /// agent. An entry contains no text of a client, so `limit` also bounds the bytes.
         async fn list_waiting_conversations(&queue: QueueKey, limit: u32) -> Vec<WaitingEntry>
             => queueing_owner_route(&queue.site);
 

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Receives conversations whose phase, queue, agent or position has changed, after the commit.
+/// The summaries have no attributes.
 ///
 /// Notifications may be lost; a reconciler repeats them. They may also arrive late: ignore a
 /// summary whose `visible_head` is lower than that of an earlier one.

@@ -6,7 +6,9 @@ use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::commands::RemoteSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::conversation::{CommandEnvelope, CommandOutcome, ConversationSummary};
+use frontdesk_core::conversation::{
+    CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary,
+};
 use frontdesk_core::ids::{
     AgentId, ConversationId, Epoch, NodeId, QueueId, Seq, SiteId, VisitorId,
 };
@@ -151,9 +153,6 @@ pub enum ConversationFilter {
     AllOfSite,
     /// All open conversations of all sites; for reconcilers.
     AllOpen,
-    /// Conversations of the site from this position on, longest unchanged first. Head, last event
-    /// and read positions may be outdated.
-    ChangedSince(ConversationPageStart),
 }
 
 /// A position in the list of a site's conversations, ordered by their last change.
@@ -176,7 +175,8 @@ pub struct StatisticsRecordPage {
 /// Conversations ordered by their last change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationSummaryPage {
-    /// Head, last event and read positions may be outdated.
+    /// Head, last event and read positions may be outdated. A page also ends at `MAX_LIST_BYTES`,
+    /// so a short page need not be the last.
     pub summaries: Vec<ConversationSummary>,
     /// `None` after the last page.
     pub next_page: Option<ConversationPageStart>,
@@ -237,12 +237,16 @@ pub trait ConversationOwner: Send + Sync + 'static {
     }
 }
 
-/// A list may contain 100,000 conversations.
+/// A list may have to wait for the database.
 const LIST_CONVERSATIONS_DEADLINE: Duration = Duration::from_secs(5);
 
 fn any_sessions_node_route() -> CallRoute {
     CallRoute::from_target(CallTarget::AnyNode(NodeRole::Sessions))
         .with_deadline(LIST_CONVERSATIONS_DEADLINE)
+}
+
+fn visitor_owner_route(visitor: VisitorId) -> CallRoute {
+    CallRoute::from_target(CallTarget::ShardOwner(NodeRole::Sessions, ShardId::of_visitor(visitor)))
 }
 
 role_calls! {
@@ -255,7 +259,8 @@ role_calls! {
         ) -> ConversationSummary => CallRoute::to_conversation_owner(conversation);
 
         /// Lists conversations of a site. `site` may be `None` only with
-        /// `ConversationFilter::AllOpen`.
+        /// `ConversationFilter::AllOpen`. The list ends at `limit` or at `MAX_LIST_BYTES`. Only an
+        /// agent's list contains attributes.
         async fn list_conversation_summaries(
             site: Option<SiteId>,
             filter: ConversationFilter,
@@ -263,13 +268,31 @@ role_calls! {
         ) -> Vec<ConversationSummary> => any_sessions_node_route();
 
         /// At most `limit` conversations of a site, longest unchanged first, starting at `from`.
-        /// Without a site: all open conversations of all sites. A conversation that changes in the
-        /// meantime appears again.
+        /// Without a site: all open conversations of all sites, without their attributes. A
+        /// conversation that changes in the meantime appears again.
         async fn list_changed_conversation_summaries(
             site: Option<SiteId>,
             from: ConversationPageStart,
             limit: u32,
         ) -> ConversationSummaryPage => any_sessions_node_route();
+
+        /// Like `list_changed_conversation_summaries`, for one visitor and without attributes.
+        async fn list_visitor_conversation_summaries(
+            &site: SiteId,
+            visitor: VisitorId,
+            from: ConversationPageStart,
+            limit: u32,
+        ) -> ConversationSummaryPage => any_sessions_node_route();
+
+        /// Must be called before a conversation is started or reopened. The conversation counts as
+        /// open until `end_conversation_opening`, or for 30 s. `InvalidState` when the visitor has
+        /// too many open conversations.
+        async fn begin_conversation_opening(&opening: ConversationOpening) -> ()
+            => visitor_owner_route(opening.visitor);
+
+        /// Reports that the command of an opening was committed or refused.
+        async fn end_conversation_opening(&opening: ConversationOpening) -> ()
+            => visitor_owner_route(opening.visitor);
 
         /// Records of at most `limit` conversations of a site, starting at `from`. A page has fewer
         /// if they are long. A conversation that changes in the meantime may appear twice.

@@ -14,13 +14,15 @@ pub struct SignInTimeAndAddress {
     pub client_address: String,
 }
 
-/// A sign-in with a password. All fields are as the person typed them.
+/// A sign-in with a password. The texts are as the person typed them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordSignIn {
     pub site: String,
     pub email: String,
     /// Must never be logged.
     pub password: String,
+    /// The gateway has verified that this client has signed in to the account before.
+    pub is_known_browser: bool,
     pub origin: SignInTimeAndAddress,
 }
 

@@ -19,7 +19,7 @@ role_calls! {
     "frontdesk.internal.v1.VisitorData", RemoteDesk;
     pub trait VisitorData {
         /// Finds conversations by a visitor id or an e-mail address. Several visitors may have the
-        /// same address. `NotFound` if nothing is stored.
+        /// same address. `NotFound` if nothing is stored. The summaries have no attributes.
         async fn find_visitor_conversations(
             &site: SiteId,
             &visitor: str,

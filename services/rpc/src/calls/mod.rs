@@ -5,6 +5,7 @@
 //! and the desk's storage. Frequent messages (commands, events, deliveries) have their own Protobuf
 //! messages and streams.
 
+mod answer_parts;
 mod client;
 mod codec;
 mod declare;
@@ -19,5 +20,5 @@ pub(crate) use route::{CallRoute, CallTarget};
 pub(crate) use service::{RoleService, receive_updates};
 pub use trace::{CallTraceLabels, answer_traced_call, send_traced_call};
 
-/// Limit for one request or answer: a list of 100,000 open conversations of about 700 bytes each.
+/// Limit for one message between processes. Answers to calls may be longer, see `answer_parts`.
 pub const MAX_MESSAGE_BYTES: usize = 96 * 1024 * 1024;

@@ -1,5 +1,6 @@
 //! Receives calls from other processes: one gRPC service for each role.
 
+use super::answer_parts::{AnswerAssembler, split_into_parts};
 use super::client::RpcMethod;
 use super::trace::{CallTraceLabels, answer_traced_call};
 use super::{MAX_MESSAGE_BYTES, codec};
@@ -60,12 +61,13 @@ impl RoleService {
         self,
         open_stream: impl Fn() -> mpsc::Receiver<Result<T, ApiError>> + Send + Sync + 'static,
     ) -> Self {
-        let encode = |update: Result<T, ApiError>| {
-            update
-                .and_then(|update| codec::encode_json(&update))
-                .map_err(|e| error_to_rpc_status(&e))
+        let encode = |update: Result<T, ApiError>| match update
+            .and_then(|update| codec::encode_json(&update))
+        {
+            Ok(update) => stream_parts(update),
+            Err(error) => tokio_stream::once(Err(error_to_rpc_status(&error))).boxed(),
         };
-        let open_stream = move || ReceiverStream::new(open_stream()).map(encode).boxed();
+        let open_stream = move || ReceiverStream::new(open_stream()).flat_map(encode).boxed();
         Self { open_update_stream: Some(Arc::new(open_stream)), ..self }
     }
 
@@ -90,7 +92,7 @@ impl RoleService {
             });
             return grpc.server_streaming(streaming, request).await;
         }
-        let unary = service_fn(|request: Request<Bytes>| {
+        let answer = service_fn(|request: Request<Bytes>| {
             let (service, call) = (&self, call.clone());
             async move {
                 let (metadata, _, request) = request.into_parts();
@@ -101,11 +103,16 @@ impl RoleService {
                 };
                 let answered = (service.answer_call)(call.clone(), request);
                 let answered = async { answered.await.map_err(|e| error_to_rpc_status(&e)) };
-                answer_traced_call(&metadata, name, answered).await
+                let answered = answer_traced_call(&metadata, name, answered).await;
+                answered.map(|response| response.map(stream_parts))
             }
         });
-        grpc.unary(unary, request).await
+        grpc.server_streaming(answer, request).await
     }
+}
+
+fn stream_parts(answer: Bytes) -> BoxStream<'static, Result<Bytes, Status>> {
+    futures::stream::iter(split_into_parts(answer).map(Ok)).boxed()
 }
 
 impl<B> Service<http::Request<B>> for RoleService
@@ -136,16 +143,19 @@ pub(crate) async fn receive_updates<T: DeserializeOwned>(
 ) -> Result<(), ApiError> {
     let silent = || ApiError::unavailable("the other process sent nothing in time");
     let path = RpcMethod { service, name: FOLLOW_METHOD }.uri_path()?;
-    let mut client = tonic::client::Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
+    let mut client = tonic::client::Grpc::new(channel);
     let opened = async {
         client.ready().await.map_err(|e| Status::unavailable(e.to_string()))?;
         client.server_streaming(Request::new(Bytes::new()), path, RawCodec::default()).await
     };
     let opened = timeout(silence_timeout, opened).await.map_err(|_| silent())?;
     let mut stream: Streaming<Bytes> = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();
+    let mut assembler = AnswerAssembler::default();
     loop {
         let message = timeout(silence_timeout, stream.message()).await.map_err(|_| silent())?;
-        let Some(update) = message.map_err(|s| error_from_rpc_status(&s))? else { return Ok(()) };
-        handle_update(codec::decode_json(&update)?);
+        let Some(part) = message.map_err(|s| error_from_rpc_status(&s))? else { return Ok(()) };
+        if let Some(update) = assembler.add_part(part) {
+            handle_update(codec::decode_json(&update)?);
+        }
     }
 }

@@ -6,6 +6,7 @@ mod commit;
 mod history_pages;
 mod inspection;
 mod journal_loss;
+mod list_sizes;
 mod memory_eviction;
 mod proptests;
 mod refused_appends;

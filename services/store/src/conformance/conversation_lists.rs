@@ -64,6 +64,30 @@ pub async fn visitor_list_begins_with_latest_activity(subject: &mut dyn JournalS
     );
 }
 
+pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
+    subject: &mut dyn JournalSubject,
+) {
+    let journal = subject.journal();
+    let [open, closed, of_other_visitor] = [(); 3].map(|()| new_conversation_id());
+    let (site, visitor) = (site_id("one"), visitor_id(1));
+    let phase = closed_phase();
+    let closed_summary = ConversationSummary { phase, ..waiting_summary(closed, visitor, 20) };
+    append_with_summary(&*journal, 0, closed_summary).await;
+    append_with_summary(&*journal, 0, waiting_summary(open, visitor, 10)).await;
+    append_with_summary(&*journal, 0, waiting_summary(of_other_visitor, visitor_id(2), 15)).await;
+    let open_ones = ConversationListQuery::OpenOfVisitor(site.clone(), visitor);
+    assert_eq!(list_conversation_ids(&*journal, open_ones).await, [open]);
+    let page = |changed_since, after_id| ConversationListQuery::OfVisitorChangedSince {
+        site: site.clone(),
+        visitor,
+        changed_since,
+        after_id,
+    };
+    assert_eq!(list_conversation_ids(&*journal, page(Timestamp::ZERO, None)).await, [open, closed]);
+    let after_open = page(waiting_summary(open, visitor, 10).last_event_at, Some(open));
+    assert_eq!(list_conversation_ids(&*journal, after_open).await, [closed]);
+}
+
 /// Lists contain the read cursors, although no append has reported them.
 pub async fn lists_contain_saved_read_cursors(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());

@@ -80,6 +80,7 @@ macro_rules! journal_conformance {
             older_snapshot_does_not_replace_newer,
             read_cursors_never_move_back,
             visitor_list_begins_with_latest_activity,
+            visitor_lists_are_paged_or_have_only_open_conversations,
             changed_conversations_are_paged_by_change_time,
             agent_list_has_current_and_optionally_closed,
             queue_list_begins_with_longest_wait,

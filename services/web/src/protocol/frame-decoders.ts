@@ -39,6 +39,7 @@ export const decodeToken = messageDecoder(
     expiresAt: decodeTimestamp,
     subject: decodeParticipant,
     site: decodeString,
+    browserToken: decodeString,
   } satisfies MemberDecoders<TokenJson>,
   "token",
   "expiresAt",

@@ -119,8 +119,9 @@ export function requestStaffToken(
   site: string,
   email: string,
   password: string,
+  browserToken?: string,
 ): Promise<Token> {
-  return requestToken(`${origin}/v1/agent/sign-in`, { site, email, password });
+  return requestToken(`${origin}/v1/agent/sign-in`, { site, email, password, browserToken });
 }
 
 /**

@@ -22,6 +22,8 @@ export interface SignInDefaults {
 
 const STAFF_TOKEN_KEY = "frontdesk:console:token";
 const SIGN_IN_DEFAULTS_KEY = "frontdesk:console:sign-in-defaults";
+/** Proves an earlier sign-in, so that wrong passwords of strangers do not delay this browser. */
+const BROWSER_TOKEN_KEY_PREFIX = "frontdesk:console:browser-token";
 const HTTP_UNAUTHORIZED = 401;
 
 const decodeSignInDefaults = messageDecoder(
@@ -56,9 +58,13 @@ export class StaffSession implements TokenSource {
 
   /** Rejects with `HttpError`. */
   async signIn(site: string, email: string, password: string): Promise<void> {
-    const token = await requestStaffToken(this.origin, site, email, password);
+    const lastingStorage = getBrowserStorage("localStorage");
+    const browserTokenKey = `${BROWSER_TOKEN_KEY_PREFIX}:${site}/${email.trim().toLowerCase()}`;
+    const browserToken = readStoredJson(lastingStorage, browserTokenKey, decodeString);
+    const token = await requestStaffToken(this.origin, site, email, password, browserToken);
     this.storeToken(token.token, token.expiresAt);
-    writeStoredJson(getBrowserStorage("localStorage"), SIGN_IN_DEFAULTS_KEY, { site, email });
+    writeStoredJson(lastingStorage, SIGN_IN_DEFAULTS_KEY, { site, email });
+    if (token.browserToken) writeStoredJson(lastingStorage, browserTokenKey, token.browserToken);
   }
 
   /** Completes a sign-in through the provider. Rejects with `HttpError`. */

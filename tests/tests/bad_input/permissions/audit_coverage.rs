@@ -89,7 +89,7 @@ const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 18] = [
     ("ChatService/Chat", NotLogged("each request on the connection has its own entry")),
 ];
 
-const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
+const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 22] = [
     ("GET /", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/methods", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/oidc/callback", LoggedAs("sign_in")),
@@ -100,7 +100,6 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
     ("GET /demo/config.json", NOT_LOGGED_NO_EFFECT),
     ("GET /demo/{path}", NOT_LOGGED_NO_EFFECT),
     ("GET /livez", NOT_LOGGED_NO_EFFECT),
-    ("GET /metrics", NOT_LOGGED_OVERVIEW),
     ("GET /openapi.json", NOT_LOGGED_NO_EFFECT),
     ("GET /readyz", NOT_LOGGED_NO_EFFECT),
     ("GET /supervisor/", NOT_LOGGED_NO_EFFECT),

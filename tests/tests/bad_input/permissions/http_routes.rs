@@ -18,7 +18,7 @@ enum RoutePermission {
     AttachmentReaders,
 }
 
-const ROUTE_PERMISSIONS: [(&str, RoutePermission); 23] = [
+const ROUTE_PERMISSIONS: [(&str, RoutePermission); 22] = [
     ("GET /", RoutePermission::Anybody),
     ("GET /auth/methods", RoutePermission::Anybody),
     // These routes need cookies that only the browser of a sign-in has.
@@ -30,7 +30,6 @@ const ROUTE_PERMISSIONS: [(&str, RoutePermission); 23] = [
     ("GET /demo/config.json", RoutePermission::Anybody),
     ("GET /demo/{path}", RoutePermission::Anybody),
     ("GET /livez", RoutePermission::Anybody),
-    ("GET /metrics", RoutePermission::Anybody),
     ("GET /openapi.json", RoutePermission::Anybody),
     ("GET /readyz", RoutePermission::Anybody),
     ("GET /supervisor/", RoutePermission::Anybody),

@@ -163,6 +163,12 @@ impl SimulatedJournalData {
             ConversationListQuery::OfVisitor(site, visitor) => {
                 row.site == *site && row.visitor.id == visitor.as_uuid()
             }
+            ConversationListQuery::OpenOfVisitor(site, visitor) => {
+                row.site == *site && row.visitor.id == visitor.as_uuid() && is_open(row)
+            }
+            ConversationListQuery::OfVisitorChangedSince { .. } => {
+                unreachable!("the simulation erases no visitor")
+            }
             ConversationListQuery::OfAgent { site, agent, include_closed } => {
                 let is_this_agent =
                     |p: &frontdesk_core::principal::Participant| p.agent_id() == Some(*agent);

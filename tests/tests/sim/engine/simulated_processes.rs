@@ -294,7 +294,6 @@ pub(crate) async fn run_gateway(
         blobs: Arc::new(NoAttachmentBlobs),
         node_id: cluster.own_node_id().clone(),
         rejoin_count,
-        render_metrics: Arc::new(String::new),
         check_readiness: Arc::new(|| std::future::ready(Ok(())).boxed()),
         clock: Arc::new(current_time),
     };

@@ -37,6 +37,7 @@ async fn refused_provider_sign_ins_throttle_the_address() {
         site: "demo".into(),
         email: AGENT_EMAIL.into(),
         password: PASSWORD.into(),
+        ..Default::default()
     };
     let address = crate::peer_address::PeerAddress::default().0;
     let refused =

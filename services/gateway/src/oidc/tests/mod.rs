@@ -347,6 +347,7 @@ async fn sign_in_methods_follow_the_settings() {
             site: "demo".into(),
             email: AGENT_EMAIL.into(),
             password: PASSWORD.into(),
+            ..Default::default()
         };
         let shared = &fixture.gateway.shared;
         let signed_in =

@@ -44,6 +44,13 @@ const SELECT_SEQ_BY_DEDUP_KEY: &str =
 const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1 AND id = $2";
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
+/// Finds the visitor's rows first. Otherwise the planner may read all open conversations.
+const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "WITH own AS MATERIALIZED (SELECT summary, phase
+        FROM conversations WHERE site = $1 AND visitor = $2)
+    SELECT summary FROM own WHERE phase < 3 LIMIT $3";
+const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
+    WHERE site = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
+    ORDER BY updated_at, id LIMIT $5";
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND agent = $2 ORDER BY updated_at DESC LIMIT $3";
 const SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED: &str = "SELECT summary FROM (
@@ -200,6 +207,18 @@ pub(super) async fn list_conversation_summaries(
             )
             .await
         }
+        ConversationListQuery::OpenOfVisitor(site, visitor) => {
+            let (site, visitor) = (site.as_str(), visitor.as_uuid());
+            pool.query_rows(SELECT_SUMMARIES_OPEN_BY_VISITOR, &[&site, &visitor, &limit]).await
+        }
+        ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id } => {
+            let (changed_since, after_id) = page_start_to_columns(*changed_since, *after_id);
+            pool.query_rows(
+                SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE,
+                &[&site.as_str(), &visitor.as_uuid(), &changed_since, &after_id, &limit],
+            )
+            .await
+        }
         ConversationListQuery::OfAgent { site, agent, include_closed } => {
             let sql = if *include_closed {
                 SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED
@@ -247,6 +266,8 @@ pub(super) async fn list_conversation_summaries(
     let shows_read_cursors = !matches!(
         query,
         ConversationListQuery::AllOpen
+            | ConversationListQuery::OpenOfVisitor(..)
+            | ConversationListQuery::OfVisitorChangedSince { .. }
             | ConversationListQuery::OpenChangedSince { .. }
             | ConversationListQuery::InAnyQueue(_)
             | ConversationListQuery::AllAssigned(_)

@@ -36,6 +36,12 @@ const SELECT_READ_CURSORS: &str = "SELECT visitor, agent FROM read_cursors WHERE
 const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE id = ?1";
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
     WHERE site = ?1 AND visitor = ?2 ORDER BY updated_at DESC LIMIT ?3";
+const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "SELECT summary FROM conversations
+    INDEXED BY conversations_of_visitor WHERE site = ?1 AND visitor = ?2 AND phase < 3 LIMIT ?3";
+const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
+    INDEXED BY conversations_of_visitor
+    WHERE site = ?1 AND visitor = ?2 AND (updated_at, id) > (?3, ?4)
+    ORDER BY updated_at, id LIMIT ?5";
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
     WHERE site = ?1 AND agent = ?2 ORDER BY updated_at DESC LIMIT ?3";
 const SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED: &str = "SELECT summary FROM (
@@ -314,6 +320,15 @@ pub(super) fn list_conversation_summaries(
         // These lists are not for readers, so read cursors do not matter.
         ConversationListQuery::AllOpen => {
             return query_summaries(cached(SELECT_SUMMARIES_OPEN)?, params![limit]);
+        }
+        ConversationListQuery::OpenOfVisitor(site, visitor) => {
+            let params = params![site.as_str(), visitor.as_bytes(), limit];
+            return query_summaries(cached(SELECT_SUMMARIES_OPEN_BY_VISITOR)?, params);
+        }
+        ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id } => {
+            let (from, after) = page_start_to_params(*changed_since, *after_id);
+            let params = params![site.as_str(), visitor.as_bytes(), from, after.as_bytes(), limit];
+            return query_summaries(cached(SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE)?, params);
         }
         ConversationListQuery::OpenChangedSince { changed_since: from, after_id: after } => {
             let (from, after) = page_start_to_params(*from, *after);

@@ -1,12 +1,16 @@
 //! Chooses the queue of a new conversation. The first rule whose conditions all hold decides. If
 //! there is none, the default queue is used. This module does not check whether the queue exists.
 
+mod word_index;
+
+use crate::conversation::{MAX_PAGE_URL_BYTES, MAX_TEXT_BYTES};
 use crate::ids::{CalendarId, QueueId};
 use crate::opening_hours::OpeningHours;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use word_index::WordIndex;
 
 /// For one site.
 pub const MAX_ROUTES: usize = 256;
@@ -109,8 +113,12 @@ impl RouteConditions {
         *self == Self::default()
     }
 
-    /// Returns the first condition that does not hold.
-    pub fn find_failed_condition(&self, visit: &VisitContext<'_>) -> Option<FailedCondition> {
+    /// Returns the first condition that does not hold. `message` indexes `visit.text`.
+    fn find_failed_condition(
+        &self,
+        visit: &VisitContext<'_>,
+        message: &WordIndex<'_>,
+    ) -> Option<FailedCondition> {
         let any = |alternatives: &[String], holds: &dyn Fn(&str) -> bool| {
             alternatives.is_empty() || alternatives.iter().any(|alternative| holds(alternative))
         };
@@ -140,8 +148,7 @@ impl RouteConditions {
         if self.during.as_ref().is_some_and(|name| !is_open(name)) {
             return Some(FailedCondition::During);
         }
-        let text = visit.text.to_lowercase();
-        (!any(&self.text, &|words| contains_words(&text, words))).then_some(FailedCondition::Text)
+        (!any(&self.text, &|words| message.contains_words(words))).then_some(FailedCondition::Text)
     }
 }
 
@@ -158,7 +165,7 @@ impl RouteConditions {
             && each(&self.language, &other.language, &matches_language)
             && each(&self.channel, &other.channel, &|a, b| a == b)
             && (self.during.is_none() || self.during == other.during)
-            && each(&self.text, &other.text, &|a, b| contains_words(&b.to_lowercase(), a))
+            && each(&self.text, &other.text, &|a, b| WordIndex::new(b).contains_words(a))
             && self.attributes.iter().all(|(name, own)| {
                 let others = other.attributes.get(name);
                 !own.is_empty() && others.is_some_and(|others| each(own, others, &value))
@@ -168,9 +175,13 @@ impl RouteConditions {
 
 /// Checks the rules in their order.
 pub fn choose_route<'r>(routes: &'r [QueueRoute], visit: &VisitContext<'_>) -> RouteDecision<'r> {
+    // A start with longer texts is refused later. It must not cost more than a valid one here.
+    let page = &visit.page[..visit.page.floor_char_boundary(MAX_PAGE_URL_BYTES)];
+    let message = WordIndex::new(&visit.text[..visit.text.floor_char_boundary(MAX_TEXT_BYTES)]);
+    let visit = VisitContext { page, ..*visit };
     let mut rejected_routes = Vec::new();
     for route in routes {
-        match route.conditions.find_failed_condition(visit) {
+        match route.conditions.find_failed_condition(&visit, &message) {
             None => return RouteDecision { route: Some(route), rejected_routes },
             Some(failed_condition) => rejected_routes.push((route, failed_condition)),
         }
@@ -178,28 +189,17 @@ pub fn choose_route<'r>(routes: &'r [QueueRoute], visit: &VisitContext<'_>) -> R
     RouteDecision { route: None, rejected_routes }
 }
 
-/// Whether a pattern with `*` matches the whole text. The time is at most proportional to the
-/// product of both lengths.
+/// Whether a pattern with `*` matches the whole text. The time is proportional to the sum of both
+/// lengths.
 fn matches_pattern(pattern: &str, text: &str) -> bool {
-    let (pattern, text) = (pattern.as_bytes(), text.as_bytes());
-    let (mut p, mut t) = (0, 0);
-    // The position of the last `*` in the pattern, and the position in the text where its match
-    // ends.
-    let mut star: Option<(usize, usize)> = None;
-    while t < text.len() {
-        if pattern.get(p) == Some(&b'*') {
-            star = Some((p, t));
-            p += 1;
-        } else if pattern.get(p) == Some(&text[t]) {
-            (p, t) = (p + 1, t + 1);
-        } else if let Some((at, taken)) = star {
-            star = Some((at, taken + 1));
-            (p, t) = (at + 1, taken + 1);
-        } else {
-            return false;
-        }
-    }
-    pattern[p..].iter().all(|byte| *byte == b'*')
+    let Some((prefix, rest)) = pattern.split_once('*') else { return pattern == text };
+    let (middle, suffix) = rest.rsplit_once('*').unwrap_or(("", rest));
+    let between = text.strip_prefix(prefix).and_then(|text| text.strip_suffix(suffix));
+    between
+        .and_then(|text| {
+            middle.split('*').try_fold(text, |text, part| Some(text.split_once(part)?.1))
+        })
+        .is_some()
 }
 
 /// Whether a language tag equals `language` or is a narrower form of it.
@@ -209,27 +209,16 @@ fn matches_language(tag: &str, language: &str) -> bool {
     narrower && head.is_some_and(|head| head.eq_ignore_ascii_case(tag))
 }
 
-/// Whether the lower-case text contains these words as whole words: `tax` is not in `taxi`.
-fn contains_words(text: &str, words: &str) -> bool {
-    let words = words.to_lowercase();
-    !words.is_empty()
-        && text
-            .match_indices(words.as_str())
-            .any(|(at, _)| is_word_border(text, at) && is_word_border(text, at + words.len()))
-}
-
-/// Whether the lower-case text has no word that continues across this position. Scripts without
-/// lower-case letters have a border everywhere, because many of them join words: Chinese has no
-/// spaces, and Arabic adds the article to the word.
-fn is_word_border(text: &str, at: usize) -> bool {
-    let continues_word = |c: char| c.is_lowercase() || c.is_numeric();
-    !(text[..at].ends_with(continues_word) && text[at..].starts_with(continues_word))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use proptest::prelude::*;
+
+    impl RouteConditions {
+        fn check_visit(&self, visit: &VisitContext<'_>) -> Option<FailedCondition> {
+            self.find_failed_condition(visit, &WordIndex::new(visit.text))
+        }
+    }
 
     fn route(name: &str, when: RouteConditions) -> QueueRoute {
         QueueRoute {
@@ -293,7 +282,7 @@ mod tests {
         };
         let (with, without) = (attributes(&[("id", "7")]), attributes(&[]));
         let failed_condition = |page, text, attributes| {
-            when.find_failed_condition(&VisitContext { page, ..visit(attributes, text) })
+            when.check_visit(&VisitContext { page, ..visit(attributes, text) })
         };
         let page = "https://shop.example/tax/a";
         assert_eq!(failed_condition(page, "My Tax Return?", &with), None);
@@ -304,17 +293,6 @@ mod tests {
             failed_condition(page, "vat", &without),
             Some(FailedCondition::Attribute("id".into()))
         );
-    }
-
-    #[test]
-    fn only_whole_words_match() {
-        assert!(
-            contains_words("where is my tax?", "tax") && !contains_words("a taxi, please", "Tax")
-        );
-        assert!(contains_words("öl für köln", "Öl") && !contains_words("köln", "Öl"));
-        assert!(!contains_words("переоформить", "Оформить"));
-        assert!(contains_words("我要退款谢谢", "退款") && contains_words("我要退tax谢谢", "tax"));
-        assert!(!contains_words("anything", ""));
     }
 
     #[test]
@@ -331,7 +309,7 @@ mod tests {
         let (open, closed) = (1_795_424_400_000, 1_795_460_400_000);
         let failed_condition = |channel, now| {
             let now = Timestamp::from_millis(now);
-            when.find_failed_condition(&VisitContext {
+            when.check_visit(&VisitContext {
                 channel,
                 now,
                 calendars: &calendars,
@@ -348,7 +326,7 @@ mod tests {
         );
         let unknown = VisitContext { channel: "app", ..visit(&none, "") };
         assert_eq!(
-            when.find_failed_condition(&unknown),
+            when.check_visit(&unknown),
             Some(FailedCondition::During),
             "an unknown calendar counts as closed"
         );
@@ -393,8 +371,8 @@ mod tests {
             let visit =
                 VisitContext { page: &page, language: &language, channel: &channel, ..visit(&attributes, &text) };
             prop_assert!(first.is_implied_by(&first) || first.attributes.values().any(Vec::is_empty));
-            if first.is_implied_by(&later) && later.find_failed_condition(&visit).is_none() {
-                prop_assert_eq!(first.find_failed_condition(&visit), None);
+            if first.is_implied_by(&later) && later.check_visit(&visit).is_none() {
+                prop_assert_eq!(first.check_visit(&visit), None);
             }
         }
 
@@ -426,8 +404,8 @@ mod tests {
                 text: vec![word],
                 ..RouteConditions::default()
             };
-            let _ = when.find_failed_condition(&VisitContext { page: &page, language: &language, channel: &page, ..visit(&none, &text) });
-            let _ = contains_words(&text.to_lowercase(), &when.text[0]);
+            let _ = when.check_visit(&VisitContext { page: &page, language: &language, channel: &page, ..visit(&none, &text) });
+            let _ = WordIndex::new(&text).contains_words(&when.text[0]);
             let _ = matches_language(&when.language[0], &language);
         }
     }

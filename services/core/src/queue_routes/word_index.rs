@@ -1,0 +1,122 @@
+//! Finds whole words in a text, in upper or lower case. The text is read once, however many words
+//! are looked up, because a visitor chooses the text and a site may have thousands of words.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+pub(super) struct WordIndex<'t> {
+    text: &'t str,
+    /// Built for the first search, because most sites have no rule about the text.
+    indexed: OnceCell<IndexedText>,
+}
+
+struct IndexedText {
+    lower_case: String,
+    /// The byte offsets at which each word begins.
+    word_offsets: BTreeMap<Box<str>, Vec<usize>>,
+}
+
+impl<'t> WordIndex<'t> {
+    pub(super) fn new(text: &'t str) -> Self {
+        Self { text, indexed: OnceCell::new() }
+    }
+
+    /// Whether the text contains these words as whole words: `tax` is not in `taxi`.
+    pub(super) fn contains_words(&self, words: &str) -> bool {
+        let (text, words) = (&self.indexed_text().lower_case, fold_case(words));
+        self.candidate_offsets(&words).any(|start| {
+            let end = start + words.len();
+            text.get(start..end) == Some(words.as_str())
+                && is_word_border(text, start)
+                && is_word_border(text, end)
+        })
+    }
+
+    /// The offsets at which the lower-case words may begin, judged by the rarest of them.
+    fn candidate_offsets(&self, words: &str) -> impl Iterator<Item = usize> {
+        let word_offsets = &self.indexed_text().word_offsets;
+        let occurrences = split_words(words)
+            .map(|(lead, word)| (lead, word_offsets.get(word).map_or(&[][..], Vec::as_slice)));
+        let (lead, offsets) = occurrences.min_by_key(|(_, found)| found.len()).unwrap_or_default();
+        offsets.iter().filter_map(move |offset| offset.checked_sub(lead))
+    }
+
+    fn indexed_text(&self) -> &IndexedText {
+        self.indexed.get_or_init(|| {
+            let lower_case = fold_case(self.text);
+            let mut word_offsets: BTreeMap<Box<str>, Vec<usize>> = BTreeMap::new();
+            for (offset, word) in split_words(&lower_case) {
+                word_offsets.entry(word.into()).or_default().push(offset);
+            }
+            IndexedText { lower_case, word_offsets }
+        })
+    }
+}
+
+/// Converts each character by itself. `str::to_lowercase` examines the neighbours of every `Σ` to
+/// choose between `σ` and `ς`, which is slow. Here both become `σ`.
+fn fold_case(text: &str) -> String {
+    text.chars().flat_map(char::to_lowercase).map(|c| if c == 'ς' { 'σ' } else { c }).collect()
+}
+
+/// Splits a lower-case text at every word border. Each part comes with its byte offset.
+fn split_words(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let ends = text.char_indices().map(|(offset, c)| offset + c.len_utf8());
+    ends.filter(move |end| is_word_border(text, *end)).scan(0, move |next_start, end| {
+        let start = std::mem::replace(next_start, end);
+        Some((start, &text[start..end]))
+    })
+}
+
+/// Whether the lower-case text has no word that continues across this position. Scripts without
+/// lower-case letters have a border everywhere, because many of them join words: Chinese has no
+/// spaces, and Arabic adds the article to the word.
+fn is_word_border(text: &str, at: usize) -> bool {
+    let continues_word = |c: char| c.is_lowercase() || c.is_numeric();
+    !(text[..at].ends_with(continues_word) && text[at..].starts_with(continues_word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn contains_words(text: &str, words: &str) -> bool {
+        WordIndex::new(text).contains_words(words)
+    }
+
+    #[test]
+    fn only_whole_words_match() {
+        assert!(
+            contains_words("where is my tax?", "tax") && !contains_words("a taxi, please", "Tax")
+        );
+        assert!(contains_words("öl für köln", "Öl") && !contains_words("köln", "Öl"));
+        assert!(!contains_words("переоформить", "Оформить"));
+        assert!(contains_words("我要退款谢谢", "退款") && contains_words("我要退tax谢谢", "tax"));
+        assert!(contains_words("Ο ΦΌΡΟΣ", "φόρος"));
+        assert!(!contains_words("anything", ""));
+    }
+
+    #[test]
+    fn long_text_is_not_searched_again_for_each_rule() {
+        for text in ["Σ".repeat(15_000), "my ".repeat(10_000)] {
+            let index = WordIndex::new(&text);
+            for words in ["σ", "my tax", "tax"] {
+                assert_eq!(index.candidate_offsets(words).count(), 0, "{words}");
+            }
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn index_agrees_with_full_search(text in "[aAΣ退 ]{0,12}", words in "[aσ退 ]{1,4}") {
+            let lower_case = fold_case(&text);
+            let is_found = lower_case.char_indices().any(|(at, _)| {
+                lower_case[at..].starts_with(&words)
+                    && is_word_border(&lower_case, at)
+                    && is_word_border(&lower_case, at + words.len())
+            });
+            prop_assert_eq!(contains_words(&text, &words), is_found);
+        }
+    }
+}
