@@ -254,6 +254,8 @@ ALL_SETTINGS = {
     "gateway": {
         "visitor_token_hours": 12,
         "agent_token_hours": 6,
+        "agent_session_hours": 18,
+        "grpc_reflection": True,
         "ping_interval_seconds": 20,
         "hello_timeout_seconds": 4,
         "limits": {"network_connections": 500, "person_requests_per_second": 10, "site_connections": 1000000},

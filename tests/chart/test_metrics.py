@@ -113,7 +113,8 @@ class Metrics(unittest.TestCase):
                     self.assertLessEqual(set(matchers), TARGET_LABELS | set(labels), name)
                     for label, value in matchers.items():
                         if label in labels:
-                            self.assertIn(value, labels[label], name)
+                            # The value may be a pattern.
+                            self.assertTrue(any(re.fullmatch(value, known) for known in labels[label]), (name, value))
                     count += 1
                 self.assertLessEqual(grouping_labels, TARGET_LABELS | metric_labels)
         self.assertGreater(count, 60)
@@ -215,7 +216,9 @@ class Metrics(unittest.TestCase):
         text = (chart.CHART_FOLDER / "RUNBOOK.md").read_text()
         named = set(re.findall(r"`((?:frontdesk|process)_\w+)", text))
         self.assertGreater(len(named), 5)
-        self.assertLessEqual(named, set(read_metrics_page()))
+        metrics = read_metrics_page()
+        limit_names = metrics["frontdesk_refused_total"][1]["limit"]
+        self.assertLessEqual(named, set(metrics) | limit_names)
 
     def test_service_monitor_finds_the_metrics_service(self):
         objects = chart.render_objects(chart.chart_cases()["metrics"])
