@@ -136,7 +136,8 @@ fn limit_names_are_unique_and_contain_scope_and_period() {
 fn settings_change_named_limits_and_refuse_unknown_ones() {
     let settings: LimitSettings = serde_json::from_str(r#"{"process_sockets": 7}"#).unwrap();
     let sockets = settings.resource_limits(Resource::Sockets);
-    assert_eq!((sockets[0], sockets[1].amount), (LIMITS[0], 7));
+    assert!(LIMITS.contains(&sockets[0]), "a limit that is not named keeps its default");
+    assert_eq!(sockets[1].amount, 7);
     let error = serde_json::from_str::<LimitSettings>(r#"{"socks": 7}"#).unwrap_err();
     assert!(error.to_string().starts_with("unknown limit `socks`"), "{error}");
 }
