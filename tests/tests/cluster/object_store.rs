@@ -91,6 +91,7 @@ async fn only_file_requests_fail_without_object_store() {
     let settings = object_store_settings(&object_store);
     let cluster = TestCluster::start_with_settings(&SMALLEST_CLUSTER_ARGUMENTS, &settings).await;
     let cluster = cluster.expect_log_event("files.operation_failed");
+    let cluster = cluster.expect_log_event("files.cleanup_postponed");
     let ready = cluster.ready_message();
     let gateway: GatewayAddress = ready.gateways[0].parse().expect("invalid address");
     let http = TestHttpClient::new(gateway.authority().parse().expect("invalid address"));
