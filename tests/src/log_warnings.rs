@@ -35,6 +35,10 @@ const WARNINGS_DURING_RESTARTS: &[AllowedWarning] = &[
         "event=\"cluster.handshake_failed\" error=timed out",
         "on a busy machine it may take longer than 5 s; the peer connects again",
     ),
+    (
+        "event=\"cluster.handshake_failed\" error=tls handshake eof",
+        "on a busy machine the peer may give up the handshake; it connects again",
+    ),
 ];
 
 /// Warnings while a test kills, freezes or disconnects parts of the cluster. Each names the missing

@@ -54,7 +54,8 @@ impl VoterProcesses {
         command.arg("--data").arg(self.voter_data_folder(n));
         command.args(["--name", &format!("voter-{n}")]);
         command.args(["--internal-listen", &self.addresses[n - 1]]);
-        TestProcess::start(&mut command).allow_cluster_warnings()
+        let voter = TestProcess::start(&mut command).allow_cluster_warnings();
+        voter.expect_log_event("cluster.tls_missing")
     }
 
     fn run_ctl(&self, arguments: &[&str]) -> Output {
