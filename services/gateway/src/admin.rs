@@ -14,6 +14,7 @@ use crate::peer_address::PeerAddress;
 use crate::recorded_arrivals::stream_recorded_conversations;
 use crate::request_handlers::common::{history_event_to_push, resolve_page_limit};
 use crate::route_explanation::explain_queue_choice;
+use crate::statistics_requests::{check_period, check_statistics_request};
 use crate::visitor_export::export_visitor;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
@@ -316,6 +317,7 @@ impl AdminService for GrpcAdminService {
         request: Request<v1::GetStatisticsRequest>,
     ) -> Result<Response<v1::GetStatisticsResponse>, Status> {
         let (principal, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
+        check_statistics_request(request.get_ref())?;
         let report = self
             .shared
             .deps
@@ -343,6 +345,7 @@ impl AdminService for GrpcAdminService {
             self.authenticate_and_begin_expensive_query(&request).await?;
         let permit = self.admit_stream(&request)?;
         let v1::ListRecordedArrivalsRequest { from, to } = request.get_ref();
+        check_period(*from, *to)?;
         let (action, details) = (AuditAction::READ_ARRIVALS, json!({ "from": from, "to": to }));
         audit::record_principal_action_if_supervisor(
             &self.shared,

@@ -51,6 +51,7 @@ mod revoked_sessions;
 mod route_explanation;
 mod server;
 mod settings;
+mod statistics_requests;
 mod supervisor_board;
 #[cfg(test)]
 mod testing;
