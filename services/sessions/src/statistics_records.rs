@@ -81,6 +81,9 @@ impl SessionsService {
                 backwards: false,
             };
             let page = with_journal_timeout(self.journal.scan_record_page(query)).await?;
+            // The next pages are often ready already. Without a pause, decoding them would keep this
+            // thread from the chats for the whole query.
+            tokio::task::yield_now().await;
             for stored in &page.records {
                 match decode_event(&stored.payload, stored.previous_public_seq) {
                     Ok(event) => record_builder.apply_event(&event),
