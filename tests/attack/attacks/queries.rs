@@ -6,6 +6,7 @@ use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::GetStatisticsRequest;
 use prost::Message as _;
 use std::time::{SystemTime, UNIX_EPOCH};
+use tonic::Code;
 
 /// Asks for the most detailed statistics of the last day, many times at once.
 pub(super) async fn flood_with_statistics(attacker: &Attacker) -> Result<(), Refusal> {
@@ -20,7 +21,13 @@ pub(super) async fn flood_with_statistics(attacker: &Attacker) -> Result<(), Ref
     };
     let ask = async |_| {
         let request = client.build_grpc_request("AdminService/GetStatistics", &token);
-        client.call(request, grpc_message(&query.encode_to_vec())).await.map(drop)
+        let result = client.call(request, grpc_message(&query.encode_to_vec())).await;
+        // Only a query that has begun can take the place of another.
+        if let Err(Refusal::Grpc(code @ (Code::InvalidArgument | Code::PermissionDenied))) = result
+        {
+            attacker.report_breach(format!("the attacker's query is wrong: {code}"));
+        }
+        result.map(drop)
     };
     attacker.repeat(Pace { at_once: 100, per_second: 500 }, ask).await
 }

@@ -47,7 +47,7 @@ pub(super) async fn read_slowly(attacker: &Attacker) -> Result<(), Refusal> {
 
 /// Subscribes on 50 connections to its own long chat and to chats that do not exist.
 pub(super) async fn subscribe_by_the_thousand(attacker: &Attacker) -> Result<(), Refusal> {
-    let chats = try_join_all((0..5).map(|_| attacker.start_long_chat())).await?;
+    let chats = try_join_all((0..3).map(|_| attacker.start_long_chat())).await?;
     let mut connections = Vec::new();
     for chat in chats.iter().cycle().take(50) {
         connections.push((chat, Mutex::new(attacker.connect(&chat.token).await?)));
@@ -64,7 +64,7 @@ pub(super) async fn subscribe_by_the_thousand(attacker: &Attacker) -> Result<(),
 
 /// Reconnects with the most cursors that are allowed, and hangs up when the history begins.
 pub(super) async fn reconnect_with_old_cursors(attacker: &Attacker) -> Result<(), Refusal> {
-    let chats = try_join_all((0..5).map(|_| attacker.start_long_chat())).await?;
+    let chats = try_join_all((0..3).map(|_| attacker.start_long_chat())).await?;
     let reconnect = async |number: usize| {
         let chat = &chats[number % chats.len()];
         let mut cursors = vec![chat.first_cursor(); 50];
