@@ -15,7 +15,7 @@ use frontdesk_store::journal::{
     Journal, JournalError, PayloadReplacement, Record, RecordPage, RecordPageQuery,
 };
 
-/// The size of one step. SQLite's writer needs less than 10 ms for it.
+/// The size of one step. On SQLite, an append may have to wait for one step.
 const MAX_STEP_RECORDS: u32 = 128;
 const MAX_STEP_BYTES: usize = 512 * 1024;
 

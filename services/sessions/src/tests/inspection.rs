@@ -33,6 +33,8 @@ async fn inspection_names_a_shard_that_takes_no_requests() {
     fixture.journal.hold_appends(true);
     let _unanswered = fixture.submit_command(id, &test_visitor(1), message_command("m1"));
     run_ready_tasks().await;
+    // The site is now paused, and the inspection waits behind its next request.
+    let _paused = fixture.submit_command(id, &test_visitor(1), message_command("m2"));
     let view = fixture.sessions.inspect_conversation(id).await.unwrap();
     assert!(view.waits_for.starts_with("its shard") && view.phase.is_none(), "{view:?}");
 }
