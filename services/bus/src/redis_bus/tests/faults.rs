@@ -1,6 +1,7 @@
 //! Tests with servers that crash, freeze or start late.
 
-use super::{TestGateway, connect_bus, connect_bus_with_key, parse_gateway_id};
+use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key, parse_gateway_id};
+use crate::redis_bus::message_mac::ChannelMacKey;
 use crate::testing::RedisServer;
 use crate::{Bus, PublishOutcome, SubscriptionItem};
 use bytes::Bytes;
@@ -128,7 +129,8 @@ async fn unknown_message_is_treated_as_loss() {
     let server = RedisServer::start();
     let bus = connect_bus(&server.settings());
     let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
-    let unknown_message = redis::cmd("SPUBLISH").arg("frontdesk:g1").arg("hello").to_owned();
+    let signed = ChannelMacKey::derive(&GATEWAY_KEY, "frontdesk:g1").append_mac(b"hello".to_vec());
+    let unknown_message = redis::cmd("SPUBLISH").arg("frontdesk:g1").arg(signed).to_owned();
     server.run_command::<u64>(unknown_message).unwrap();
     assert_eq!(gateway.receive_next().await, SubscriptionItem::Lagged);
     assert_eq!(gateway.publish_to_self(&bus, "a"), PublishOutcome::Accepted);

@@ -13,6 +13,7 @@ use frontdesk_core::ids::NodeId;
 use std::sync::Arc;
 use std::time::Duration;
 
+const GATEWAY_KEY: DeliveryKey = DeliveryKey::from_bytes([1; 32]);
 /// A wait that takes this long has failed.
 const TEST_DEADLINE: Duration = Duration::from_secs(60);
 
@@ -21,7 +22,7 @@ fn parse_gateway_id(name: &str) -> NodeId {
 }
 
 fn connect_bus(settings: &RedisSettings) -> RedisBus {
-    connect_bus_with_key(settings, DeliveryKey::from_bytes([1; 32]))
+    connect_bus_with_key(settings, GATEWAY_KEY)
 }
 
 fn connect_bus_with_key(settings: &RedisSettings, key: DeliveryKey) -> RedisBus {
