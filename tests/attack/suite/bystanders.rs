@@ -14,6 +14,7 @@ use frontdesk_tests::deadline::STEP_TIMEOUT;
 use frontdesk_tests::test_connection::{message_text, new_message, new_uuid};
 use futures::future::try_join_all;
 use parking_lot::Mutex;
+use std::collections::HashSet;
 use std::convert::Infallible;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -210,8 +211,9 @@ impl BystanderState {
     }
 
     async fn work_as_agent(self: Arc<Self>, number: usize, mut connection: LiveConnection) {
+        let mut seen_events = HashSet::new();
         loop {
-            let Err(refusal) = answer_visitors(&mut connection).await;
+            let Err(refusal) = answer_visitors(&mut connection, &mut seen_events).await;
             self.log.lock().failures.push(format!("agent: {refusal}"));
             if refusal.is_disconnect() {
                 sleep(SECOND).await;
@@ -239,8 +241,12 @@ impl BystanderChat {
     }
 }
 
-/// Accepts each offer, and answers each message with its own text.
-async fn answer_visitors(connection: &mut LiveConnection) -> Result<Infallible, Refusal> {
+/// Accepts each offer, and answers each message with its own text. A late notice of an assignment
+/// makes the gateway send the chat again from its start, so the agent skips events that it has seen.
+async fn answer_visitors(
+    connection: &mut LiveConnection,
+    seen_events: &mut HashSet<(String, u32)>,
+) -> Result<Infallible, Refusal> {
     loop {
         match connection.next_frame().await? {
             Frame::Offer(offer) => {
@@ -250,8 +256,11 @@ async fn answer_visitors(connection: &mut LiveConnection) -> Result<Infallible, 
             Frame::Event(push) => {
                 let event = push.event.unwrap_or_default();
                 let conversation_id = event.conversation_id.clone();
+                let is_new = seen_events.insert((conversation_id.clone(), event.seq));
                 match &event.body {
-                    Some(Body::Message(message)) if is_from(&event, ParticipantKind::Visitor) => {
+                    Some(Body::Message(message))
+                        if is_new && is_from(&event, ParticipantKind::Visitor) =>
+                    {
                         connection.send(new_message(&conversation_id, &message.text)).await?;
                     }
                     Some(Body::Closed(_)) => {
