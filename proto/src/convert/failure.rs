@@ -8,6 +8,10 @@ use prost::Message as _;
 use std::time::Duration;
 use tonic::{Code, Status};
 
+/// A status travels in headers, and headers that are too large end the connection that all calls
+/// share. An error may quote a client's input, so its text is cut.
+const MAX_STATUS_TEXT_BYTES: usize = 1_000;
+
 /// To the wire.
 pub fn error_to_failure(error: &ApiError) -> Failure {
     let (kind, message) = match error {
@@ -51,8 +55,11 @@ pub fn error_from_failure(failure: Failure) -> ApiError {
 /// As the status of a call between roles.
 pub fn error_to_rpc_status(error: &ApiError) -> Status {
     let code = crate::client_errors::client_status_codes(error).1;
-    let details = error_to_failure(error).encode_to_vec();
-    Status::with_details(code, error.to_string(), Bytes::from(details))
+    let (mut failure, mut message) = (error_to_failure(error), error.to_string());
+    for text in [&mut failure.message, &mut message] {
+        text.truncate(text.floor_char_boundary(MAX_STATUS_TEXT_BYTES));
+    }
+    Status::with_details(code, message, Bytes::from(failure.encode_to_vec()))
 }
 
 /// What a call between roles failed with. A status that no role has given (no
@@ -100,5 +107,12 @@ mod tests {
     fn connection_errors_are_retryable() {
         let error = error_from_rpc_status(&Status::cancelled("gone"));
         assert!(error.is_retryable(), "{error}");
+    }
+
+    #[test]
+    fn long_error_fits_into_headers() {
+        let status = error_to_rpc_status(&ApiError::InvalidArgument("Σ".repeat(30_000)));
+        assert!(status.message().len() <= MAX_STATUS_TEXT_BYTES);
+        assert_eq!(error_from_rpc_status(&status), ApiError::InvalidArgument("Σ".repeat(500)));
     }
 }
