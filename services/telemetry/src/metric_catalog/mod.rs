@@ -121,8 +121,9 @@ const fn define_histogram(name: &'static str, help: &'static str) -> Metric {
 }
 
 /// The `<part>` values that a metric name may contain.
-pub const METRIC_NAME_PARTS: [&str; 16] = [
+pub const METRIC_NAME_PARTS: [&str; 18] = [
     "bus",
+    "clock",
     "commands",
     "desk",
     "file",
@@ -135,6 +136,7 @@ pub const METRIC_NAME_PARTS: [&str; 16] = [
     "refused",
     "routing",
     "sessions",
+    "slow",
     "tasks",
     "tls",
     "traces",
