@@ -45,8 +45,11 @@ use uuid::Uuid;
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 const CLAIM_SHARDS: &str = "SELECT lost_shard, owner_epoch FROM claim_shards($1, $2)";
+/// After a failover, the owner may save the state of events that the database has lost. Such a
+/// snapshot is dropped. Otherwise it would become valid once other events have taken their numbers.
 const UPSERT_SNAPSHOT: &str = "INSERT INTO snapshots AS s (shard, conversation, seq, payload)
-    VALUES ($1, $2, $3, $4)
+    SELECT shard, conversation, seq, $4::bytea FROM events
+    WHERE shard = $1 AND conversation = $2 AND seq = $3
     ON CONFLICT (conversation, shard) DO UPDATE SET seq = excluded.seq, payload = excluded.payload
     WHERE s.seq < excluded.seq";
 const UPSERT_READ_CURSORS: &str =

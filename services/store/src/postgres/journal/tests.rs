@@ -4,7 +4,9 @@ use super::PostgresJournal;
 use super::append_queue::{AppendQueue, MAX_QUEUED_APPENDS};
 use super::append_worker::QueuedAppend;
 use crate::conformance::{JournalShutdown, JournalSubject};
-use crate::journal::{Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, Record};
+use crate::journal::{
+    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, Record, Snapshot,
+};
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::schema_migration::migrate_schema;
 use crate::postgres::test_server::TestPostgresServer;
@@ -132,6 +134,17 @@ async fn refused_value_fails_only_its_own_append() {
         assert!(matches!(outcomes.remove(1), AppendOutcome::Unavailable(_)));
         assert!(outcomes.iter().all(|outcome| *outcome == AppendOutcome::Ok), "{outcomes:?}");
     }
+}
+
+#[tokio::test]
+async fn snapshot_of_lost_events_never_becomes_valid() {
+    let journal = open_journal(&create_empty_database(&SHARED_POSTGRES_SERVER)).await;
+    let id = new_conversation_id();
+    assert_eq!(journal.append(single_record_append(id, 1, 0)).await, AppendOutcome::Ok);
+    let lost_state = Snapshot { seq: Seq::new(2), payload: Bytes::from_static(b"lost") };
+    journal.save_snapshot(id, lost_state).await.unwrap();
+    assert_eq!(journal.append(single_record_append(id, 1, 1)).await, AppendOutcome::Ok);
+    assert_eq!(journal.load_conversation(id).await.unwrap().unwrap().snapshot, None);
 }
 
 #[tokio::test]
