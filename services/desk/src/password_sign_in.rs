@@ -21,14 +21,14 @@ impl DeskService {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<AgentAccount, ApiError> {
-        let throttle_key = self.select_throttle_key(&attempt);
-        let PasswordSignIn { site, email, password, origin, .. } = attempt;
-        if password.len() > validate::MAX_PASSWORD_BYTES {
+        if attempt.password.len() > validate::MAX_PASSWORD_BYTES {
             return Err(ApiError::InvalidArgument("the password is too long".into()));
         }
         // Checked before the account is read, so that the answer does not reveal whether it exists.
+        let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
+        let PasswordSignIn { site, email, password, origin, .. } = attempt;
         let site_and_email = parse_site_id_and_email(&site, &email);
-        if let Err(retry_after) = self.login_throttle.begin_attempt(&throttle_key) {
+        if let Err(retry_after) = admission {
             metrics::count_sign_in(SignInOutcome::Throttled);
             if let Some((site, email)) =
                 site_and_email.filter(|_| self.login_throttle.mark_refusal_reported(&throttle_key))
@@ -74,16 +74,27 @@ impl DeskService {
         }
     }
 
-    fn select_throttle_key(&self, attempt: &PasswordSignIn) -> SignInThrottleKey {
+    /// Returns the count that the attempt draws on, and the remaining delay if it is too early.
+    fn begin_throttled_attempt(
+        &self,
+        attempt: &PasswordSignIn,
+    ) -> (SignInThrottleKey, Result<(), Duration>) {
         let account = typed_account_name(&attempt.site, &attempt.email);
-        let allowance = if attempt.is_known_browser {
-            SignInAllowance::KnownBrowsers
-        } else {
-            self.known_networks
-                .find_known_network(&account, &attempt.origin.client_address)
-                .map_or(SignInAllowance::Strangers, SignInAllowance::KnownNetwork)
+        let network =
+            self.known_networks.find_known_network(&account, &attempt.origin.client_address);
+        let begin_with = |allowance| {
+            let key = SignInThrottleKey { account: account.clone(), allowance };
+            let admission = self.login_throttle.begin_attempt(&key);
+            (key, admission)
         };
-        SignInThrottleKey { account, allowance }
+        if attempt.is_known_browser {
+            let (key, admission) = begin_with(SignInAllowance::KnownBrowsers);
+            // Somebody who once knew the password can use up the allowance of all known browsers.
+            if admission.is_ok() || network.is_none() {
+                return (key, admission);
+            }
+        }
+        begin_with(network.map_or(SignInAllowance::Strangers, SignInAllowance::KnownNetwork))
     }
 
     /// Writes a successful sign-in to the audit log.
@@ -153,6 +164,28 @@ mod tests {
             guess_until_throttled(desk, HOME).await;
             assert_eq!(sign_in(desk, HOME, true, "correct horse").await, Ok(()));
         }
+    }
+
+    #[tokio::test]
+    async fn old_browser_token_cannot_lock_out_a_known_network() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        let sign_in_with_token = async |address: &str, password: &str| {
+            let mut attempt = password_sign_in("demo", "kim@demo.example", password);
+            attempt.origin.client_address = address.into();
+            attempt.is_known_browser = true;
+            desk.sign_in_with_password(attempt).await.map(drop)
+        };
+        sign_in_with_token("192.0.2.1", "correct horse").await.unwrap();
+        let mut last_answer = Ok(());
+        for _ in 0..10 {
+            last_answer = sign_in_with_token("203.0.113.1", "a wrong password").await;
+        }
+        assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })));
+        assert_eq!(sign_in_with_token("192.0.2.1", "correct horse").await, Ok(()));
+        desk.refused_sign_in_log.wait_for_writes().await;
     }
 
     #[tokio::test]
