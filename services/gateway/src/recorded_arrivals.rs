@@ -1,5 +1,6 @@
 //! Streams recorded conversations to a supervisor, page by page as `desk` reads them.
 
+use crate::file_transfers::PROGRESS_DEADLINE;
 use crate::gateway_state::GatewayState;
 use crate::limiter::LimitPermit;
 use frontdesk_core::principal::Principal;
@@ -23,7 +24,7 @@ pub(crate) async fn stream_recorded_conversations(
     principal: Principal,
     request: v1::ListRecordedArrivalsRequest,
     pages: RecordedConversationPageSender,
-    _query_permit: LimitPermit,
+    query_permit: LimitPermit,
 ) {
     let result = tokio::select! {
         result = send_recorded_conversation_pages(&shared, &principal, &request, &pages) => result,
@@ -31,6 +32,7 @@ pub(crate) async fn stream_recorded_conversations(
         () = shared.stopping.cancelled() => Err(ApiError::unavailable("the gateway is stopping")),
     };
     if let Err(error) = result {
+        drop(query_permit);
         // Sending fails when the caller has disconnected, which is fine here.
         let _ = pages.send(Err(error_to_client_grpc_status(&error))).await;
     }
@@ -58,7 +60,11 @@ async fn send_recorded_conversation_pages(
             ));
         }
         cursor = arrivals.next_page;
-        if pages.send(Ok(page)).await.is_err() || cursor.is_none() {
+        // A caller who stops reading must not keep the site's permit for expensive queries.
+        if pages.send_timeout(Ok(page), PROGRESS_DEADLINE).await.is_err() {
+            return Err(ApiError::unavailable("the client did not read the answer"));
+        }
+        if cursor.is_none() {
             return Ok(());
         }
     }

@@ -119,6 +119,22 @@ impl UploadBody {
     }
 }
 
+/// Returns declared bytes that never arrived. Otherwise headers alone could use up a site's budget.
+impl Drop for UploadBody {
+    fn drop(&mut self) {
+        let used_bytes = self.received_bytes.max(1).next_multiple_of(BUDGET_STEP_BYTES);
+        if used_bytes < self.paid_bytes {
+            let (paid, used) = (self.paid_bytes as u64, used_bytes as u64);
+            self.shared.limiter.correct_spending(
+                Resource::UploadBytes,
+                &self.requester,
+                paid,
+                used,
+            );
+        }
+    }
+}
+
 pub(super) fn unfinished_upload_error() -> HttpError {
     let error = ApiError::InvalidArgument("the upload stopped or was too slow".into());
     HttpError::with_status(StatusCode::REQUEST_TIMEOUT, error)

@@ -4,7 +4,7 @@ use super::build_http_router;
 use crate::peer_address::PeerAddress;
 use crate::testing::{GatewayFixture, TestClient, test_principal};
 use axum::body::Body;
-use axum::http::{Request, StatusCode};
+use axum::http::{Request, StatusCode, request};
 use bytes::Bytes;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::ConversationId;
@@ -38,11 +38,17 @@ impl<'a> UploadingVisitor<'a> {
             sleep(SECOND).await;
             Ok::<_, std::io::Error>(Bytes::from(vec![b'x'; chunk_bytes]))
         });
+        self.send_upload(Request::builder(), Body::from_stream(chunks)).await
+    }
+
+    async fn send_upload(&self, request: request::Builder, body: Body) -> StatusCode {
         let token = self.fixture.token_for(UserRole::Visitor, self.principal.id);
-        let request = Request::post(format!("/v1/conversations/{}/attachments", self.conversation))
+        let request = request
+            .method("POST")
+            .uri(format!("/v1/conversations/{}/attachments", self.conversation))
             .header("authorization", format!("Bearer {token}"))
             .extension(PeerAddress::default())
-            .body(Body::from_stream(chunks));
+            .body(body);
         let mut router = build_http_router(self.fixture.gateway.shared.clone());
         router.call(request.unwrap()).await.unwrap().status()
     }
@@ -90,6 +96,15 @@ async fn uploaded_bytes_are_limited_per_person() {
     assert_eq!(stored_files(&fixture).1, 1);
     let other = UploadingVisitor::start_chat(&fixture);
     assert_eq!(other.upload(6, 100_000).await, StatusCode::CREATED);
+}
+
+#[tokio::test(start_paused = true)]
+async fn declared_bytes_that_never_arrive_use_no_budget() {
+    let fixture = GatewayFixture::start_with_limit("site_upload_bytes_per_hour", 1_000_000).await;
+    let visitor = UploadingVisitor::start_chat(&fixture);
+    let request = Request::builder().header("content-length", 900_000);
+    assert_eq!(visitor.send_upload(request, Body::empty()).await, StatusCode::REQUEST_TIMEOUT);
+    assert_eq!(visitor.upload(6, 100_000).await, StatusCode::CREATED);
 }
 
 #[tokio::test(start_paused = true)]
