@@ -399,6 +399,20 @@ describe("sending", () => {
     expect(server.lastSocket.takeFrame("markRead").markRead.seq).toBe(4);
     expect(server.lastSocket.hasFrame("markRead")).toBe(false);
   });
+
+  it("repeats only the latest read positions after a reconnect", async () => {
+    const { server, client } = await createOnlineClient();
+    server.lastSocket.closeByServer(1006);
+    for (let chat = 0; chat < 50; chat += 1) client.markRead(`c${chat}`, 1);
+    client.markRead("c0", 2);
+    await advanceTime(500);
+    await acceptClient(server.lastSocket);
+    const repeated = [];
+    while (server.lastSocket.hasFrame("markRead")) {
+      repeated.push(server.lastSocket.takeFrame("markRead").markRead.conversationId);
+    }
+    expect([repeated.length, repeated.at(-1)]).toEqual([10, "c0"]);
+  });
 });
 
 describe("the token", () => {

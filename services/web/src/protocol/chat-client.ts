@@ -65,6 +65,8 @@ export interface ChatClientOptions {
   random?: () => number;
 }
 
+/** Only the last reports can have been lost. Repeating all could exceed the rate limit. */
+const MAX_REPEATED_READ_REPORTS = 10;
 /** A connection that lasted this long resets the number of attempts. */
 const STABLE_CONNECTION_MS = 10_000;
 /** After a connection that was at least welcomed, the next delay is at most 2^2 s. */
@@ -202,9 +204,11 @@ export class ChatClient {
     this.#sendWithoutReply({ typing: { conversationId, typing } });
   }
 
-  /** Reports that all events up to `seq` were read. The report is repeated after a reconnect. */
+  /** Reports that all events up to `seq` were read. Recent reports are repeated on reconnect. */
   markRead(conversationId: string, seq: number): void {
     if (seq <= (this.#readSeqs.get(conversationId) ?? 0)) return;
+    // Keeps the map in the order of the reports.
+    this.#readSeqs.delete(conversationId);
     this.#readSeqs.set(conversationId, seq);
     this.#sendWithoutReply({ markRead: { conversationId, seq } });
   }
@@ -278,7 +282,7 @@ export class ChatClient {
     this.#scheduleTokenRefresh(welcome.tokenExpiresAt);
     this.#options.handlers.onWelcome(welcome);
     this.#follower.handleWelcome(welcome, resumedCursors);
-    for (const [conversationId, seq] of this.#readSeqs) {
+    for (const [conversationId, seq] of [...this.#readSeqs].slice(-MAX_REPEATED_READ_REPORTS)) {
       this.#sendWithoutReply({ markRead: { conversationId, seq } });
     }
     this.outbox.resumeSending();
