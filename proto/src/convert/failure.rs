@@ -5,6 +5,7 @@ use crate::internal::Failure;
 use crate::internal::failure::Kind;
 use bytes::Bytes;
 use prost::Message as _;
+use std::error::Error as _;
 use std::time::Duration;
 use tonic::{Code, Status};
 
@@ -75,7 +76,11 @@ pub fn error_from_rpc_status(status: &Status) -> ApiError {
         Code::InvalidArgument | Code::OutOfRange => {
             ApiError::InvalidArgument(status.message().to_owned())
         }
-        Code::Internal | Code::DataLoss => ApiError::Internal(status.message().to_owned()),
+        // A status with a source comes from the transport. gRPC reports INTERNAL when the other
+        // process closes the connection, for example after a ping that was answered too late.
+        Code::Internal | Code::DataLoss if status.source().is_none() => {
+            ApiError::Internal(status.message().to_owned())
+        }
         code => ApiError::unavailable(format!("{code}: {}", status.message())),
     }
 }
@@ -107,6 +112,14 @@ mod tests {
     fn connection_errors_are_retryable() {
         let error = error_from_rpc_status(&Status::cancelled("gone"));
         assert!(error.is_retryable(), "{error}");
+    }
+
+    #[test]
+    fn closed_connection_is_unavailable_not_a_defect() {
+        let mut status = Status::internal("h2 protocol error");
+        assert!(matches!(error_from_rpc_status(&status), ApiError::Internal(_)));
+        status.set_source(std::sync::Arc::new(std::io::Error::other("connection closed")));
+        assert!(matches!(error_from_rpc_status(&status), ApiError::Unavailable { .. }));
     }
 
     #[test]
