@@ -12,7 +12,7 @@ pub struct ServerReadyMessage {
     pub event: String,
     /// Base address: `http://HOST:PORT`, or `https://` when the server has certificates.
     pub listen: String,
-    /// Address of the health checks and metrics. A free port is chosen anew at each start.
+    /// Address of the health checks and metrics. The server picks a free port at each start.
     pub health: Option<SocketAddr>,
     /// URL of the demo shop.
     pub demo: String,

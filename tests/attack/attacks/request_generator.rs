@@ -128,7 +128,7 @@ impl RequestGenerator {
         let is_start = type_name.ends_with(".StartConversation");
         let own_chat = is_start.then(|| std::mem::replace(&mut self.chat, new_uuid()));
         for field in &SCHEMA.messages[type_name].field {
-            // Of the alternatives, the last one on the wire counts. A sensible file id or earlier
+            // Protobuf keeps the last alternative on the wire. A sensible file id or earlier
             // message is unknown here, and would make nearly every message fail.
             let is_optional = field.oneof_index.is_some()
                 || ["attachment_ids", "previous_client_msg_id"].contains(&field.name());

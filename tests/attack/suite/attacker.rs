@@ -1,4 +1,4 @@
-//! What every attack needs: a network of its own, a pace, and a tally that proves that it took
+//! Gives each attack a network of its own, a pace, and a tally that proves that it took
 //! place. An attack runs on its own thread, and everything that it opened ends with that thread.
 
 use super::site::{ATTACKER_QUEUE, AttackedSite};
@@ -43,7 +43,7 @@ pub(crate) struct AttackProof {
 pub(super) struct AttackTally {
     pub(super) accepted: u64,
     pub(super) refusals: BTreeMap<String, u64>,
-    /// What the server must never have allowed, or why the attack ended early.
+    /// A forbidden action that the server allowed, or the reason why the attack ended early.
     problem: Option<String>,
 }
 

@@ -31,7 +31,7 @@ const SECOND: Duration = Duration::from_secs(1);
 const UPLOAD_INTERVAL: Duration = Duration::from_secs(5);
 const UPLOAD_BYTES: usize = 100 * 1024;
 
-/// What the bystanders noticed in one period.
+/// The observations of the bystanders in one period.
 #[derive(Debug, Clone, Default)]
 pub(super) struct BystanderLog {
     /// From a visitor's message to the arrival of the agent's immediate answer.

@@ -57,7 +57,7 @@ pub(crate) async fn run_attacks(
     reports
 }
 
-/// What all attacks on one server share.
+/// The state that all attacks on one server share.
 struct AttackStage<'a> {
     plan: &'a AttackPlan,
     site: &'a Arc<AttackedSite>,

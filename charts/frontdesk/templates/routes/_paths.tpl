@@ -1,5 +1,5 @@
 {{/*
-What of a gateway is for the outside. Its /readyz and /livez are not, and the
+The public paths of a gateway. Its /readyz and /livez are not public, and the
 demo shop is not unless it is asked for.
 */}}
 {{- define "frontdesk.paths" -}}

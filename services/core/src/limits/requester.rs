@@ -1,4 +1,4 @@
-//! Describes who asks for something, and thereby which budgets the request draws on.
+//! Describes the sender of a request. This decides which budgets the request draws on.
 
 use crate::ids::{ConversationId, SiteId};
 use core::net::IpAddr;
@@ -6,7 +6,7 @@ use serde::Serialize;
 use std::fmt;
 use uuid::Uuid;
 
-/// Who shares one budget, from the narrowest to the widest.
+/// The group that shares one budget. The narrowest scope comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LimitScope {
