@@ -1,5 +1,5 @@
-//! Compiles the schema with protox, so that no protoc is needed, into prost
-//! types, tonic services and the canonical JSON mapping.
+//! Compiles the internal schema with protox, so that no protoc is needed, into prost types and
+//! tonic services. The public files are here for imports and for gRPC reflection.
 
 use std::{env, error::Error, fs, path::PathBuf};
 
@@ -20,20 +20,14 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=frontdesk");
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let descriptors = protox::compile(PROTO_FILES, ["."])?;
-    let encoded = descriptors.encode_to_vec();
-    fs::write(out.join("frontdesk.bin"), &encoded)?;
+    fs::write(out.join("frontdesk.bin"), descriptors.encode_to_vec())?;
 
     tonic_prost_build::configure()
         .compile_well_known_types(true)
         .extern_path(".google.protobuf.Timestamp", "crate::protobuf_time::ProtoTimestamp")
         .extern_path(".google.protobuf.Duration", "crate::protobuf_time::ProtoDuration")
+        .extern_path(".frontdesk.v1", "crate::v1")
         .bytes(".frontdesk.internal.v1")
-        .boxed(".frontdesk.v1.ServerFrame.frame.welcome")
         .compile_fds(descriptors)?;
-
-    pbjson_build::Builder::new()
-        .register_descriptors(&encoded)?
-        .ignore_unknown_fields()
-        .build(&[".frontdesk.v1"])?;
     Ok(())
 }

@@ -4,13 +4,13 @@
 use crate::ApiError;
 use crate::convert::duration_to_proto;
 use crate::v1::{self, ErrorCode};
-use std::time::Duration;
+use frontdesk_schema::grpc_retry::RETRY_DELAY_METADATA;
 use tonic::{Code, Status};
+
+pub use frontdesk_schema::grpc_retry::grpc_retry_delay;
 
 /// Longest `Error.message`, in bytes.
 const MAX_ERROR_MESSAGE_BYTES: usize = 500;
-/// The standard name (gRFC A6), which gRPC libraries with a retry policy follow by themselves.
-const RETRY_DELAY_METADATA: &str = "grpc-retry-pushback-ms";
 
 /// The error frame's code, the gRPC code and the HTTP status of a failure.
 pub fn client_status_codes(error: &ApiError) -> (ErrorCode, Code, u16) {
@@ -49,12 +49,6 @@ pub fn error_to_client_grpc_status(error: &ApiError) -> Status {
         status.metadata_mut().insert(RETRY_DELAY_METADATA, millis.into());
     }
     status
-}
-
-/// The time to wait before a failed gRPC call is repeated, if the server has named one.
-pub fn grpc_retry_delay(status: &Status) -> Option<Duration> {
-    let millis = status.metadata().get(RETRY_DELAY_METADATA)?.to_str().ok()?.parse().ok()?;
-    Some(Duration::from_millis(millis))
 }
 
 fn public_error_message(error: &ApiError) -> String {

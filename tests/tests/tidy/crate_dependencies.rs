@@ -35,16 +35,16 @@ struct CargoDependency {
 /// The crates of this repository that this one may import.
 fn allowed_imports(package: &str) -> Vec<&'static str> {
     match package {
-        "core" | "web" => vec![],
+        "core" | "schema" | "web" => vec![],
         "telemetry" => vec!["core"],
-        "proto" => vec!["core"],
+        "proto" => vec!["core", "schema"],
         "store" | "bus" => vec!["core", "telemetry"],
         "rpc" => vec!["core", "proto", "telemetry"],
         // The gateway serves the web pages.
         "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
         role if ROLE_CRATES.contains(&role) => SHARED_CRATES.to_vec(),
         "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web"]].concat(),
-        "client" => vec!["proto"],
+        "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
         "rivals" => vec!["client", "loadtest", "proto"],
         "fuzz" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "loadtest"]].concat(),

@@ -2,7 +2,7 @@
 
 use super::connection::ConnectError;
 use super::gateway_address::GatewayAddress;
-use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
+use frontdesk_schema::v1::admin_service_client::AdminServiceClient;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;

@@ -3,7 +3,7 @@
 use crate::gateway_address::GatewayAddress;
 use crate::tls::AlpnProtocol;
 use bytes::Bytes;
-use frontdesk_proto::v1::Attachment;
+use frontdesk_schema::v1::Attachment;
 use http::{Method, Request, StatusCode, header};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper_util::rt::TokioIo;

@@ -6,8 +6,8 @@ use super::gateway_address::GatewayAddress;
 use super::session::{ClientSession, ClientSessionSettings, RequestError, SessionUpdate};
 use super::token_client::{TokenClient, TokenError};
 use super::typed_request::TypedRequest;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, AgentStatus, CloseConversation, ConversationState, Cursor,
     EventPush, GetHistory, History, OfferPush, RateConversation, SendMessage, Sent, SetStatus,
     StartConversation, Subscribe, TransferConversation, transfer_conversation,

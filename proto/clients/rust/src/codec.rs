@@ -3,7 +3,7 @@
 
 use super::disconnect::DisconnectReason;
 use bytes::Bytes;
-use frontdesk_proto::v1::{ClientBatch, ClientFrame, ServerBatch};
+use frontdesk_schema::v1::{ClientBatch, ClientFrame, ServerBatch};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 
@@ -133,8 +133,8 @@ impl BatchPacker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_proto::v1::SendMessage;
-    use frontdesk_proto::v1::client_frame::Request;
+    use frontdesk_schema::v1::SendMessage;
+    use frontdesk_schema::v1::client_frame::Request;
 
     fn message_frame(id: u32, length: usize) -> ClientFrame {
         let text = "\"".repeat(length);

@@ -5,7 +5,7 @@ use super::connection::ConnectError;
 use super::disconnect::DisconnectReason;
 use super::gateway_address::GatewayAddress;
 use bytes::Bytes;
-use frontdesk_proto::raw_codec::RawCodec;
+use frontdesk_schema::raw_codec::RawCodec;
 use futures::channel::mpsc;
 use futures::{Sink, Stream as _};
 use http::uri::PathAndQuery;

@@ -41,7 +41,7 @@ pub use tls::TlsServerName;
 pub use token_client::{TokenClient, TokenError, build_request_with_timeout};
 pub use typed_request::TypedRequest;
 
-use frontdesk_proto::protobuf_time;
+use frontdesk_schema::protobuf_time;
 use std::time::Duration;
 
 /// A length of time from the wire; absent or negative ones are none.

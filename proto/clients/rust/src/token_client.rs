@@ -2,9 +2,9 @@
 
 use super::connection::ConnectError;
 use super::gateway_address::{GatewayAddress, GatewayAddressError};
-use frontdesk_proto::client_errors::grpc_retry_delay;
-use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
-use frontdesk_proto::v1::{IssueVisitorTokenRequest, SignInRequest, Token};
+use frontdesk_schema::grpc_retry::grpc_retry_delay;
+use frontdesk_schema::v1::auth_service_client::AuthServiceClient;
+use frontdesk_schema::v1::{IssueVisitorTokenRequest, SignInRequest, Token};
 use std::time::Duration;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};

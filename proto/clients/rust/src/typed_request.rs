@@ -1,9 +1,9 @@
 //! Which request is answered with what: the table of the protocol, so that an
 //! answer of another kind is found here and nowhere else.
 
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
+use frontdesk_schema::v1::client_frame::Request;
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, CloseConversation, ConversationList, ConversationState,
     DeclineOffer, Done, ForceRelease, GetHistory, History, InviteAgent, JoinConversation,
     LeaveConversation, ListConversations, ListTeam, MarkRead, ProvideContact, RateConversation,

@@ -9,10 +9,10 @@ use frontdesk_client::{
     EventOrderViolation, GatewayConnection, RequestError, SessionUpdate, TokenClient, TokenError,
     Transport, VisitorClient,
 };
-use frontdesk_proto::protobuf_time;
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
+use frontdesk_schema::protobuf_time;
+use frontdesk_schema::v1::client_frame::Request;
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::{
     ConversationState, Cursor, Done, Error, ErrorCode, Hello, MarkRead, Ping, Reconnect,
     SendMessage, Sent, Typing,
 };

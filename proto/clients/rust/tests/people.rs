@@ -5,10 +5,10 @@ mod fake_gateway;
 
 use fake_gateway::{FakeGateway, FakeGatewayConnection, message_event_frame};
 use frontdesk_client::{AgentClient, RequestError, TokenClient, Transport};
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::transfer_conversation::Target;
-use frontdesk_proto::v1::{ConversationState, Done, History, ListTeam, Sent, Team};
+use frontdesk_schema::v1::client_frame::Request;
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::transfer_conversation::Target;
+use frontdesk_schema::v1::{ConversationState, Done, History, ListTeam, Sent, Team};
 
 async fn signed_in_agent(fake: &FakeGateway) -> AgentClient {
     let tokens = TokenClient::new(&fake.address).unwrap();

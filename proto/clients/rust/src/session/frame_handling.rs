@@ -6,10 +6,10 @@ use crate::codec::BatchLimits;
 use crate::disconnect::DisconnectReason;
 use crate::duration_from_proto;
 use crate::event_order::EventOrderViolation;
-use frontdesk_proto::protobuf_time::ProtoTimestamp;
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
+use frontdesk_schema::protobuf_time::ProtoTimestamp;
+use frontdesk_schema::v1::client_frame::Request;
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::{
     ClientFrame, Cursor, Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame,
     TokenRefreshed, Welcome,
 };

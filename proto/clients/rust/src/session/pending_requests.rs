@@ -3,8 +3,8 @@
 
 use crate::connection::HELLO_REQUEST_ID;
 use crate::duration_from_proto;
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{ClientFrame, Error, ErrorCode};
+use frontdesk_schema::v1::client_frame::Request;
+use frontdesk_schema::v1::{ClientFrame, Error, ErrorCode};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -205,8 +205,8 @@ impl PendingRequests {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_proto::protobuf_time;
-    use frontdesk_proto::v1::{ListTeam, RefreshToken, SendMessage};
+    use frontdesk_schema::protobuf_time;
+    use frontdesk_schema::v1::{ListTeam, RefreshToken, SendMessage};
 
     fn sample_error(code: ErrorCode, retryable: bool) -> Error {
         let retry_after = Some(protobuf_time::ProtoDuration { seconds: 2, nanos: 0 });

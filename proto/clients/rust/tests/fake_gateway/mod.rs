@@ -4,13 +4,13 @@
 #![allow(clippy::unwrap_used, reason = "what fails here fails the test")]
 
 use frontdesk_client::{GatewayAddress, Transport};
-use frontdesk_proto::protobuf_time;
-use frontdesk_proto::v1::auth_service_server::{AuthService, AuthServiceServer};
-use frontdesk_proto::v1::chat_service_server::{ChatService, ChatServiceServer};
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
+use frontdesk_schema::protobuf_time;
+use frontdesk_schema::v1::auth_service_server::{AuthService, AuthServiceServer};
+use frontdesk_schema::v1::chat_service_server::{ChatService, ChatServiceServer};
+use frontdesk_schema::v1::client_frame::Request;
+use frontdesk_schema::v1::event::Body;
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::{
     ClientBatch, ClientFrame, ConnectionClosing, Event, EventPush, Hello, IssueVisitorTokenRequest,
     Message, ServerBatch, ServerFrame, SignInRequest, Token, Welcome,
 };
