@@ -68,7 +68,8 @@ impl VirtualSupervisor {
     }
 
     fn subscribe_to_conversation(&mut self, conversation_id: String, conversation_number: u32) {
-        let cursor = Some(Cursor { conversation_id: conversation_id.clone(), seq: 0 });
+        let cursor =
+            Some(Cursor { conversation_id: conversation_id.clone(), seq: 0, event_at: None });
         if self.session.queue_request(Request::Subscribe(Subscribe { cursor })).is_ok() {
             let message_audit = ReceivedMessageAuditor::new(
                 self.context.run_id,

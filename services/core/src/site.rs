@@ -80,6 +80,8 @@ pub struct SiteConfig {
     pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     /// After so many missed offers in a row, an agent is set to Away; `None`: never.
     pub away_after_missed: Option<u32>,
+    /// The difficulty of the proof of work for new anonymous visitors; `None`: no proof.
+    pub proof_of_work_bits: Option<u32>,
     /// How long the site keeps data of visitors, and the text to which they agree.
     pub privacy: PrivacySettings,
     /// E-mail addresses of bot accounts. Their work does not count as the staff's in statistics.

@@ -133,6 +133,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
         away_after_missed: None,
         privacy: Default::default(),
         bot_emails: BTreeSet::new(),
+        proof_of_work_bits: None,
     })
 }
 

@@ -112,7 +112,7 @@ mod tests {
     ) -> Result<AdminStream<v1::EventPush>, Code> {
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let conversation_id = fixture.sessions.start_conversation(&visitor).to_string();
-        let cursor = Some(v1::Cursor { conversation_id, seq: 0 });
+        let cursor = Some(v1::Cursor { conversation_id, seq: 0, event_at: None });
         let mut request = Request::new(v1::FollowConversationRequest { cursor });
         request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().unwrap());
         let service = GrpcAdminService::new(fixture.gateway.shared.clone());

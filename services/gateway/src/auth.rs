@@ -6,6 +6,7 @@ use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
 use crate::page_origins::{CallingPage, check_page_origin};
 use crate::peer_address::PeerAddress;
+use crate::proof_of_work::verify_proof;
 use crate::token_lifetimes::token_lifetime;
 use crate::tokens::TokenContent;
 use frontdesk_core::ids::SiteId;
@@ -47,15 +48,15 @@ pub(crate) async fn find_widget_site_checking_origin(
 pub(crate) fn issue_visitor_token(
     shared: &GatewayState,
     peer: PeerAddress,
-    site: &SiteId,
-    previous_token: &str,
+    config: &SiteConfig,
+    request: &v1::IssueVisitorTokenRequest,
 ) -> Result<v1::Token, ApiError> {
-    let now = shared.now();
+    let (site, now) = (&config.id, shared.now());
     // An earlier token that fails verification is ignored. A visitor who comes back after a year is
     // a new visitor.
     let earlier = shared
         .token_issuer
-        .verify_with_grace(previous_token, now, EXPIRED_VISITOR_TOKEN_GRACE)
+        .verify_with_grace(&request.previous_token, now, EXPIRED_VISITOR_TOKEN_GRACE)
         .ok()
         .filter(|v| v.principal.role == UserRole::Visitor && v.principal.site == *site);
     let (principal, attributes) = match earlier {
@@ -66,9 +67,7 @@ pub(crate) fn issue_visitor_token(
             (earlier.principal, earlier.attributes)
         }
         None => {
-            let requester = peer.anonymous_requester().with_site(site.clone());
-            shared.limiter.spend(Resource::VisitorTokens, &requester, 1)?;
-            let id = Uuid::now_v7();
+            let id = admit_new_visitor(shared, peer, config, request.proof.as_ref())?;
             let principal =
                 Principal { site: site.clone(), role: UserRole::Visitor, id, name: "".into() };
             (principal, BTreeMap::new())
@@ -78,6 +77,23 @@ pub(crate) fn issue_visitor_token(
         shared,
         TokenContent { principal: &principal, attributes: &attributes, generation: 0 },
     )
+}
+
+/// Returns the id of the new visitor. A proof of work replaces the site's budget: otherwise many
+/// networks could use the budget up by repeating one proof.
+fn admit_new_visitor(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    site: &SiteConfig,
+    proof: Option<&v1::ProofOfWork>,
+) -> Result<Uuid, ApiError> {
+    let network = peer.anonymous_requester();
+    let (id, requester) = match site.proof_of_work_bits {
+        Some(_) => (verify_proof(&shared.token_issuer, site, proof, shared.now())?, network),
+        None => (Uuid::now_v7(), network.with_site(site.id.clone())),
+    };
+    shared.limiter.spend(Resource::VisitorTokens, &requester, 1)?;
+    Ok(id)
 }
 
 /// Issues a token for an agent or supervisor with a password.

@@ -4,6 +4,7 @@
 use crate::auth;
 use crate::gateway_state::GatewayState;
 use crate::peer_address::PeerAddress;
+use crate::proof_of_work::issue_challenge;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::auth_service_server::AuthService;
@@ -31,7 +32,18 @@ impl AuthService for GrpcAuthService {
         let site = auth::find_widget_site_checking_origin(&self.shared, &request.site_key, None)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
-        auth::issue_visitor_token(&self.shared, peer, &site.id, &request.previous_token)
+        auth::issue_visitor_token(&self.shared, peer, &site, &request)
+            .map(Response::new)
+            .map_err(|e| error_to_client_grpc_status(&e))
+    }
+
+    async fn issue_visitor_challenge(
+        &self,
+        request: Request<v1::IssueVisitorChallengeRequest>,
+    ) -> Result<Response<v1::VisitorChallenge>, Status> {
+        auth::find_widget_site_checking_origin(&self.shared, &request.get_ref().site_key, None)
+            .await
+            .and_then(|site| issue_challenge(&self.shared.token_issuer, &site, self.shared.now()))
             .map(Response::new)
             .map_err(|e| error_to_client_grpc_status(&e))
     }

@@ -44,6 +44,7 @@ mod open_requests;
 mod outbox;
 mod page_origins;
 mod peer_address;
+mod proof_of_work;
 mod recorded_arrivals;
 mod registry;
 mod request_handlers;

@@ -97,5 +97,5 @@ pub(super) async fn flood_with_transcripts(attacker: &Attacker) -> Result<(), Re
 }
 
 fn invented_cursors(count: usize) -> impl Iterator<Item = Cursor> {
-    (0..count).map(|_| Cursor { conversation_id: new_uuid(), seq: 0 })
+    (0..count).map(|_| Cursor { conversation_id: new_uuid(), seq: 0, event_at: None })
 }

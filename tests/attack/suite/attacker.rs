@@ -156,7 +156,7 @@ impl Attacker {
 
 impl AttackerChat {
     pub(crate) fn first_cursor(&self) -> Cursor {
-        Cursor { conversation_id: self.id.clone(), seq: 0 }
+        Cursor { conversation_id: self.id.clone(), seq: 0, event_at: None }
     }
 }
 

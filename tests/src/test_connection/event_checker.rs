@@ -17,7 +17,7 @@ impl EventChecker {
 
     pub(super) fn cursor_after_last_event(&self, conversation: &str) -> Cursor {
         let seq = self.cursors.get(conversation).copied().unwrap_or_default();
-        Cursor { conversation_id: conversation.to_owned(), seq }
+        Cursor { conversation_id: conversation.to_owned(), seq, event_at: None }
     }
 
     /// Panics when the event leaves a gap, is repeated, or must not reach this reader.

@@ -119,7 +119,7 @@ impl TestConnection {
     }
 
     pub async fn subscribe_to_conversation(&mut self, conversation: &str) -> ConversationState {
-        let cursor = Cursor { conversation_id: conversation.to_owned(), seq: 0 };
+        let cursor = Cursor { conversation_id: conversation.to_owned(), seq: 0, event_at: None };
         self.request_or_panic(Subscribe { cursor: Some(cursor) }).await
     }
 

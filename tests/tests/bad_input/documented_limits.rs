@@ -29,7 +29,7 @@ async fn cursors_beyond_the_last_event_are_refused() {
         let (mut connection, _) =
             TestConnection::connect_with_token(&server, transport, &token).await;
         for seq in [last_seq + 1, u32::MAX] {
-            let cursor = Cursor { conversation_id: id.clone(), seq };
+            let cursor = Cursor { conversation_id: id.clone(), seq, event_at: None };
             let subscribe = Request::Subscribe(Subscribe { cursor: Some(cursor.clone()) });
             expect_refusal(&mut connection, subscribe, ErrorCode::InvalidArgument).await;
             let read_mark = MarkRead { conversation_id: id.clone(), seq };
@@ -52,7 +52,7 @@ async fn cursors_beyond_the_last_event_are_refused() {
         let missing_cursor = Request::Subscribe(Subscribe { cursor: None });
         expect_refusal(&mut connection, missing_cursor, ErrorCode::InvalidArgument).await;
     }
-    let cursors = vec![Cursor { conversation_id: id, seq: 0 }; 101];
+    let cursors = vec![Cursor { conversation_id: id, seq: 0, event_at: None }; 101];
     let mut connection =
         TestConnection::connect_without_hello(&server, Transport::WebSocketProtobuf).await;
     let hello = Hello { token, resume_cursors: cursors, ..Hello::default() };

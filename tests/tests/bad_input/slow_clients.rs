@@ -98,7 +98,7 @@ async fn clients_that_never_read_do_not_affect_others() {
 /// A client that follows this conversation from its first event.
 async fn subscribe_from_first_event(server: &TestServer, token: &str, id: &str) -> RawWebSocket {
     let mut client = RawWebSocket::connect_and_send_hello(server, token).await;
-    let cursor = Some(Cursor { conversation_id: id.to_owned(), seq: 0 });
+    let cursor = Some(Cursor { conversation_id: id.to_owned(), seq: 0, event_at: None });
     client.send_request(Request::Subscribe(Subscribe { cursor })).await;
     client
 }

@@ -81,7 +81,7 @@ async fn clients_resume_from_any_cursor_on_every_transport() {
     drop(visitor);
     for transport in Transport::ALL {
         for last_seen_seq in [0, 1, MESSAGE_COUNT / 2] {
-            let cursor = Cursor { conversation_id: id.clone(), seq: last_seen_seq };
+            let cursor = Cursor { conversation_id: id.clone(), seq: last_seen_seq, event_at: None };
             let (mut visitor, welcome) =
                 TestConnection::connect_and_resume(&server, transport, &token, vec![cursor]).await;
             assert_eq!(welcome.resumed_conversations.len(), 1);

@@ -61,7 +61,7 @@ impl ClientSession {
         conversation: &str,
     ) -> Result<ConversationState, RequestError> {
         let seq = self.last_seen_seq(conversation);
-        let cursor = Cursor { conversation_id: conversation.to_owned(), seq };
+        let cursor = Cursor { conversation_id: conversation.to_owned(), seq, event_at: None };
         self.send_typed_request(Subscribe { cursor: Some(cursor) }).await
     }
 

@@ -49,10 +49,8 @@ impl TokenClient {
 
     /// For a new anonymous visitor of the site with this public key.
     pub async fn issue_visitor_token(&self, site_key: &str) -> Result<Token, TokenError> {
-        let message = IssueVisitorTokenRequest {
-            site_key: site_key.to_owned(),
-            previous_token: String::new(),
-        };
+        let message =
+            IssueVisitorTokenRequest { site_key: site_key.to_owned(), ..Default::default() };
         self.call_with_retries(|mut client| {
             let request = build_request_with_timeout(message.clone());
             async move { client.issue_visitor_token(request).await }

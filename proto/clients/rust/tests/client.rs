@@ -115,7 +115,10 @@ async fn reconnect_resumes_and_repeats_requests_in_order() {
             let first: Vec<_> = [peer.next_request().await, peer.next_request().await].into();
             drop(peer);
             let (mut peer, hello) = fake.accept_with_welcome().await;
-            assert_eq!(hello.resume_cursors, [Cursor { conversation_id: "c".into(), seq: 1 }]);
+            assert_eq!(
+                hello.resume_cursors,
+                [Cursor { conversation_id: "c".into(), seq: 1, event_at: None }]
+            );
             let again: Vec<_> = [peer.next_request().await, peer.next_request().await].into();
             assert_eq!(first, again, "the same ids and client_msg_ids, in order");
             for (n, (id, request)) in again.into_iter().flatten().enumerate() {
@@ -206,7 +209,10 @@ async fn event_gap_is_reported_and_resubscribed() {
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer.send_push(message_event_frame("c", 3, 2, "")).await;
         let Some((id, Request::Subscribe(subscribe))) = peer.next_request().await else { panic!() };
-        assert_eq!(subscribe.cursor, Some(Cursor { conversation_id: "c".into(), seq: 1 }));
+        assert_eq!(
+            subscribe.cursor,
+            Some(Cursor { conversation_id: "c".into(), seq: 1, event_at: None })
+        );
         peer.send_answer(id, Frame::Conversation(ConversationState::default())).await;
         for seq in 2..=4 {
             peer.send_push(message_event_frame("c", seq, seq - 1, "")).await;
@@ -238,7 +244,10 @@ async fn events_lost_by_the_server_are_reported_and_read_again() {
         let (mut peer, _) = fake.accept_with_welcome().await;
         peer.send_push(error_frame(ErrorCode::InvalidArgument, false, "c")).await;
         let Some((id, Request::Subscribe(subscribe))) = peer.next_request().await else { panic!() };
-        assert_eq!(subscribe.cursor, Some(Cursor { conversation_id: "c".into(), seq: 0 }));
+        assert_eq!(
+            subscribe.cursor,
+            Some(Cursor { conversation_id: "c".into(), seq: 0, event_at: None })
+        );
         peer.send_answer(id, Frame::Conversation(ConversationState::default())).await;
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer

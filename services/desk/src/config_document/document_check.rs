@@ -27,6 +27,8 @@ const MIN_ANSWER_TARGET: Millis = Millis::from_secs(1);
 const MAX_ANSWER_TARGET: Millis = Millis::from_mins(7 * 24 * 60);
 /// Highest limit for the offers that an agent may miss in a row.
 const MAX_MISSED_OFFERS: u32 = 100;
+/// Highest difficulty of a proof of work: 17 million hashes on average.
+const MAX_PROOF_BITS: u32 = 24;
 const MAX_WAIT_FOR_PREVIOUS_AGENT: Millis = Millis::from_mins(60);
 
 /// The checked content of a document.
@@ -67,7 +69,16 @@ pub(super) fn check_document(
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);
     let routes =
         routes::check_and_convert_routes(&mut checker, &document.routes, is_queue, is_calendar);
-    let away_after_missed = checker.check_missed_offers_limit(document.away_after_missed.as_ref());
+    let away_after_missed = checker.check_number(
+        "away_after_missed",
+        document.away_after_missed.as_ref(),
+        MAX_MISSED_OFFERS,
+    );
+    let proof_of_work_bits = checker.check_number(
+        "proof_of_work_bits",
+        document.proof_of_work_bits.as_ref(),
+        MAX_PROOF_BITS,
+    );
     let (retention, consent) = (document.retention.as_ref(), document.consent.as_ref());
     let privacy = privacy::check_and_convert_privacy(&mut checker, retention, consent);
     waiting_limits::check_queue_references_and_cycles(
@@ -93,6 +104,7 @@ pub(super) fn check_document(
         routes,
         calendars,
         away_after_missed,
+        proof_of_work_bits,
         privacy,
         bot_emails: merge_bot_emails(&site.bot_emails, &agents),
         ..site.clone()
@@ -122,12 +134,10 @@ impl DocumentChecker {
         origins
     }
 
-    fn check_missed_offers_limit(&mut self, yaml_limit: Option<&Spanned<u32>>) -> Option<u32> {
-        let Spanned { value, referenced, .. } = yaml_limit?;
-        if !(1..=MAX_MISSED_OFFERS).contains(value) {
-            let reason =
-                format!("away_after_missed {value} is not within 1 to {MAX_MISSED_OFFERS}");
-            self.add_problem(*referenced, reason);
+    fn check_number(&mut self, name: &str, number: Option<&Spanned<u32>>, max: u32) -> Option<u32> {
+        let Spanned { value, referenced, .. } = number?;
+        if !(1..=max).contains(value) {
+            self.add_problem(*referenced, format!("{name} {value} is not within 1 to {max}"));
         }
         Some(*value)
     }

@@ -173,10 +173,14 @@ fn describe_config_changes(
         let (before, now) = (&site.default_queue, &checked.site.default_queue);
         changes.push(format!("~ default_queue: {before} -> {now}"));
     }
-    let (before, now) = (site.away_after_missed, checked.site.away_after_missed);
-    if before != now {
-        let shown = |limit: Option<u32>| limit.map_or("null".into(), |limit| limit.to_string());
-        changes.push(format!("~ away_after_missed: {} -> {}", shown(before), shown(now)));
+    for (name, before, now) in [
+        ("away_after_missed", site.away_after_missed, checked.site.away_after_missed),
+        ("proof_of_work_bits", site.proof_of_work_bits, checked.site.proof_of_work_bits),
+    ] {
+        if before != now {
+            let shown = |number: Option<u32>| serde_json::json!(number);
+            changes.push(format!("~ {name}: {} -> {}", shown(before), shown(now)));
+        }
     }
     let (before, now) =
         (yaml_format::to_yaml_queues(site), yaml_format::to_yaml_queues(&checked.site));

@@ -40,6 +40,7 @@ pub fn preview_config(
         calendars: BTreeMap::new(),
         privacy: Default::default(),
         bot_emails: BTreeSet::new(),
+        proof_of_work_bits: None,
         away_after_missed: None,
     };
     let checked = document_check::check_document(parse_config_document(text)?, &empty, accounts)?;

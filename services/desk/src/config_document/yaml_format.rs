@@ -36,6 +36,8 @@ pub(super) struct SiteConfigDocument {
     pub(super) routes: Vec<Spanned<YamlQueueRoute>>,
     /// An agent who misses this number of offers in a row is set to Away. No limit if absent.
     pub(super) away_after_missed: Option<Spanned<u32>>,
+    /// The difficulty of the proof of work for new anonymous visitors. No proof if absent.
+    pub(super) proof_of_work_bits: Option<Spanned<u32>>,
     /// How long conversations and files are kept. Forever if absent.
     pub(super) retention: Option<Spanned<YamlRetention>>,
     /// The text that visitors must accept before they start. None if absent.

@@ -20,7 +20,7 @@ async fn start_conversation(fixture: &GatewayFixture) -> (TestClient, String) {
 }
 
 fn subscribe_request(id: &str) -> Request {
-    let cursor = Some(v1::Cursor { conversation_id: id.into(), seq: 0 });
+    let cursor = Some(v1::Cursor { conversation_id: id.into(), seq: 0, event_at: None });
     Request::Subscribe(v1::Subscribe { cursor })
 }
 
@@ -66,7 +66,7 @@ async fn supervisor_access_is_recorded_once_per_connection() {
     assert_eq!(entry.details, r#"{"agent":null,"queue":"sales"}"#);
 
     // Another connection is recorded again, even if it resumes the first one.
-    let resume = vec![v1::Cursor { conversation_id: id.clone(), seq: 0 }];
+    let resume = vec![v1::Cursor { conversation_id: id.clone(), seq: 0, event_at: None }];
     let (_reconnected, welcome) =
         TestClient::connect_and_sign_in(&fixture, true, fixture.supervisor_token(), resume).await;
     assert_eq!(welcome.resumed_conversations.len(), 1);

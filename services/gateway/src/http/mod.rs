@@ -93,6 +93,7 @@ impl RouteList {
 fn cross_origin_routes() -> RouteList {
     RouteList::new(true)
         .add_post_route("/v1/visitor/token", tokens::serve_visitor_token)
+        .add_post_route("/v1/visitor/challenge", tokens::serve_visitor_challenge)
         .add_post_route("/v1/agent/sign-in", tokens::serve_password_sign_in)
         .add_post_route("/v1/conversations/{id}/attachments", attachments::serve_attachment_upload)
         .add_get_route("/v1/attachments/{id}", attachments::serve_attachment_download)

@@ -1,10 +1,11 @@
-//! `POST /v1/visitor/token` and `POST /v1/agent/sign-in`.
+//! `POST /v1/visitor/token`, `POST /v1/visitor/challenge` and `POST /v1/agent/sign-in`.
 
 use super::error::{HttpError, json_response};
 use crate::auth;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::page_origins::{CallingPage, check_page_origin, page_refused_error};
 use crate::peer_address::PeerAddress;
+use crate::proof_of_work::issue_challenge;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
@@ -29,8 +30,21 @@ pub(super) async fn serve_visitor_token(
     let page = CallingPage::from_headers(&headers);
     let site =
         auth::find_widget_site_checking_origin(&shared, &request.site_key, page.as_ref()).await?;
-    let token = auth::issue_visitor_token(&shared, peer, &site.id, &request.previous_token)?;
+    let token = auth::issue_visitor_token(&shared, peer, &site, &request)?;
     Ok(json_response(StatusCode::OK, &token))
+}
+
+pub(super) async fn serve_visitor_challenge(
+    State(shared): State<Arc<GatewayState>>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    let request: v1::IssueVisitorChallengeRequest = read_json_body(body).await?;
+    let page = CallingPage::from_headers(&headers);
+    let site =
+        auth::find_widget_site_checking_origin(&shared, &request.site_key, page.as_ref()).await?;
+    let challenge = issue_challenge(&shared.token_issuer, &site, shared.now())?;
+    Ok(json_response(StatusCode::OK, &challenge))
 }
 
 pub(super) async fn serve_password_sign_in(

@@ -40,6 +40,8 @@ pub(crate) struct FakeDesk {
     pub(crate) attachments: Mutex<HashMap<AttachmentId, AttachmentRecord>>,
     /// Whether a change of a file's record takes effect without an answer.
     pub(crate) attachment_change_hangs: AtomicBool,
+    /// 0: the site requires no proof of work.
+    pub(crate) proof_of_work_bits: AtomicU32,
     /// Whether writing to the audit log fails.
     pub(crate) audit_log_fails: AtomicBool,
     audit_log: Mutex<Vec<AuditEntry>>,
@@ -66,6 +68,8 @@ impl FakeDesk {
             away_after_missed: None,
             privacy: Default::default(),
             bot_emails: BTreeSet::new(),
+            proof_of_work_bits: Some(self.proof_of_work_bits.load(Ordering::SeqCst))
+                .filter(|bits| *bits > 0),
         })
     }
 

@@ -91,7 +91,7 @@ async fn only_supervisors_may_follow_any_conversation() {
     };
     let mut admin = AdminServiceClient::new(connect_channel(&fixture).await);
     let follow_request = |token: &str| {
-        let cursor = v1::Cursor { conversation_id: id.clone(), seq: 0 };
+        let cursor = v1::Cursor { conversation_id: id.clone(), seq: 0, event_at: None };
         let mut request = Request::new(v1::FollowConversationRequest { cursor: Some(cursor) });
         let value = format!("Bearer {token}").parse().unwrap();
         request.metadata_mut().insert("authorization", value);

@@ -232,6 +232,6 @@ impl ChatHandler for AgentChatHandler {
 
 /// Subscribes to a conversation from its first event.
 fn build_subscribe_request(conversation_id: &str) -> Request {
-    let cursor = Cursor { conversation_id: conversation_id.to_owned(), seq: 0 };
+    let cursor = Cursor { conversation_id: conversation_id.to_owned(), seq: 0, event_at: None };
     Request::Subscribe(Subscribe { cursor: Some(cursor) })
 }

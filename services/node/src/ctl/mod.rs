@@ -246,7 +246,7 @@ async fn follow_conversation(
     id: String,
     after_seq: u32,
 ) -> Result<(), CtlError> {
-    let cursor = Cursor { conversation_id: id, seq: after_seq };
+    let cursor = Cursor { conversation_id: id, seq: after_seq, event_at: None };
     // No deadline, because this runs until it is interrupted. Keep-alive detects a dead peer.
     let request = FollowConversationRequest { cursor: Some(cursor) };
     let mut events = admin.follow_conversation(request).await?.into_inner();

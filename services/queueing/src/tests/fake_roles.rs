@@ -182,6 +182,7 @@ impl Desk for QueueingFixture {
             away_after_missed: None,
             privacy: Default::default(),
             bot_emails: BTreeSet::new(),
+            proof_of_work_bits: None,
         })])
     }
     async fn sign_in_with_password(&self, _: PasswordSignIn) -> Result<AgentAccount, ApiError> {

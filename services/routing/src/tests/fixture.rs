@@ -105,6 +105,7 @@ impl RoutingFixture {
             away_after_missed: None,
             privacy: Default::default(),
             bot_emails: BTreeSet::new(),
+            proof_of_work_bits: None,
         };
         change(&mut config);
         let fixture = Arc::new_cyclic(|self_ref| Self {

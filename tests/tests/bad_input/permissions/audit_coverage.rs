@@ -68,7 +68,7 @@ fn request_audit_requirement(request: &Request) -> AuditRequirement {
     }
 }
 
-const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 18] = [
+const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 19] = [
     ("AdminService/ApplyConfiguration", LoggedAs("apply_configuration")),
     ("AdminService/EraseVisitor", LoggedAs("erase_visitor")),
     ("AdminService/ExplainAssignment", NOT_LOGGED_OVERVIEW),
@@ -84,12 +84,13 @@ const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 18] = [
     ("AdminService/ListRecordedArrivals", LoggedAs("read_arrivals")),
     ("AdminService/SignOutAccount", LoggedAs("sign_out_account")),
     ("AdminService/UnlinkProvider", LoggedAs("unlink_provider")),
+    ("AuthService/IssueVisitorChallenge", NOT_LOGGED_NO_EFFECT),
     ("AuthService/IssueVisitorToken", NOT_LOGGED_VISITOR_ACTION),
     ("AuthService/SignIn", LoggedAs("sign_in")),
     ("ChatService/Chat", NotLogged("each request on the connection has its own entry")),
 ];
 
-const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 22] = [
+const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
     ("GET /", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/methods", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/oidc/callback", LoggedAs("sign_in")),
@@ -111,6 +112,7 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 22] = [
     ("POST /auth/oidc/token", NotLogged("the sign-in is logged at the callback")),
     ("POST /v1/agent/sign-in", LoggedAs("sign_in")),
     ("POST /v1/conversations/{id}/attachments", NOT_LOGGED_PARTICIPANTS_ONLY),
+    ("POST /v1/visitor/challenge", NOT_LOGGED_NO_EFFECT),
     ("POST /v1/visitor/token", NOT_LOGGED_VISITOR_ACTION),
 ];
 

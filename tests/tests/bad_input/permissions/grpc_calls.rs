@@ -34,8 +34,9 @@ enum CallPermission {
     SupervisorOfPerson,
 }
 
-const CALL_PERMISSIONS: [(&str, CallPermission); 18] = [
+const CALL_PERMISSIONS: [(&str, CallPermission); 19] = [
     ("AuthService/IssueVisitorToken", CallPermission::Anybody),
+    ("AuthService/IssueVisitorChallenge", CallPermission::Anybody),
     ("AuthService/SignIn", CallPermission::Anybody),
     ("ChatService/Chat", CallPermission::TokenInHello),
     ("AdminService/ListAgents", CallPermission::SupervisorOfSite),
@@ -169,7 +170,7 @@ pub(super) async fn call_by_name(
             drop(admin_client.get_conversation(request_with_token(token, message)).await?);
         }
         "FollowConversation" => {
-            let cursor = Some(Cursor { conversation_id: id(), seq: 0 });
+            let cursor = Some(Cursor { conversation_id: id(), seq: 0, event_at: None });
             let message = FollowConversationRequest { cursor };
             drop(admin_client.follow_conversation(request_with_token(token, message)).await?);
         }

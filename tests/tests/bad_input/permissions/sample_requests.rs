@@ -59,7 +59,11 @@ fn sample_participant_requests(id: &str) -> Vec<Request> {
         Request::Typing(Typing { conversation_id: conversation_id.clone(), typing: true }),
         Request::MarkRead(MarkRead { conversation_id: conversation_id.clone(), seq: 1 }),
         Request::Subscribe(Subscribe {
-            cursor: Some(Cursor { conversation_id: conversation_id.clone(), seq: 0 }),
+            cursor: Some(Cursor {
+                conversation_id: conversation_id.clone(),
+                seq: 0,
+                event_at: None,
+            }),
         }),
         Request::Unsubscribe(Unsubscribe { conversation_id: conversation_id.clone() }),
         Request::GetHistory(GetHistory {

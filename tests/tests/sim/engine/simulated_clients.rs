@@ -253,7 +253,7 @@ fn open_second_tab(
         session,
         first_client.records.clone(),
     );
-    let cursor = Cursor { conversation_id: conversation.to_owned(), seq: 0 };
+    let cursor = Cursor { conversation_id: conversation.to_owned(), seq: 0, event_at: None };
     second_client.submit_request(
         Request::Subscribe(Subscribe { cursor: Some(cursor) }),
         RequestPurpose::Other,

@@ -44,6 +44,7 @@ impl SimulatedDesk {
             away_after_missed: None,
             privacy: Default::default(),
             bot_emails: BTreeSet::new(),
+            proof_of_work_bits: None,
         };
         let account = |n: usize| {
             let name: Arc<str> = Arc::from(format!("agent {n}"));

@@ -168,6 +168,7 @@ impl ClientSession {
         self.event_trackers.iter().map(|(id, reading)| Cursor {
             conversation_id: id.clone(),
             seq: reading.last_seen_seq(),
+            event_at: None,
         })
     }
 
@@ -196,7 +197,7 @@ impl ClientSession {
         let request_ids = self.pending_requests.prepare_repeats_after_reconnect();
         for conversation_id in std::mem::take(&mut self.conversations_beyond_hello) {
             let seq = self.last_seen_seq(&conversation_id);
-            self.resubscribe(Cursor { conversation_id, seq });
+            self.resubscribe(Cursor { conversation_id, seq, event_at: None });
         }
         for id in request_ids {
             self.queue_item_if_connected(OutgoingItem::Request(id));

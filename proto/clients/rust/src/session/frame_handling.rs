@@ -99,7 +99,11 @@ impl ClientSession {
             self.updates.push_back(SessionUpdate::OrderViolation { conversation, violation });
         }
         if check.should_resubscribe {
-            self.resubscribe(Cursor { conversation_id: conversation.clone(), seq: last_seen_seq });
+            self.resubscribe(Cursor {
+                conversation_id: conversation.clone(),
+                seq: last_seen_seq,
+                event_at: None,
+            });
         }
         if check.should_deliver {
             self.updates.push_back(SessionUpdate::Event(Box::new(push)));
@@ -182,7 +186,7 @@ impl ClientSession {
         }
         // Asked like a request that was refused for the moment.
         let seq = self.last_seen_seq(&conversation_id);
-        self.resubscribe(Cursor { conversation_id, seq });
+        self.resubscribe(Cursor { conversation_id, seq, event_at: None });
         self.updates.push_back(SessionUpdate::RetryScheduled { id: 0, error });
     }
 
@@ -191,7 +195,7 @@ impl ClientSession {
             self.event_trackers.remove(&conversation).map_or(0, |reading| reading.last_seen_seq());
         if error.code() == ErrorCode::InvalidArgument && last_seen_seq > 0 {
             let violation = EventOrderViolation::LostByServer { last_seen_seq };
-            let cursor = Cursor { conversation_id: conversation.clone(), seq: 0 };
+            let cursor = Cursor { conversation_id: conversation.clone(), seq: 0, event_at: None };
             self.event_trackers.insert(conversation.clone(), Default::default());
             self.updates.push_back(SessionUpdate::OrderViolation { conversation, violation });
             return self.resubscribe(cursor);

@@ -11,8 +11,9 @@ use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::event::Body;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
-    ClientBatch, ClientFrame, ConnectionClosing, Event, EventPush, Hello, IssueVisitorTokenRequest,
-    Message, ServerBatch, ServerFrame, SignInRequest, Token, Welcome,
+    ClientBatch, ClientFrame, ConnectionClosing, Event, EventPush, Hello,
+    IssueVisitorChallengeRequest, IssueVisitorTokenRequest, Message, ServerBatch, ServerFrame,
+    SignInRequest, Token, VisitorChallenge, Welcome,
 };
 use futures::stream::BoxStream;
 use futures::{SinkExt as _, StreamExt as _};
@@ -300,6 +301,13 @@ impl AuthService for FakeAuthService {
     ) -> Result<Response<Token>, Status> {
         let token = format!("visitor of {}", request.into_inner().site_key);
         Ok(Response::new(Token { token, ..Token::default() }))
+    }
+
+    async fn issue_visitor_challenge(
+        &self,
+        _: tonic::Request<IssueVisitorChallengeRequest>,
+    ) -> Result<Response<VisitorChallenge>, Status> {
+        Ok(Response::new(VisitorChallenge::default()))
     }
 
     async fn sign_in(

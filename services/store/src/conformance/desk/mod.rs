@@ -136,6 +136,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
         away_after_missed: Some(3),
         privacy: Default::default(),
         bot_emails: BTreeSet::new(),
+        proof_of_work_bits: None,
     }
 }
 

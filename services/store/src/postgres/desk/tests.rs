@@ -82,6 +82,7 @@ fn sample_site(name: &str) -> SiteConfig {
         away_after_missed: None,
         privacy: Default::default(),
         bot_emails: BTreeSet::new(),
+        proof_of_work_bits: None,
     }
 }
 
