@@ -252,7 +252,7 @@ ALL_SETTINGS = {
         },
     },
     "gateway": {
-        "visitor_token_hours": 12,
+        "visitor_token_seconds": 43200,
         "agent_token_hours": 6,
         "agent_session_hours": 18,
         "grpc_reflection": True,

@@ -37,7 +37,7 @@ pub struct GatewaySettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token_keys_file: Option<PathBuf>,
     /// Lifetime of a visitor's token.
-    pub visitor_token_hours: u64,
+    pub visitor_token_seconds: u64,
     /// Lifetime of an agent's token.
     pub agent_token_hours: u64,
     /// Greatest age of an agent's or supervisor's session. Then they must sign in again.
@@ -83,7 +83,7 @@ impl Default for GatewaySettings {
             unlimited_networks: Vec::new(),
             token_keys: Vec::new(),
             token_keys_file: None,
-            visitor_token_hours: 24,
+            visitor_token_seconds: 24 * 3_600,
             agent_token_hours: 12,
             agent_session_hours: 24,
             ping_interval_seconds: 25,

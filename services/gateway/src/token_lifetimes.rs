@@ -14,11 +14,10 @@ pub(crate) struct TokenTimes {
 
 /// The lifetime of the first token of a session.
 pub(crate) fn token_lifetime(settings: &GatewaySettings, role: UserRole) -> Millis {
-    let hours = match role {
-        UserRole::Visitor => settings.visitor_token_hours,
-        _ => settings.agent_token_hours.min(settings.agent_session_hours),
-    };
-    Millis::from_mins(hours * 60)
+    match role {
+        UserRole::Visitor => Millis::from_secs(settings.visitor_token_seconds),
+        _ => Millis::from_mins(settings.agent_token_hours.min(settings.agent_session_hours) * 60),
+    }
 }
 
 /// The lifetime of a token that replaces the current one. `None` when the current one already lasts
