@@ -250,6 +250,7 @@ class InvalidValues(unittest.TestCase):
             pod = chart.workloads_by_component(objects)["gateway"]["spec"]["template"]["spec"]
             move_seconds = -(-connections // rate)
             self.assertEqual(gateway["limits"]["process_connections"], connections)
+            self.assertEqual(gateway["limits"]["site_connections"], max(1, connections * 4 // 5))
             self.assertEqual(gateway["drain_clients_per_second"], rate)
             self.assertEqual(gateway["drain_deadline_seconds"], move_seconds + 10)
             self.assertEqual(gateway["stop_grace_seconds"], chart.load_chart().values["gateway"]["drain"]["stopGraceSeconds"])

@@ -28,7 +28,6 @@ settings:
   gateway:
     limits:
       network_connections: 200
-      site_connections: 8000
 presence:
   replicas: 3
   initialVoters: 3

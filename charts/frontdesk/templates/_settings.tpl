@@ -41,6 +41,7 @@ gateway:
   token_keys_file: /keys/keys
   limits:
     process_connections: {{ int .Values.gateway.connectionsPerPod }}
+    site_connections: {{ dig "gateway" "limits" "site_connections" (max 1 (div (mul .Values.gateway.connectionsPerPod 4) 5)) .Values.settings | int }}
     process_sockets: {{ add .Values.gateway.connectionsPerPod 1024 }}
   trusted_proxies: {{ toJson .Values.gateway.trustedProxies }}
   drain_clients_per_second: {{ int $drain.clientsPerSecond }}
