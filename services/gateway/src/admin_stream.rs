@@ -10,11 +10,12 @@ use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::limits::Resource;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::tasks;
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout_at};
 use tonic::Status;
 
@@ -53,16 +54,22 @@ impl AdminStreamPermit {
         messages: mpsc::Receiver<Result<T, Status>>,
     ) -> AdminStream<T> {
         let expires_at = token_expiry_instant(self.token.expires_at, self.shared.now());
-        let token_end = Box::pin(async move {
-            let revocation = timeout_at(expires_at, self.wait_for_revocation()).await;
+        let (mut end_sender, token_end) = oneshot::channel();
+        // A task of its own frees the permit even if the client has stopped reading.
+        tasks::spawn_tracked(&self.shared.tasks.clone(), "gateway.admin_stream", async move {
+            let revocation = tokio::select! {
+                revocation = timeout_at(expires_at, self.wait_for_revocation()) => revocation,
+                () = end_sender.closed() => return,
+                () = self.shared.stopping.cancelled() => return,
+            };
             let reason = revocation.unwrap_or_else(|_| ClientTokenError::Expired.to_string());
-            error_to_client_grpc_status(&ApiError::Unauthenticated(reason))
+            let _ = end_sender.send(ApiError::Unauthenticated(reason));
         });
         let forward_next = |state: Option<(mpsc::Receiver<_>, _)>| async move {
             let (mut messages, mut token_end) = state?;
             tokio::select! {
                 biased;
-                status = &mut token_end => Some((Err(status), None)),
+                end = &mut token_end => Some((Err(end_to_status(end)), None)),
                 message = messages.recv() => Some((message?, Some((messages, token_end)))),
             }
         };
@@ -91,6 +98,13 @@ impl AdminStreamPermit {
             !account.is_some_and(|account| account_accepts_token(&account, principal, *generation))
         })
     }
+}
+
+fn end_to_status(end: Result<ApiError, oneshot::error::RecvError>) -> Status {
+    end.map_or_else(
+        |_| Status::unavailable("the gateway is stopping"),
+        |error| error_to_client_grpc_status(&error),
+    )
 }
 
 #[cfg(test)]
@@ -146,6 +160,16 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn unread_stream_frees_its_place_when_its_token_expires() {
+        let fixture = GatewayFixture::start_with_limit("person_connections", 1).await;
+        let (id, lifetime) = (test_supervisor_id().as_uuid(), Millis::from_secs(60));
+        let token = fixture.token_with_lifetime(UserRole::Supervisor, id, lifetime);
+        let _unread = follow_new_conversation(&fixture, &token).await.unwrap();
+        sleep(Duration::from_secs(61)).await;
+        assert!(follow_new_conversation(&fixture, &fixture.supervisor_token()).await.is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn streams_count_as_connections() {
         for limit in ["person_connections", "network_connections"] {
             let fixture = GatewayFixture::start_with_limit(limit, 1).await;
@@ -154,6 +178,7 @@ mod tests {
             let second = follow_new_conversation(&fixture, &token).await;
             assert_eq!(second.err(), Some(Code::ResourceExhausted), "{limit}");
             drop(first);
+            sleep(Duration::from_millis(1)).await;
             assert!(follow_new_conversation(&fixture, &token).await.is_ok(), "{limit}");
         }
     }
