@@ -61,22 +61,12 @@ async fn send_compressed_websocket_frame(
     attacker: &Attacker,
     deflated: &[u8],
 ) -> Result<(), Refusal> {
-    const HANDSHAKE: &[u8] = b"GET /v1/ws HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\n\
-        upgrade: websocket\r\nsec-websocket-version: 13\r\n\
-        sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\nsec-websocket-protocol: frontdesk.v1.json\r\n\
-        sec-websocket-extensions: permessage-deflate\r\n\r\n";
     // A compressed text frame with a 16-bit length and a mask of zeros.
     let length = (deflated.len() as u16).to_be_bytes();
     let frame = [&[0xc1, 0xfe][..], &length, &[0; 4], deflated].concat();
-    let mut socket = attacker.client.open_socket().await?;
-    socket.write_all(HANDSHAKE).await?;
-    let mut response = [0; 1_024];
-    let read_bytes = socket.read(&mut response).await?;
-    if !response[..read_bytes].starts_with(b"HTTP/1.1 101") {
-        return Err(Refusal::other("no WebSocket"));
-    }
+    let mut socket = attacker.client.open_raw_websocket().await?;
     socket.write_all(&frame).await?;
-    while socket.read(&mut response).await? > 0 {}
+    while socket.read(&mut [0; 1_024]).await? > 0 {}
     Err(Refusal::other("WebSocket closed"))
 }
 

@@ -17,16 +17,16 @@ pub(super) async fn flood_with_chats(attacker: &Attacker) -> Result<(), Refusal>
     attacker.repeat(Pace { at_once: 32, per_second: 500 }, start_chat).await
 }
 
-/// Fetches visitor tokens, each from another address of one IPv6 network.
+/// Fetches visitor tokens, each from another network of one IPv6 /48.
 pub(super) async fn rotate_ipv6_addresses(attacker: &Attacker) -> Result<(), Refusal> {
     let proxy = attacker.site.client_from(TRUSTED_PROXY);
     let fetch_token = async |number: usize| {
-        let address = format!("2001:db8::{:x}:{:x}", number >> 16, number & 0xffff);
+        let address = format!("2001:db8:0:{:x}::{:x}", number & 0xffff, number >> 16);
         let request = proxy.build_json_request("/v1/visitor/token");
         let body = json!({ "siteKey": attacker.site.key }).to_string();
         proxy.call(request.header("x-forwarded-for", address), body).await.map(drop)
     };
-    attacker.repeat(Pace { at_once: 100, per_second: 2_000 }, fetch_token).await
+    attacker.repeat(Pace { at_once: 600, per_second: 2_000 }, fetch_token).await
 }
 
 /// Tries to get more open chats than a visitor may have: it closes some, and then reopens them and

@@ -4,6 +4,7 @@ mod bombs;
 mod chats;
 mod every_request;
 mod files;
+mod floods;
 mod queries;
 mod readers;
 mod request_generator;
@@ -31,6 +32,12 @@ static ATTACKS: &[Attack] = &[
     attack!("upload-flood", files::flood_with_uploads, accepted: 1, refused: 1),
     attack!("half-bodies", sockets::send_half_bodies, accepted: 100, refused: 0),
     attack!("stream-resets", sockets::open_and_reset_streams, accepted: 100, refused: 0),
+    attack!("endless-headers", sockets::send_endless_headers, accepted: 100, refused: 0),
+    attack!("http2-frames", floods::flood_with_http2_frames, accepted: 3, refused: 0),
+    attack!("empty-fragments", floods::flood_with_empty_fragments, accepted: 3, refused: 0),
+    attack!("padded-batches", floods::flood_with_padded_batches, accepted: 3, refused: 0),
+    attack!("page-flood", floods::flood_with_page_requests, accepted: 100, refused: 0),
+    attack!("hint-flood", floods::flood_with_hints, accepted: 20, refused: 0),
     attack!("chat-flood", chats::flood_with_chats, accepted: 5, refused: 1),
     attack!("open-chat-race", chats::race_for_open_chats, accepted: 3, refused: 25),
     attack!("rotating-ipv6", chats::rotate_ipv6_addresses, accepted: 5, refused: 1),

@@ -9,9 +9,15 @@ use h2::client::{ResponseFuture, SendRequest};
 use http::{HeaderMap, Method, Request, request};
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddr};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::sync::Mutex;
 
+const WEBSOCKET_HANDSHAKE: &[u8] =
+    b"GET /v1/ws HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\n\
+    upgrade: websocket\r\nsec-websocket-version: 13\r\n\
+    sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\nsec-websocket-protocol: frontdesk.v1.json\r\n\
+    sec-websocket-extensions: permessage-deflate\r\n\r\n";
 const WINDOW_BYTES: u32 = 1024 * 1024;
 
 pub(crate) struct NetworkClient {
@@ -54,6 +60,16 @@ impl NetworkClient {
         let stream = socket.connect(self.gateway).await?;
         stream.set_nodelay(true)?;
         Ok(stream)
+    }
+
+    /// A WebSocket for JSON, on which the caller writes the frames.
+    pub(crate) async fn open_raw_websocket(&self) -> Result<TcpStream, Refusal> {
+        let mut socket = self.open_socket().await?;
+        socket.write_all(WEBSOCKET_HANDSHAKE).await?;
+        let mut response = [0; 1_024];
+        let read_bytes = socket.read(&mut response).await?;
+        let is_upgraded = response[..read_bytes].starts_with(b"HTTP/1.1 101");
+        is_upgraded.then_some(socket).ok_or(Refusal::other("no WebSocket"))
     }
 
     /// An empty token is left out.
