@@ -42,6 +42,16 @@ pub struct ServerOptions {
     expected_events: Vec<String>,
 }
 
+/// Settings that apply the limits as in production.
+pub fn default_limit_settings() -> Vec<(String, String)> {
+    let mut settings = vec![(UNLIMITED_NETWORKS_SETTING, "[]")];
+    // A debug build needs about twenty times as long for everything.
+    if cfg!(debug_assertions) {
+        settings.push(("gateway.limits.network_busy_microseconds_per_second", "2000000"));
+    }
+    settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
+
 impl ServerOptions {
     /// Number of agents besides the first one.
     pub fn with_extra_agents(mut self, count: u32) -> Self {
@@ -57,7 +67,8 @@ impl ServerOptions {
 
     /// Applies the limits as in production. Without this, no limit applies to the test's clients.
     pub fn with_default_limits(self) -> Self {
-        self.with_setting(UNLIMITED_NETWORKS_SETTING, "[]")
+        let settings = default_limit_settings().into_iter();
+        settings.fold(self, |options, (name, value)| options.with_setting(&name, value))
     }
 
     pub fn with_clock(mut self, clock: &FakeClock) -> Self {

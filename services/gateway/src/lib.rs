@@ -14,6 +14,7 @@ mod agent_profiles;
 mod audit;
 mod auth;
 mod browser_tokens;
+mod busy_time;
 mod call_traces;
 mod codec;
 mod connection;

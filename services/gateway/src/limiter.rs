@@ -78,6 +78,21 @@ impl Limiter {
         Ok(())
     }
 
+    /// Spends an amount that is already used. The error says when the budget has recovered.
+    pub(crate) fn spend_afterwards(
+        &self,
+        resource: Resource,
+        requester: &Requester,
+        amount: u64,
+    ) -> Result<(), LimitExceeded> {
+        if self.is_unlimited(requester) {
+            return Ok(());
+        }
+        let now = self.started_at.elapsed();
+        let answer = self.rates[&resource].lock().spend_afterwards(requester, amount, now);
+        answer.inspect_err(|refusal| self.count_refusal(requester, refusal))
+    }
+
     /// Replaces an estimate that `spend` has granted by the true amount.
     pub(crate) fn correct_spending(
         &self,

@@ -3,7 +3,7 @@
 use super::site::AttackedSite;
 use frontdesk_tests::cluster::{ClusterProcess, TestCluster};
 use frontdesk_tests::log_warnings::is_warning_or_error;
-use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::server::{ServerOptions, TestServer, default_limit_settings};
 use std::collections::HashSet;
 use std::fs;
 use std::net::Ipv4Addr;
@@ -35,8 +35,6 @@ pub(super) struct AttackTarget {
 impl AttackTarget {
     pub(super) async fn start(deployment: Deployment) -> (Self, Arc<AttackedSite>) {
         let proxies = ("gateway.trusted_proxies".to_owned(), format!("[\"{TRUSTED_PROXY}\"]"));
-        // The helpers lift the limits of other tests.
-        let limits_for_all = ("gateway.unlimited_networks".to_owned(), "[]".to_owned());
         let (server, site) = match deployment {
             Deployment::OneProcess => {
                 // Warnings are right during an attack. `take_logged_errors` finds the rest.
@@ -55,8 +53,8 @@ impl AttackTarget {
             }
             Deployment::Cluster => {
                 let arguments: Vec<&str> = SMALL_CLUSTER.split(' ').collect();
-                let cluster =
-                    TestCluster::start_with_settings(&arguments, &[proxies, limits_for_all]).await;
+                let settings = [vec![proxies], default_limit_settings()].concat();
+                let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
                 let ready = cluster.ready_message();
                 let gateway = &ready.gateways[0];
                 let site =

@@ -14,6 +14,10 @@ use std::time::Duration;
 /// Nobody knows when a held amount is given back, so the time to wait is a guess.
 const HELD_RETRY_AFTER: Duration = Duration::from_secs(1);
 
+/// All networks of one IPv6 /48 together get the budgets of so many networks. One person can get a
+/// whole /48, with 65,536 networks.
+pub(super) const NETWORKS_PER_IPV6_BLOCK: u64 = 4;
+
 /// A refusal. The request has drawn on no budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("limit {} reached", limit.name)]
@@ -28,7 +32,14 @@ fn applicable_budgets<'a>(
     limits: &'a [Limit],
     requester: &'a Requester,
 ) -> impl Iterator<Item = (Limit, BudgetOwner)> + 'a {
-    limits.iter().filter_map(|limit| Some((*limit, requester.budget_owner(limit.scope)?)))
+    limits.iter().flat_map(|limit| {
+        let owner = requester.budget_owner(limit.scope);
+        let block = owner.as_ref().and_then(BudgetOwner::ipv6_block).map(|block| {
+            let amount = limit.amount.saturating_mul(NETWORKS_PER_IPV6_BLOCK);
+            (Limit { amount, ..*limit }, block)
+        });
+        owner.map(|owner| (*limit, owner)).into_iter().chain(block)
+    })
 }
 
 /// Budgets for a resource that is held and given back, such as connections.
@@ -121,13 +132,29 @@ impl RateBudgets {
                 return Err(LimitExceeded { limit, retry_after });
             }
         }
+        self.add_spending(requester, amount, now);
+        Ok(())
+    }
+
+    /// Spends an amount that is already used, even if this overdraws a budget. The error says when
+    /// the budget has recovered.
+    pub fn spend_afterwards(
+        &mut self,
+        requester: &Requester,
+        amount: u64,
+        now: Duration,
+    ) -> Result<(), LimitExceeded> {
+        self.add_spending(requester, amount, now);
+        self.spend(requester, 0, now)
+    }
+
+    fn add_spending(&mut self, requester: &Requester, amount: u64, now: Duration) {
         for (limit, owner) in applicable_budgets(&self.limits, requester) {
             let cost = refill_time(amount, limit.amount, self.rate.period).unwrap_or_default();
             let full_at = self.full_at.entry(owner).or_insert(now);
             *full_at = now.max(*full_at).saturating_add(cost);
         }
         self.forget_oldest_entries(now);
-        Ok(())
     }
 
     /// Replaces an estimate that `spend` has granted by the true amount. A budget that this

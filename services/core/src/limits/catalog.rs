@@ -18,6 +18,8 @@ pub enum Resource {
     OpenHttpRequests,
     /// Memory for batches and request bodies that have arrived only in part.
     IncomingBytes,
+    /// Time in which the gateway works for sockets and connections, in microseconds.
+    BusyTime,
     NewConnections,
     /// Chat connections and streams, counted before anybody has signed in on them.
     Connections,
@@ -26,6 +28,8 @@ pub enum Resource {
     Requests,
     VisitorTokens,
     ChatStarts,
+    /// The same starts over a longer time. A chat that waits takes an agent's time later.
+    HourlyChatStarts,
     /// Bytes that messages add to the journal.
     MessageBytes,
     /// Bytes of stored events that are read for a client: to catch up, as history or as a transcript.
@@ -78,9 +82,9 @@ impl Resource {
             | Self::PasswordChecks => Counting::Held,
             Self::NewSockets | Self::HttpRequests | Self::NewConnections => rate(1, 5),
             Self::ProviderSignInSteps => rate(1, 10),
-            Self::Requests => rate(1, 2),
+            Self::Requests | Self::BusyTime => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
-            Self::MessageBytes => rate(3_600, 1),
+            Self::MessageBytes | Self::HourlyChatStarts => rate(3_600, 1),
             Self::HistoryBytes => rate(1, 10),
 
             Self::Uploads | Self::Downloads => Counting::Held,
@@ -119,6 +123,7 @@ pub const LIMITS: &[Limit] = &[
     limit("network_open_http_requests", Resource::OpenHttpRequests, Network, 512),
     limit("network_incoming_bytes", Resource::IncomingBytes, Network, 8 * MIB),
     limit("process_incoming_bytes", Resource::IncomingBytes, Process, 256 * MIB),
+    limit("network_busy_microseconds_per_second", Resource::BusyTime, Network, 100_000),
     limit("network_new_connections_per_second", Resource::NewConnections, Network, 50),
     limit("process_new_connections_per_second", Resource::NewConnections, Process, 1_000),
     limit("network_connections", Resource::Connections, Network, 1_000),
@@ -134,6 +139,7 @@ pub const LIMITS: &[Limit] = &[
     limit("person_chat_starts_per_minute", Resource::ChatStarts, Person, 10),
     limit("network_chat_starts_per_minute", Resource::ChatStarts, Network, 30),
     limit("site_chat_starts_per_minute", Resource::ChatStarts, Site, 3_000),
+    limit("network_chat_starts_per_hour", Resource::HourlyChatStarts, Network, 100),
     limit("person_message_bytes_per_hour", Resource::MessageBytes, Person, 8 * MIB),
     limit("network_message_bytes_per_hour", Resource::MessageBytes, Network, 64 * MIB),
     limit("site_message_bytes_per_hour", Resource::MessageBytes, Site, 4_096 * MIB),
@@ -154,8 +160,8 @@ pub const LIMITS: &[Limit] = &[
     limit("network_upload_bytes_per_hour", Resource::UploadBytes, Network, 500 * MIB),
     limit("site_upload_bytes_per_hour", Resource::UploadBytes, Site, 10_240 * MIB),
     limit("person_downloads", Resource::Downloads, Person, 16),
-    limit("conversation_downloads", Resource::Downloads, Conversation, 48),
-    limit("network_downloads", Resource::Downloads, Network, 64),
+    limit("conversation_downloads", Resource::Downloads, Conversation, 32),
+    limit("network_downloads", Resource::Downloads, Network, 48),
     limit("site_downloads", Resource::Downloads, Site, 256),
     limit("process_downloads", Resource::Downloads, Process, 512),
     limit("person_download_bytes_per_hour", Resource::DownloadBytes, Person, 2_048 * MIB),

@@ -1,7 +1,7 @@
 //! Describes the sender of a request. This decides which budgets the request draws on.
 
 use crate::ids::{ConversationId, SiteId};
-use core::net::IpAddr;
+use core::net::{IpAddr, Ipv6Addr};
 use serde::Serialize;
 use std::fmt;
 use uuid::Uuid;
@@ -84,16 +84,24 @@ pub(super) enum BudgetOwner {
     Person(Uuid),
     Conversation(ConversationId),
     Network(Network),
+    /// An IPv6 /48.
+    Ipv6Block(Ipv6Addr),
     Site(SiteId),
     Process,
 }
 
 impl BudgetOwner {
+    /// The block to which an IPv6 network belongs.
+    pub(super) fn ipv6_block(&self) -> Option<Self> {
+        let Self::Network(Network(IpAddr::V6(prefix))) = self else { return None };
+        Some(Self::Ipv6Block((prefix.to_bits() >> 80 << 80).into()))
+    }
+
     pub(super) fn scope(&self) -> LimitScope {
         match self {
             Self::Person(_) => LimitScope::Person,
             Self::Conversation(_) => LimitScope::Conversation,
-            Self::Network(_) => LimitScope::Network,
+            Self::Network(_) | Self::Ipv6Block(_) => LimitScope::Network,
             Self::Site(_) => LimitScope::Site,
             Self::Process => LimitScope::Process,
         }
@@ -107,6 +115,7 @@ impl fmt::Display for BudgetOwner {
             Self::Conversation(id) => id.fmt(f),
             Self::Network(Network(IpAddr::V4(address))) => address.fmt(f),
             Self::Network(Network(IpAddr::V6(prefix))) => write!(f, "{prefix}/64"),
+            Self::Ipv6Block(prefix) => write!(f, "{prefix}/48"),
             Self::Site(site) => site.fmt(f),
             Self::Process => f.write_str("process"),
         }

@@ -1,5 +1,6 @@
 //! Tests of budgets and of the list of limits.
 
+use super::budgets::NETWORKS_PER_IPV6_BLOCK;
 use super::*;
 use core::net::IpAddr;
 use std::collections::BTreeSet;
@@ -60,6 +61,25 @@ fn one_ipv6_subnet_is_one_network() {
 }
 
 #[test]
+fn networks_of_one_ipv6_block_share_a_wider_budget() {
+    let mut budgets = HeldBudgets::new(nested_limits([99, 1, 99, 99]));
+    let mut hold =
+        |address: &str| budgets.hold(&Requester::from_address(address.parse().unwrap()), 1).is_ok();
+    assert_eq!((0..50).filter(|subnet| hold(&format!("2001:db8:0:{subnet}::1"))).count(), 4);
+    assert!(hold("2001:db8:1::1"));
+}
+
+#[test]
+fn spending_afterwards_overdraws_and_reports_the_recovery() {
+    let mut budgets = RateBudgets::new(nested_limits([20, 99, 99, 99]), PER_SECOND, 100);
+    let mut pause_after = |amount| {
+        let answer = budgets.spend_afterwards(&requester(1, 1, 1), amount, Duration::ZERO);
+        answer.err().map(|overdraft| overdraft.retry_after.as_millis())
+    };
+    assert_eq!([40, 10, 10, 0].map(&mut pause_after), [None, Some(500), Some(1_000), Some(1_000)]);
+}
+
+#[test]
 fn full_table_refuses_nobody_and_remembers_a_flooding_network() {
     let mut budgets = RateBudgets::new(nested_limits([1, 1, 9_999, 9_999]), PER_SECOND, 16);
     assert!(budgets.spend(&requester(0, 0, 1), 2, Duration::ZERO).is_ok());
@@ -107,7 +127,9 @@ fn default_budgets_are_nested() {
     for limit in LIMITS {
         for pair in LimitSettings::default().resource_limits(limit.resource).windows(2) {
             assert!(pair[0].scope < pair[1].scope, "{pair:?}");
-            assert!(pair[0].amount < pair[1].amount, "{pair:?}");
+            let is_network = pair[0].scope == LimitScope::Network;
+            let widest = pair[0].amount * if is_network { NETWORKS_PER_IPV6_BLOCK } else { 1 };
+            assert!(widest < pair[1].amount, "{pair:?}");
         }
     }
 }

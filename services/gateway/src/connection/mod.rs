@@ -23,6 +23,7 @@ mod tests;
 pub(crate) use client::ConnectedClient;
 pub(crate) use requests::token_expiry_instant;
 
+use crate::busy_time::limit_busy_time;
 use crate::call_traces;
 use crate::codec::{self, build_push_frame};
 use crate::gateway_state::GatewayState;
@@ -48,6 +49,7 @@ use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Poll, ready};
 use tokio::time::{Instant, Sleep};
 use uuid::Uuid;
 
@@ -205,12 +207,17 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     async fn run_connection_loop(&mut self) -> ConnectionEnd {
         self.shared.register_connection(self.id, self.origin.transport_kind, &self.outbox);
-        loop {
-            let event = poll_fn(|cx| self.poll_connection_event(cx)).await;
-            if let Some(end) = self.handle_connection_event(event) {
-                return end;
+        let (shared, peer) = (self.shared.clone(), self.origin.peer);
+        let handling = poll_fn(|cx| {
+            loop {
+                let event = ready!(self.poll_connection_event(cx));
+                if let Some(end) = self.handle_connection_event(event) {
+                    return Poll::Ready(end);
+                }
             }
-        }
+        });
+        let end = limit_busy_time(&shared, peer, handling).await;
+        end.unwrap_or_else(|refusal| ConnectionEnd::Refused(Box::new(refusal)))
     }
 
     /// Handles one event. `Some` ends the connection.

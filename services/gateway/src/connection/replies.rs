@@ -3,6 +3,7 @@
 use super::admission::{refusal_close_code, refusal_close_reason};
 use super::requests::RequestReply;
 use super::{ClientConnection, ConnectionEnd};
+use crate::busy_time::limit_busy_time;
 use crate::codec::{self, build_push_frame};
 use crate::outbox::FrameDurability;
 use crate::transports::ClientTransport;
@@ -131,11 +132,13 @@ impl<C: ClientTransport> ClientConnection<C> {
             ),
             code == CloseCode::ClientTooSlow,
         );
+        let (shared, peer) = (self.shared.clone(), self.origin.peer);
         let closing = async {
             let write = |cx: &mut Context<'_>| self.transport.poll_write_outbox(&self.outbox, cx);
             poll_fn(write).await?;
             self.transport.close_with_reason(code, reason).await
         };
+        let closing = limit_busy_time(&shared, peer, Box::pin(closing));
         // The client no longer reads, so the connection is dropped.
         let _ = tokio::time::timeout(CLOSE_DEADLINE, closing).await;
     }

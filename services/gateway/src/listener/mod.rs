@@ -10,6 +10,7 @@ mod tests;
 
 pub(crate) use peeked_socket::PeekedSocket;
 
+use crate::busy_time::{check_busy_time, limit_busy_time};
 use crate::gateway_state::GatewayState;
 use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
@@ -60,6 +61,7 @@ impl ListenerContext {
         let requester = if peer.is_in_networks(&self.shared.settings.trusted_proxies) {
             Requester::from_proxy(peer.0)
         } else {
+            check_busy_time(&self.shared, peer)?;
             peer.anonymous_requester()
         };
         let limiter = &self.shared.limiter;
@@ -98,7 +100,7 @@ pub(crate) async fn accept_sockets(
                 tasks::spawn_tracked(
                     &shared.tasks,
                     "gateway.socket",
-                    run_abortable(serve_http_socket(context.clone(), stream, address, permits)),
+                    run_abortable(serve_limited_socket(context.clone(), stream, address, permits)),
                 );
             }
             Err(error) => {
@@ -111,6 +113,22 @@ pub(crate) async fn accept_sockets(
             }
         }
     }
+}
+
+async fn serve_limited_socket(
+    context: ListenerContext,
+    stream: TcpStream,
+    address: SocketAddr,
+    permits: SocketPermits,
+) {
+    let (shared, peer) = (context.shared.clone(), PeerAddress::from(address));
+    let serving = pin!(serve_http_socket(context, stream, address, permits));
+    // The socket of a proxy carries the requests of many networks.
+    if peer.is_in_networks(&shared.settings.trusted_proxies) {
+        return serving.await;
+    }
+    // The limiter counts a refusal, and dropping the future closes the socket.
+    let _ = limit_busy_time(&shared, peer, serving).await;
 }
 
 /// Serves HTTP on one socket until it ends or becomes a WebSocket.

@@ -1,6 +1,7 @@
 //! A client's socket after its first bytes, with or without TLS, for HTTP/1.1 or HTTP/2. The first
 //! bytes are read to detect the version, and then passed on to the HTTP parser.
 
+use crate::busy_time::yield_after_large_reads;
 use frontdesk_rpc::tls::{ServerStream, TlsIdentity};
 use std::io;
 use std::pin::Pin;
@@ -68,7 +69,10 @@ impl<S: AsyncRead + Unpin> AsyncRead for PeekedSocket<S> {
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         if self.replayed_len == self.peeked_len {
-            return Pin::new(&mut self.stream).poll_read(cx, buf);
+            let filled_before = buf.filled().len();
+            let outcome = Pin::new(&mut self.stream).poll_read(cx, buf);
+            yield_after_large_reads(cx, buf.filled().len() - filled_before);
+            return outcome;
         }
         let unread = &self.first_bytes[self.replayed_len.into()..self.peeked_len.into()];
         let copied_len = unread.len().min(buf.remaining());

@@ -3,6 +3,7 @@
 //! These budgets are not shared between networks, so a flood never makes a health check fail.
 
 use super::request_body::{BodyMemory, LimitedRequestBody};
+use crate::busy_time::{check_busy_time, limit_busy_time};
 use crate::gateway_state::GatewayState;
 use crate::http;
 use crate::limiter::LimitPermit;
@@ -11,7 +12,7 @@ use crate::transports::grpc::CHAT_METHOD_PATH;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header;
+use axum::http::{Version, header};
 use axum::response::Response;
 use bytes::Bytes;
 use frontdesk_core::limits::{LimitExceeded, Resource};
@@ -21,6 +22,7 @@ use futures::future::BoxFuture;
 use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
 use std::convert::Infallible;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use tokio_util::sync::CancellationToken;
@@ -48,6 +50,7 @@ impl SocketService {
 
     fn admit_request(&self, peer: PeerAddress) -> Result<LimitPermit, LimitExceeded> {
         let requester = peer.anonymous_requester();
+        check_busy_time(&self.shared, peer)?;
         self.shared.limiter.spend(Resource::HttpRequests, &requester, 1)?;
         self.shared.limiter.hold(Resource::OpenHttpRequests, &requester, 1)
     }
@@ -59,12 +62,16 @@ impl SocketService {
         {
             self.flooded.cancel();
         }
-        let content_type = request.headers().get(header::CONTENT_TYPE);
-        if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
-            error_to_client_grpc_status(&refusal.into()).into_http()
-        } else {
-            http::build_refusal_response(refusal)
-        }
+        choose_refusal_format(request)(refusal)
+    }
+}
+
+fn choose_refusal_format(request: &Request<Incoming>) -> fn(LimitExceeded) -> Response {
+    let content_type = request.headers().get(header::CONTENT_TYPE);
+    if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
+        |refusal| error_to_client_grpc_status(&refusal.into()).into_http()
+    } else {
+        http::build_refusal_response
     }
 }
 
@@ -92,9 +99,21 @@ impl hyper::service::Service<Request<Incoming>> for SocketService {
         // An uploaded file draws on the budgets for uploads instead.
         let is_upload = path.starts_with("/v1/conversations/") && path.ends_with("/attachments");
         let memory = (!is_upload).then(|| BodyMemory::new(self.shared.clone(), peer));
+        // HTTP/1.1 runs a request in the task of its socket, which pays unless it is a proxy's.
+        let is_paid_by_socket = request.version() != Version::HTTP_2 && peer == self.socket_peer;
+        let (shared, build_refusal) = (self.shared.clone(), choose_refusal_format(&request));
         let request = request.map(|body| LimitedRequestBody::new(Body::new(body), memory));
         let answer = self.router.clone().call(request);
-        async move { Ok(answer.await?.map(|body| hold_permit_until_sent(body, permit))) }.boxed()
+        async move {
+            let response = if is_paid_by_socket {
+                answer.await?
+            } else {
+                let answer = limit_busy_time(&shared, peer, pin!(answer)).await;
+                answer.unwrap_or_else(|refusal| Ok(build_refusal(refusal)))?
+            };
+            Ok(response.map(|body| hold_permit_until_sent(body, permit)))
+        }
+        .boxed()
     }
 }
 

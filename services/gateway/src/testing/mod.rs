@@ -97,6 +97,8 @@ impl GatewayFixture {
             token_keys: vec![test_token_key()],
             ..GatewaySettings::default()
         };
+        // On a busy machine, a debug build would reach this limit by chance.
+        settings.limits.set_limit("network_busy_microseconds_per_second", u64::MAX).unwrap();
         change(&mut settings);
         let bus = Arc::new(LocalBus::new());
         let sessions = Arc::new(InMemorySessions::new(bus.clone()));

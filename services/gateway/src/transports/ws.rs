@@ -6,6 +6,7 @@ use super::ws_frame::{
     WebSocketOpcode, write_frame_header,
 };
 use super::{ClientInput, ClientTransport};
+use crate::busy_time::yield_after_large_reads;
 use crate::codec::WireFormat;
 use crate::outbox::Outbox;
 use frontdesk_proto::client_errors::CloseCode;
@@ -161,6 +162,7 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> ClientTransport for Web
                 let mut buf = ReadBuf::new(scratch);
                 ready!(Pin::new(&mut self.socket).poll_read(cx, &mut buf))?;
                 self.assembler.add_received_bytes(buf.filled());
+                yield_after_large_reads(cx, buf.filled().len());
                 Poll::Ready(io::Result::Ok(buf.filled().len()))
             });
             match ready!(read) {
