@@ -37,6 +37,7 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
         retryable: error.is_retryable(),
         retry_after: error.retry_after().map(duration_to_proto),
         conversation_id: String::new(),
+        reason: String::new(),
     }
 }
 

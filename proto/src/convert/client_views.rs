@@ -2,6 +2,7 @@
 
 use super::alarm::alarm_kind_to_proto;
 use super::consent_and_erasure::consent_to_proto;
+use super::customer::customer_to_proto;
 use super::{participant_to_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{AlarmInputs, ConversationPhase, ConversationSummary, Offer};
@@ -69,6 +70,7 @@ pub fn summary_to_conversation_state(
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,
+        customer: summary.customer.as_deref().filter(|_| is_staff).map(customer_to_proto),
     }
 }
 
@@ -110,10 +112,7 @@ pub fn agent_status_from_proto(status: v1::AgentStatus) -> Option<AgentStatus> {
 
 /// To the wire.
 pub fn agent_view_to_agent_state(view: &AgentView) -> v1::AgentState {
-    let mut agent = Participant::agent_participant(view.id, view.profile.name.clone());
-    if view.profile.supervisor {
-        agent.kind = frontdesk_core::principal::ParticipantKind::Supervisor;
-    }
+    let agent = Participant::from_agent_profile(view.id, &view.profile);
     v1::AgentState {
         agent: Some(participant_to_proto(&agent)),
         status: agent_status_to_proto(view.status).into(),

@@ -1,5 +1,8 @@
 //! Commands of clients and roles, in both directions.
 
+use super::customer::{
+    customer_from_proto, customer_sign_in_from_proto, customer_sign_in_to_proto, customer_to_proto,
+};
 use super::envelope::{id_from_proto, id_to_proto, parse_utf8, utf8_to_bytes};
 use super::event::{
     attachment_from_proto, attachment_to_proto, offer_outcome_from_proto, offer_outcome_to_proto,
@@ -134,6 +137,9 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
             since_ms: alarm.since.as_millis(),
             actions: alarm.actions.iter().map(alarm_action_to_proto).collect(),
         }),
+        Command::IdentifyCustomer(sign_in) => {
+            ProtoCommand::IdentifyCustomer(customer_sign_in_to_proto(sign_in))
+        }
         Command::ReturnTransfer { transferred_at } => {
             ProtoCommand::ReturnTransfer(transferred_at.as_millis())
         }
@@ -250,6 +256,9 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             since: Timestamp::from_millis(alarm.since_ms),
             actions: convert_list(alarm.actions, alarm_action_from_proto)?,
         }),
+        ProtoCommand::IdentifyCustomer(sign_in) => {
+            Command::IdentifyCustomer(customer_sign_in_from_proto(sign_in)?)
+        }
         ProtoCommand::ReturnTransfer(at) => {
             Command::ReturnTransfer { transferred_at: Timestamp::from_millis(at) }
         }
@@ -288,6 +297,7 @@ fn start_request_to_proto(start: &StartRequest) -> internal::StartRequest {
         extra_priority_minutes: start.extra_priority_minutes,
         consent_version: start.consent_version.as_deref().map(str::to_owned),
         first_message: first_message.map(|(id, text)| new_message_to_proto(id, text)),
+        customer: start.customer.as_deref().map(customer_to_proto),
     }
 }
 
@@ -301,6 +311,7 @@ fn start_request_from_proto(start: internal::StartRequest) -> Result<StartReques
         extra_priority_minutes: start.extra_priority_minutes,
         consent_version: start.consent_version.map(Into::into),
         first_message: start.first_message.as_ref().map(new_message_from_proto).transpose()?,
+        customer: start.customer.map(customer_from_proto),
     })
 }
 

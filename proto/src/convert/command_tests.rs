@@ -7,7 +7,7 @@ use bytes::Bytes;
 use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::conversation::*;
 use frontdesk_core::ids::{
-    AgentId, AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq,
+    AgentId, AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, VisitorId,
 };
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::skills::{SkillLevel, Skills};
@@ -103,11 +103,18 @@ impl ArbitraryValues {
                 role,
                 id: self.arbitrary_uuid(1),
                 name: self.arbitrary_text(1),
+                is_bot: role == UserRole::Agent
+                    && self.choose_one(&[false, false, false, false, true]),
             })
         };
         let [visitor, agent, supervisor] =
             [UserRole::Visitor, UserRole::Agent, UserRole::Supervisor].map(client);
         self.choose_one(&[visitor, agent, supervisor, Origin::System])
+    }
+
+    fn arbitrary_customer(&self) -> Arc<Customer> {
+        let [id, name, email] = [1, 2, 3].map(|n| self.arbitrary_text(n));
+        Arc::new(Customer { id, name, email, attributes: self.arbitrary_text_map() })
     }
 
     fn arbitrary_start_request(&self) -> StartRequest {
@@ -121,6 +128,7 @@ impl ArbitraryValues {
             consent_version: self.arbitrary_option(2, self.arbitrary_text(4)),
             first_message: self
                 .arbitrary_option(3, (self.arbitrary_message_id(1), self.arbitrary_text(5))),
+            customer: self.arbitrary_option(4, self.arbitrary_customer()),
         }
     }
 
@@ -229,7 +237,14 @@ impl ArbitraryValues {
             Command::ReturnTransfer { .. } => Command::Erase {
                 reason: self.choose_one(&[ErasedReason::Request, ErasedReason::Retention]),
             },
-            Command::Erase { .. } => Command::AgentLost { agent: self.arbitrary_agent_id(1) },
+            Command::Erase { .. } => Command::IdentifyCustomer(CustomerSignIn {
+                anonymous_visitor: VisitorId::from_uuid(self.arbitrary_uuid(1)),
+                visitor: VisitorId::from_uuid(self.arbitrary_uuid(2)),
+                customer: self.arbitrary_customer(),
+            }),
+            Command::IdentifyCustomer(_) => {
+                Command::AgentLost { agent: self.arbitrary_agent_id(1) }
+            }
             Command::AgentLost { .. } => return None,
         })
     }
@@ -335,6 +350,7 @@ impl ArbitraryValues {
             visitor_read_seq: Seq::new(self.arbitrary_u32(4)),
             agent_read_seq: Seq::new(self.arbitrary_u32(5)),
             erased: self.arbitrary_bool(7),
+            customer: self.arbitrary_option(4, self.arbitrary_customer()),
         }
     }
 }

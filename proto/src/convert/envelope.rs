@@ -41,7 +41,7 @@ fn encode_message_envelope(
     principal: &Principal,
     message_fields: [&str; 3],
 ) -> Bytes {
-    let role = u64::from((role_to_proto(principal.role) as i32).unsigned_abs());
+    let role = u64::from((role_to_proto(principal) as i32).unsigned_abs());
     let (site, id, name) =
         (principal.site.as_str().as_bytes(), principal.id.as_bytes(), principal.name.as_bytes());
     let principal_len = bytes_field_len(1, site.len())
@@ -99,7 +99,7 @@ pub fn decode_command_envelope(bytes: Bytes) -> Result<CommandEnvelope, ConvertE
 pub fn principal_to_proto(principal: &Principal) -> internal::Principal {
     internal::Principal {
         site: utf8_to_bytes(principal.site.as_str()),
-        role: role_to_proto(principal.role).into(),
+        role: role_to_proto(principal).into(),
         id: id_to_proto(principal.id.as_bytes()),
         name: utf8_to_bytes(&principal.name),
     }
@@ -111,7 +111,7 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         site: parse_field(parse_utf8(&principal.site, "principal.site")?, "principal.site")?,
         role: match principal.role() {
             internal::UserRole::Visitor => UserRole::Visitor,
-            internal::UserRole::Agent => UserRole::Agent,
+            internal::UserRole::Agent | internal::UserRole::Bot => UserRole::Agent,
             internal::UserRole::Supervisor => UserRole::Supervisor,
             internal::UserRole::Unspecified => {
                 return Err(ConvertError::InvalidField("principal.role"));
@@ -119,11 +119,13 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         },
         id: id_from_proto(&principal.id, |id| id, "principal.id")?,
         name: parse_utf8(&principal.name, "principal.name")?.into(),
+        is_bot: principal.role() == internal::UserRole::Bot,
     })
 }
 
-fn role_to_proto(role: UserRole) -> internal::UserRole {
-    match role {
+fn role_to_proto(principal: &Principal) -> internal::UserRole {
+    match principal.role {
+        UserRole::Agent if principal.is_bot => internal::UserRole::Bot,
         UserRole::Visitor => internal::UserRole::Visitor,
         UserRole::Agent => internal::UserRole::Agent,
         UserRole::Supervisor => internal::UserRole::Supervisor,

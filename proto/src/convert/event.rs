@@ -2,6 +2,7 @@
 
 use super::alarm;
 use super::consent_and_erasure;
+use super::customer::{customer_from_proto, customer_to_proto};
 use super::fast_encoding::encode_event_into;
 use super::skills_and_invitations::{
     released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
@@ -178,6 +179,11 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::AlarmRaised(raised) => {
             ProtoEventBody::AlarmRaised(alarm::raised_alarm_to_proto(raised))
         }
+        EventBody::CustomerIdentified(customer) => {
+            ProtoEventBody::CustomerIdentified(v1::CustomerIdentified {
+                customer: Some(customer_to_proto(customer)),
+            })
+        }
         EventBody::TransferReturned { to_agent } => {
             ProtoEventBody::TransferReturned(v1::TransferReturned {
                 to_agent: Some(participant_to_proto(to_agent)),
@@ -298,6 +304,9 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
         }
         ProtoEventBody::AlarmRaised(b) => {
             EventBody::AlarmRaised(alarm::raised_alarm_from_proto(b)?)
+        }
+        ProtoEventBody::CustomerIdentified(b) => {
+            EventBody::CustomerIdentified(customer_from_proto(b.customer.unwrap_or_default()))
         }
         ProtoEventBody::TransferReturned(b) => EventBody::TransferReturned {
             to_agent: required_participant(b.to_agent, "transfer_returned.to_agent")?,

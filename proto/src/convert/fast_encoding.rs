@@ -11,7 +11,7 @@ use super::{participant_kind_to_proto, timestamp_to_proto};
 use crate::{protobuf_time, v1};
 use bytes::{BufMut, BytesMut};
 use frontdesk_core::conversation::{Event, EventBody};
-use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
+use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
@@ -146,7 +146,7 @@ pub struct OutgoingEventDelivery<'a> {
     pub trace_context: Option<TraceContext>,
 }
 
-/// How an event changes which agents may read a conversation.
+/// How an event changes who may read a conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReadAccessChange {
     /// It is assigned to an agent: any other one reads no more.
@@ -158,6 +158,8 @@ pub enum ReadAccessChange {
     },
     /// An agent was sent away: this event is the last one it reads.
     GuestDismissed(AgentId),
+    /// It belongs to this customer: any other visitor reads no more.
+    CustomerIdentified(VisitorId),
 }
 
 /// Appends an event to a `DeliveryBatch`.
@@ -175,11 +177,15 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
     let encoded_trace = encoded_trace.as_ref().map_or(&[][..], |bytes| &bytes[..]);
     let (seq, previous_public_seq) = (u64::from(seq.get()), u64::from(previous_public_seq.get()));
     let (assigned, readers, dismissed): (&[u8], &[AgentId], &[u8]) = match access_change {
-        None => (&[], &[], &[]),
+        None | Some(ReadAccessChange::CustomerIdentified(_)) => (&[], &[], &[]),
         Some(ReadAccessChange::Assigned { agent, remaining_readers: readers }) => {
             (agent.as_bytes(), readers, &[])
         }
         Some(ReadAccessChange::GuestDismissed(agent)) => (&[], &[], agent.as_bytes()),
+    };
+    let customer: &[u8] = match access_change {
+        Some(ReadAccessChange::CustomerIdentified(visitor)) => visitor.as_bytes(),
+        _ => &[],
     };
     let len = bytes_field_len(1, 16)
         + number_field_len(2, seq)
@@ -189,6 +195,7 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
         + bytes_field_len(6, assigned.len())
         + readers.len() * bytes_field_len(7, 16)
         + bytes_field_len(8, dismissed.len())
+        + bytes_field_len(9, customer.len())
         + bytes_field_len(12, encoded_trace.len());
     let kind_len = message_field_len(1, len);
     batch.reserve(message_field_len(1, kind_len));
@@ -203,6 +210,7 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
     write_bytes_field(batch, 6, assigned);
     readers.iter().for_each(|reader| write_bytes_field(batch, 7, reader.as_bytes()));
     write_bytes_field(batch, 8, dismissed);
+    write_bytes_field(batch, 9, customer);
     write_bytes_field(batch, 12, encoded_trace);
 }
 
@@ -350,8 +358,10 @@ mod tests {
             Some(ReadAccessChange::Assigned { agent, remaining_readers: readers.to_vec() })
         };
         let dismissed = Some(ReadAccessChange::GuestDismissed(agent));
-        let all = [None, assigned(&[]), assigned(&readers), dismissed];
-        for (n, rights) in [1, 200, 500, 70_000].into_iter().zip(all) {
+        let customer = VisitorId::from_uuid(Uuid::from_u128(11));
+        let customer = Some(ReadAccessChange::CustomerIdentified(customer));
+        let all = [None, assigned(&[]), assigned(&readers), dismissed, customer];
+        for (n, rights) in [1, 200, 500, 70_000, 9].into_iter().zip(all) {
             let trace = TraceContext::new(1 << 80 | 7, 3, true).filter(|_| n != 200);
             let event = vec![b'x'; n];
             let (seq, previous_public_seq) = (Seq::new(n as u32), Seq::new(n as u32 - 1));
@@ -368,7 +378,7 @@ mod tests {
             encode_delivery_into(&delivery, &mut batch);
             let bytes = |agent: &AgentId| bytes::Bytes::copy_from_slice(agent.as_bytes());
             let (assigned_agent_id, remaining_reader_ids, dismissed_agent_id) = match &rights {
-                None => Default::default(),
+                None | Some(ReadAccessChange::CustomerIdentified(_)) => Default::default(),
                 Some(ReadAccessChange::Assigned { agent, remaining_readers: readers }) => {
                     (bytes(agent), readers.iter().map(bytes).collect(), Default::default())
                 }
@@ -385,6 +395,10 @@ mod tests {
                 assigned_agent_id,
                 remaining_reader_ids,
                 dismissed_agent_id,
+                customer_visitor_id: match &rights {
+                    Some(ReadAccessChange::CustomerIdentified(id)) => id.as_bytes().to_vec().into(),
+                    _ => Default::default(),
+                },
                 trace: trace.map(trace_context_to_proto),
             };
             expected.deliveries.push(internal::Delivery { kind: Some(Kind::Event(event)) });

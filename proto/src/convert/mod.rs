@@ -10,6 +10,7 @@ mod command;
 mod command_tests;
 mod consent_and_erasure;
 mod conversation_record;
+mod customer;
 mod envelope;
 mod event;
 mod failure;
@@ -26,6 +27,7 @@ pub use client_views::{
 };
 pub use consent_and_erasure::consent_text_to_proto;
 pub use conversation_record::{conversation_record_from_proto, conversation_record_to_proto};
+pub use customer::customer_to_proto;
 pub use envelope::{
     decode_command_envelope, encode_command_envelope, id_from_proto, id_to_proto,
     principal_from_proto, principal_to_proto,
@@ -94,6 +96,7 @@ fn participant_kind_to_proto(kind: ParticipantKind) -> v1::ParticipantKind {
         ParticipantKind::Agent => v1::ParticipantKind::Agent,
         ParticipantKind::Supervisor => v1::ParticipantKind::Supervisor,
         ParticipantKind::System => v1::ParticipantKind::System,
+        ParticipantKind::Bot => v1::ParticipantKind::Bot,
     }
 }
 
@@ -111,6 +114,7 @@ pub fn participant_from_proto(p: v1::Participant) -> Result<Participant, Convert
         v1::ParticipantKind::Agent => ParticipantKind::Agent,
         v1::ParticipantKind::Supervisor => ParticipantKind::Supervisor,
         v1::ParticipantKind::System => ParticipantKind::System,
+        v1::ParticipantKind::Bot => ParticipantKind::Bot,
         v1::ParticipantKind::Unspecified => {
             return Err(ConvertError::InvalidField("participant.kind"));
         }

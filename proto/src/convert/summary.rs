@@ -3,6 +3,7 @@
 use super::command::{
     convert_list, offer_from_proto, offer_to_proto, string_map_from_proto, string_map_to_proto,
 };
+use super::customer::{customer_from_proto, customer_to_proto};
 use super::envelope::{id_from_proto, id_to_proto};
 use super::event::{
     parse_field, queued_reason_from_proto, queued_reason_to_proto, required_participant,
@@ -61,6 +62,7 @@ pub fn conversation_summary_to_proto(
         last_agent: summary.last_agent.as_ref().map(participant_to_proto),
         tags: summary.tags.iter().map(ToString::to_string).collect(),
         attributes: string_map_to_proto(&summary.attributes),
+        customer: summary.customer.as_deref().map(customer_to_proto),
         language: summary.language.to_string(),
         channel: summary.channel.as_deref().map(str::to_owned),
         consent: summary.consent.as_ref().map(consent_and_erasure::consent_to_proto),
@@ -117,6 +119,7 @@ pub fn conversation_summary_from_proto(
         last_agent: summary.last_agent.map(participant_from_proto).transpose()?,
         tags: summary.tags.into_iter().map(Into::into).collect(),
         attributes: string_map_from_proto(summary.attributes),
+        customer: summary.customer.map(customer_from_proto),
         language: summary.language.into(),
         channel: summary.channel.map(Into::into),
         consent: summary

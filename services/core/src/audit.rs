@@ -57,6 +57,10 @@ impl AuditAction {
     pub const INVITE: Self = Self::new("invite");
     /// Put a configuration into force.
     pub const APPLY_CONFIGURATION: Self = Self::new("apply_configuration");
+    pub const CREATE_API_KEY: Self = Self::new("create_api_key");
+    pub const REVOKE_API_KEY: Self = Self::new("revoke_api_key");
+    pub const CREATE_IDENTITY_SECRET: Self = Self::new("create_identity_secret");
+    pub const REMOVE_IDENTITY_SECRET: Self = Self::new("remove_identity_secret");
 
     /// Moved all shards or clients away from a process.
     pub const DRAIN: Self = Self::new("drain");

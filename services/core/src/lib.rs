@@ -22,6 +22,7 @@ pub mod queue;
 pub mod queue_routes;
 pub mod repeat_filter;
 pub mod shard;
+pub mod sign_in_settings;
 pub mod simulator;
 pub mod site;
 pub mod skills;

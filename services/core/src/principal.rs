@@ -1,6 +1,7 @@
 //! The participants of a conversation, and the callers who send commands.
 
 use crate::ids::{AgentId, SiteId, VisitorId};
+use crate::presence::AgentProfile;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -11,6 +12,8 @@ pub enum ParticipantKind {
     Visitor,
     Agent,
     Supervisor,
+    /// An agent that is a program.
+    Bot,
     /// Frontdesk itself.
     System,
 }
@@ -35,14 +38,27 @@ impl Participant {
         Self { kind: ParticipantKind::Agent, id: id.as_uuid(), name: name.into() }
     }
 
+    /// An agent, supervisor or bot, according to the profile.
+    pub fn from_agent_profile(id: AgentId, profile: &AgentProfile) -> Self {
+        let kind = match (profile.supervisor, profile.bot) {
+            (true, _) => ParticipantKind::Supervisor,
+            (false, true) => ParticipantKind::Bot,
+            (false, false) => ParticipantKind::Agent,
+        };
+        Self { kind, id: id.as_uuid(), name: profile.name.clone() }
+    }
+
     pub fn visitor_participant(id: VisitorId, name: impl Into<Arc<str>>) -> Self {
         Self { kind: ParticipantKind::Visitor, id: id.as_uuid(), name: name.into() }
     }
 
-    /// The id of an agent or supervisor; `None` for others.
+    /// The id of an agent, supervisor or bot; `None` for others.
     pub fn agent_id(&self) -> Option<AgentId> {
-        matches!(self.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
-            .then(|| AgentId::from_uuid(self.id))
+        matches!(
+            self.kind,
+            ParticipantKind::Agent | ParticipantKind::Supervisor | ParticipantKind::Bot
+        )
+        .then(|| AgentId::from_uuid(self.id))
     }
 }
 
@@ -68,6 +84,9 @@ pub struct Principal {
     pub id: Uuid,
     /// Display name.
     pub name: Arc<str>,
+    /// Marks an agent as a program. It changes no rights.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_bot: bool,
 }
 
 impl Principal {
@@ -75,6 +94,7 @@ impl Principal {
     pub fn to_participant(&self) -> Participant {
         let kind = match self.role {
             UserRole::Visitor => ParticipantKind::Visitor,
+            UserRole::Agent if self.is_bot => ParticipantKind::Bot,
             UserRole::Agent => ParticipantKind::Agent,
             UserRole::Supervisor => ParticipantKind::Supervisor,
         };

@@ -10,9 +10,10 @@ use crate::principal::UserRole;
 use crate::privacy::PrivacySettings;
 use crate::queue::{AlarmRule, QueueLimits};
 use crate::queue_routes::QueueRoute;
+use crate::sign_in_settings::SignInSettings;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The configuration of a queue.
@@ -84,8 +85,9 @@ pub struct SiteConfig {
     pub proof_of_work_bits: Option<u32>,
     /// How long the site keeps data of visitors, and the text to which they agree.
     pub privacy: PrivacySettings,
-    /// E-mail addresses of bot accounts. Their work does not count as the staff's in statistics.
-    pub bot_emails: BTreeSet<String>,
+    /// How customers and bots prove their identity.
+    #[serde(default)]
+    pub sign_in: SignInSettings,
 }
 
 impl SiteConfig {

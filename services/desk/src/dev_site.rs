@@ -13,7 +13,7 @@ use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 const DEV_SITE_ID: &str = "demo";
@@ -132,7 +132,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
         calendars: BTreeMap::new(),
         away_after_missed: None,
         privacy: Default::default(),
-        bot_emails: BTreeSet::new(),
+        sign_in: Default::default(),
         proof_of_work_bits: None,
     })
 }

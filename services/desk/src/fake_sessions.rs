@@ -57,6 +57,7 @@ impl FakeSessions {
             extra_priority_minutes: 0,
             consent_version: None,
             first_message: None,
+            customer: None,
         };
         self.apply_visitor_command(id, visitor, &Command::Start(start));
         id
@@ -80,7 +81,8 @@ impl FakeSessions {
 
     fn apply_visitor_command(&self, id: ConversationId, visitor: VisitorId, command: &Command) {
         let (role, name) = (UserRole::Visitor, Arc::from(""));
-        let principal = Principal { site: demo_site_id(), role, id: visitor.as_uuid(), name };
+        let principal =
+            Principal { site: demo_site_id(), role, id: visitor.as_uuid(), name, is_bot: false };
         self.apply_command(id, &Origin::Client(principal), command).unwrap();
     }
 

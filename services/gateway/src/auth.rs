@@ -68,8 +68,13 @@ pub(crate) fn issue_visitor_token(
         }
         None => {
             let id = admit_new_visitor(shared, peer, config, request.proof.as_ref())?;
-            let principal =
-                Principal { site: site.clone(), role: UserRole::Visitor, id, name: "".into() };
+            let principal = Principal {
+                site: site.clone(),
+                role: UserRole::Visitor,
+                id,
+                name: "".into(),
+                is_bot: false,
+            };
             (principal, BTreeMap::new())
         }
     };
@@ -165,6 +170,7 @@ pub(crate) fn issue_staff_token(
         role: account.role,
         id: account.id.as_uuid(),
         name: account.profile.name.clone(),
+        is_bot: account.profile.bot,
     };
     let grant = TokenContent {
         principal: &principal,
@@ -231,5 +237,7 @@ fn issue_token(shared: &GatewayState, grant: TokenContent<'_>) -> Result<v1::Tok
         subject: Some(participant_to_proto(&principal.to_participant())),
         site: principal.site.to_string(),
         browser_token: String::new(),
+        customer: None,
+        scopes: Vec::new(),
     })
 }

@@ -10,7 +10,7 @@ use crate::registry::{AgentConnection, DeliveryResult, LiveEvent};
 use bytes::Bytes;
 use frontdesk_bus::{Subscription, SubscriptionItem};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
@@ -170,6 +170,9 @@ fn decode_read_access_change(event: &EventDelivery) -> Option<ReadAccessChange> 
     let agent = |bytes: &Bytes| parse_uuid(bytes).map(AgentId::from_uuid);
     if let Some(agent) = agent(&event.dismissed_agent_id) {
         return Some(ReadAccessChange::GuestDismissed(agent));
+    }
+    if let Some(id) = parse_uuid(&event.customer_visitor_id) {
+        return Some(ReadAccessChange::CustomerIdentified(VisitorId::from_uuid(id)));
     }
     let assigned = agent(&event.assigned_agent_id)?;
     let readers = event.remaining_reader_ids.iter().filter_map(agent).collect();

@@ -158,8 +158,13 @@ pub fn fuzz_token_claims(bytes: &[u8]) -> bool {
 pub fn sample_token() -> Vec<u8> {
     let tokens = TokenIssuer::new(&sample_token_keys()).expect("the sample key is valid");
     let site: SiteId = "demo".parse().expect("the site id is valid");
-    let principal =
-        Principal { site, role: UserRole::Agent, id: Uuid::from_u128(1), name: "Ada".into() };
+    let principal = Principal {
+        site,
+        role: UserRole::Agent,
+        id: Uuid::from_u128(1),
+        name: "Ada".into(),
+        is_bot: false,
+    };
     let attributes = BTreeMap::from([("plan".to_owned(), "gold".to_owned())]);
     let grant = TokenContent { principal: &principal, attributes: &attributes, generation: 3 };
     tokens

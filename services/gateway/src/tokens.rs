@@ -230,6 +230,7 @@ impl TokenIssuer {
             role: claims.role,
             id: claims.sub,
             name: claims.name.into(),
+            is_bot: false,
         };
         let (attributes, generation) = (claims.attributes, claims.generation);
         let signed_in_at =

@@ -24,6 +24,7 @@ fn test_visitor() -> Principal {
         role: UserRole::Visitor,
         id: Uuid::from_u128(7),
         name: "Vi".into(),
+        is_bot: false,
     }
 }
 

@@ -13,7 +13,7 @@ use frontdesk_core::matching::{
     self, AgentCandidate, MatchOutcome, MatchRequest, MatchingRules, ProposedAssignment,
 };
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{QueueConfig, RoutingExplanation, SiteConfig};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -275,10 +275,7 @@ fn build_offer_plan(
 ) -> Option<OfferPlan> {
     let view = agent_views.find_agent(&config.id, assignment.agent)?;
     let queue = queue_config_or_default(config, &assignment.queue)?;
-    let mut agent = Participant::agent_participant(view.id, view.profile.name.clone());
-    if view.profile.supervisor {
-        agent.kind = ParticipantKind::Supervisor;
-    }
+    let agent = Participant::from_agent_profile(view.id, &view.profile);
     Some(OfferPlan {
         site: config.id.clone(),
         conversation: assignment.conversation,

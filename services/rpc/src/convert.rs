@@ -121,6 +121,7 @@ pub fn agent_account_from_proto(
             skills: skills.ok_or(ConvertError::InvalidField("skills"))?,
             languages: languages.ok_or(ConvertError::InvalidField("languages"))?,
             queue_limits: caps.collect::<Result<_, ConvertError>>()?,
+            bot: false,
         },
         disabled: recorded.disabled,
         token_generation: 0,

@@ -168,7 +168,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .map(|_| {
             let id = Uuid::now_v7();
             let (role, name) = (UserRole::Visitor, "".into());
-            let principal = Principal { site: site.clone(), role, id, name };
+            let principal = Principal { site: site.clone(), role, id, name, is_bot: false };
             (ConversationId::from_uuid(Uuid::now_v7()), principal)
         })
         .collect();
@@ -181,6 +181,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,
+        customer: None,
     };
     let per_conversation = |bytes: isize| bytes / conversations as isize;
 

@@ -21,7 +21,7 @@ pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
         serde_json::to_vec(&conversation.summary()).expect("cannot encode the sample as JSON");
     let [group, segment] = store::sample_group_and_segment();
     let site = r#"{"id":"demo","title":"Demo","widget_key":"k","origins":["*"],
-        "default_queue":"general","queues":[],"routes":[],"calendars":{},"privacy":{},"bot_emails":[]}"#;
+        "default_queue":"general","queues":[],"routes":[],"calendars":{},"privacy":{}}"#;
     let profile = r#"{"name":"Ana","capacity":3,"queues":["general"],"supervisor":false}"#;
     let manifest = r#"{"format":1,"frontdesk_version":"0.1.0","created_at":1,"journal_format":1,
         "desk_format":1,"contents":{"conversations":1,"events":2,"sites":3,"accounts":4,
@@ -76,6 +76,7 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         role: UserRole::Visitor,
         id: Uuid::from_u128(0x0192_f0c0_0000_7000_8000_0000_0000_0002),
         name: "Vi".into(),
+        is_bot: false,
     };
     let start = StartRequest {
         queue: "general".parse().expect("invalid name"),
@@ -86,6 +87,7 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         extra_priority_minutes: 3,
         consent_version: None,
         first_message: Some(("m1".parse().expect("the id is missing"), "grüße".into())),
+        customer: None,
     };
     let id = Uuid::from_u128(0x0192_f0c0_0000_7000_8000_0000_0000_0001);
     let (id, at) = (ConversationId::from_uuid(id), Timestamp::from_millis(1));

@@ -1,6 +1,7 @@
 //! The commands that a conversation accepts, and their outcomes.
 
 use super::alarm::DueQueueAlarm;
+use super::customer::{Customer, CustomerSignIn};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::principal::{Origin, Participant};
@@ -26,6 +27,8 @@ pub struct StartRequest {
     /// The version of the site's consent text that the visitor has accepted.
     pub consent_version: Option<Arc<str>>,
     pub first_message: Option<(ClientMsgId, Arc<str>)>,
+    /// From the visitor's token, if the visitor is signed in.
+    pub customer: Option<Arc<Customer>>,
 }
 
 /// The destination of a transfer.
@@ -175,6 +178,8 @@ pub enum Command {
         /// Identifies the transfer. Nothing happens if there was another one since.
         transferred_at: Timestamp,
     },
+    /// From the gateway. Gives an open, anonymous conversation to the customer who has signed in.
+    IdentifyCustomer(CustomerSignIn),
     /// From desk. Erases the content. The owner also replaces all stored events in the same step.
     Erase {
         /// Recorded in the `Erased` event.

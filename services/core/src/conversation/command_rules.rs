@@ -45,6 +45,7 @@ pub(super) fn events_for_start(
         channel: start.channel.clone().unwrap_or_else(|| Arc::from("")),
         consent: start.consent_version.clone().map(|version| Consent { version, at: now }),
     }];
+    event_bodies.extend(start.customer.clone().map(EventBody::CustomerIdentified));
     if let Some((id, text)) = &start.first_message {
         check_message_content(text, &[])?;
         event_bodies.push(EventBody::Message {
@@ -80,6 +81,7 @@ impl Conversation {
             Origin::System => match command {
                 // Routing sends this command, but the supervisor acts.
                 Command::TakeOver { supervisor } => supervisor.clone(),
+                Command::IdentifyCustomer(sign_in) => self.visitor_after_sign_in(sign_in),
                 _ => Participant::system_participant(),
             },
         };
@@ -157,6 +159,7 @@ impl Conversation {
             }
             Command::AgentLost { agent } => self.events_for_lost_agent(*agent),
             Command::Erase { reason: erased_reason } => self.events_for_erasure(*erased_reason),
+            Command::IdentifyCustomer(sign_in) => self.events_for_customer_sign_in(sign_in)?,
             Command::RaiseAlarm(alarm) => self.events_for_alarm(alarm, now)?,
             Command::ReturnTransfer { transferred_at } => {
                 self.events_for_returned_transfer(*transferred_at)

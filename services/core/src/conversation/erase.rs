@@ -35,6 +35,7 @@ impl Conversation {
         self.erased = true;
         self.visitor.name = Arc::from("");
         self.attributes.clear();
+        self.customer = None;
         self.page = Arc::from("");
         self.contact_details = None;
         self.transfer_note = None;
@@ -67,6 +68,7 @@ impl Event {
             EventBody::Transferred { note, .. } | EventBody::AgentInvited { note, .. } => {
                 *note = empty_text()
             }
+            EventBody::CustomerIdentified(customer) => *customer = Arc::default(),
             EventBody::TagsChanged { tags } => tags.clear(),
             EventBody::Rated { comment, .. } => *comment = empty_text(),
             EventBody::ContactProvided(ContactDetails { email, phone, text }) => {

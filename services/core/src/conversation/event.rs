@@ -1,6 +1,7 @@
 //! Events: the facts from which the state of a conversation is computed.
 
 use super::alarm::RaisedAlarm;
+use super::customer::Customer;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
 use crate::principal::{Audience, Participant};
 use crate::skills::Skills;
@@ -219,6 +220,8 @@ pub enum EventBody {
     TransferReturned {
         to_agent: Participant,
     },
+    /// The visitor is this customer. From now on, the event's author is the visitor.
+    CustomerIdentified(Arc<Customer>),
     /// The content of all earlier events was erased. Always the last event.
     Erased {
         reason: ErasedReason,
@@ -267,6 +270,7 @@ impl EventBody {
             | Self::ContactProvided(_)
             | Self::GuestJoined { .. }
             | Self::GuestLeft { .. }
+            | Self::CustomerIdentified(_)
             | Self::Erased { .. } => Audience::Public,
         }
     }

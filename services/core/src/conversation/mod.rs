@@ -9,6 +9,7 @@ mod alarm_tracker;
 mod clock_jumps;
 mod command;
 mod command_rules;
+mod customer;
 mod erase;
 mod event;
 mod guests;
@@ -36,6 +37,7 @@ pub use command::{
     Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest, TransferTarget,
     UnservedAction,
 };
+pub use customer::{Customer, CustomerSignIn};
 pub use event::{
     Attachment, ClosedReason, Consent, ContactDetails, ErasedReason, Event, EventBody,
     OfferOutcome, QueuedReason, ReleasedReason, UnservedReason,

@@ -96,6 +96,7 @@ impl Conversation {
             | Command::HandleUnserved { .. }
             | Command::RaiseAlarm(_)
             | Command::ReturnTransfer { .. }
+            | Command::IdentifyCustomer(_)
             | Command::Erase { .. }
             | Command::AgentLost { .. } => {
                 Err(CommandError::Forbidden("clients may not send this command"))

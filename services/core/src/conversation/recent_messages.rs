@@ -106,6 +106,14 @@ impl RecentMessageIds {
         self.0.extend_from_slice(&at.as_millis().to_le_bytes());
     }
 
+    pub(super) fn replace_sender(&mut self, previous_sender: Uuid, sender: Uuid) {
+        let mut entries = Vec::<RecentMessage>::from(std::mem::take(self));
+        for entry in entries.iter_mut().filter(|entry| entry.sender == previous_sender) {
+            entry.sender = sender;
+        }
+        *self = entries.into();
+    }
+
     fn iter(&self) -> impl Iterator<Item = (&[u8], Seq, Timestamp)> {
         let mut rest = &self.0[..];
         std::iter::from_fn(move || {

@@ -2,6 +2,7 @@
 
 use super::alarm_tracker::AlarmTracker;
 use super::command::{Command, CommandError, CommandOutcome};
+use super::customer::Customer;
 use super::event::{
     Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
 };
@@ -68,6 +69,8 @@ pub struct Conversation {
     pub(super) id: ConversationId,
     pub(super) site: SiteId,
     pub(super) visitor: Participant,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) customer: Option<Arc<Customer>>,
     pub(super) attributes: BTreeMap<Arc<str>, Arc<str>>,
     pub(super) page: Arc<str>,
     pub(super) language: Arc<str>,
@@ -148,6 +151,7 @@ impl Conversation {
             id: event.conversation,
             site: site.clone(),
             visitor: event.by.clone(),
+            customer: None,
             attributes: attributes.clone(),
             page: page.clone(),
             language: language.clone(),
@@ -325,6 +329,7 @@ impl Conversation {
                 self.phase = ConversationPhase::Waiting;
                 self.restart_wait(event.at);
             }
+            EventBody::CustomerIdentified(customer) => self.apply_customer(&event.by, customer),
             EventBody::Erased { .. } => self.erase_content(),
             EventBody::Rated { score, comment } => {
                 self.rating = Some(Box::new((*score, comment.clone())));

@@ -1,6 +1,7 @@
 //! The summary of a conversation for lists, queues and offers.
 
 use super::alarm_tracker::AlarmTracker;
+use super::customer::Customer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
 use super::state::{Conversation, ConversationPhase};
@@ -49,6 +50,9 @@ pub struct ConversationSummary {
     pub tags: Vec<Arc<str>>,
     /// Pre-chat attributes. Most lists and all notifications leave them out.
     pub attributes: BTreeMap<Arc<str>, Arc<str>>,
+    /// The signed-in customer. Left out together with `attributes`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer: Option<Arc<Customer>>,
     /// BCP 47 tag or empty.
     pub language: Arc<str>,
     /// How the visitor came, if known.
@@ -93,6 +97,7 @@ impl Conversation {
             last_agent: self.last_agent.clone(),
             tags: self.tags.clone(),
             attributes: self.attributes.clone(),
+            customer: self.customer.clone(),
             language: self.language.clone(),
             channel: self.channel.clone(),
             consent: self.consent.as_deref().cloned(),
@@ -111,7 +116,7 @@ impl Conversation {
 impl ConversationSummary {
     /// For receivers that do not need the attributes, which may be most of a summary's bytes.
     pub fn without_attributes(self) -> Self {
-        Self { attributes: BTreeMap::new(), ..self }
+        Self { attributes: BTreeMap::new(), customer: None, ..self }
     }
 
     /// The agent who has the conversation or an open offer for it.

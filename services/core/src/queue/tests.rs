@@ -79,6 +79,7 @@ pub(super) fn build_summary(
         public_head_seq: Seq::new(version),
         visitor_read_seq: Seq::ZERO,
         agent_read_seq: Seq::ZERO,
+        customer: None,
     }
 }
 

@@ -27,6 +27,7 @@ fn agent_profile(capacity: u32, queues: Vec<QueueId>, skills: Skills) -> AgentPr
         skills,
         languages: Default::default(),
         queue_limits: Default::default(),
+        bot: false,
     }
 }
 

@@ -60,6 +60,9 @@ impl RecordBuilder {
                 };
                 self.begin_episode(at);
             }
+            EventBody::CustomerIdentified(customer) => {
+                self.record.routing_facts.attributes.extend(customer.attributes.clone());
+            }
             EventBody::Reopened => self.begin_episode(at),
             EventBody::Queued { queue, reason } => self.apply_queued_event(queue, *reason, at),
             EventBody::Message { text, .. } => self.apply_message(&event.by, text, at),

@@ -11,7 +11,7 @@ use frontdesk_core::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig, SiteConfigProblem};
 use serde_saphyr::{Location, Spanned};
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
 /// Maximum number of queues per site.
 const MAX_QUEUES: usize = 256;
@@ -106,7 +106,6 @@ pub(super) fn check_document(
         away_after_missed,
         proof_of_work_bits,
         privacy,
-        bot_emails: merge_bot_emails(&site.bot_emails, &agents),
         ..site.clone()
     };
     Ok(CheckedDocument { site, agents })
@@ -376,20 +375,6 @@ fn predict_enabled_agents(
         );
     }
     EnabledAgentsAfterApply(enabled_agents)
-}
-
-/// Combines the known bots with those in the document. The document decides for the agents that it
-/// contains.
-fn merge_bot_emails(previous_emails: &BTreeSet<String>, agents: &[YamlAgent]) -> BTreeSet<String> {
-    let mut emails = previous_emails.clone();
-    for agent in agents {
-        if agent.bot {
-            emails.insert(agent.email.clone());
-        } else {
-            emails.remove(&agent.email);
-        }
-    }
-    emails
 }
 
 /// Returns the account with the changes from the document.

@@ -204,7 +204,7 @@ fn describe_config_changes(
     changes.extend(routes::describe_route_changes(&site.routes, &checked.site.routes));
     for agent in &checked.agents {
         let old = accounts.iter().find(|account| account.email == agent.email);
-        let old = old.map(|account| yaml_format::to_yaml_agent(account, site));
+        let old = old.map(yaml_format::to_yaml_agent);
         changes.extend(change_lines::describe_object_changes(
             &format!("agent {}", agent.email),
             old.as_ref(),

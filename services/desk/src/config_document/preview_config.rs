@@ -5,7 +5,7 @@ use super::yaml_format::YamlAgent;
 use super::{document_check, parse_config_document};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// The configuration that a document would produce.
@@ -39,7 +39,7 @@ pub fn preview_config(
         routes: Vec::new(),
         calendars: BTreeMap::new(),
         privacy: Default::default(),
-        bot_emails: BTreeSet::new(),
+        sign_in: Default::default(),
         proof_of_work_bits: None,
         away_after_missed: None,
     };

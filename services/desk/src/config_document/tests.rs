@@ -380,23 +380,19 @@ async fn bots_are_identified_by_email() {
     let temp = tempfile::tempdir().unwrap();
     let desk = start_desk(temp.path()).await;
     desk.ensure_dev_site().await.unwrap();
-    let bot_emails = |desk: std::sync::Arc<frontdesk_rpc::SiteConfig>| {
-        desk.bot_emails.iter().cloned().collect::<Vec<_>>()
+    let bot_emails = async || {
+        let accounts = desk.list_accounts(&demo_site_id()).await.unwrap();
+        let bots = accounts.into_iter().filter(|account| account.profile.bot);
+        bots.map(|account| account.email).collect::<Vec<_>>()
     };
     let document_with_agent = |agent: &str| format!("queues:\n  - name: a\nagents:\n  - {agent}\n");
     let helper = document_with_agent("{ email: Helper@b.example, name: Helper, bot: true }");
     let applied = apply_document(&desk, &helper, false).await;
     assert!(applied.problems.is_empty(), "{:?}", applied.problems);
-    assert_eq!(
-        bot_emails(desk.find_site_config(&demo_site_id()).await.unwrap().unwrap()),
-        ["helper@b.example"]
-    );
+    assert_eq!(bot_emails().await, ["helper@b.example"]);
     // An agent that the document does not contain stays unchanged.
     apply_document(&desk, "queues:\n  - name: b\n", false).await;
-    assert_eq!(
-        bot_emails(desk.find_site_config(&demo_site_id()).await.unwrap().unwrap()),
-        ["helper@b.example"]
-    );
+    assert_eq!(bot_emails().await, ["helper@b.example"]);
     let person = apply_document(
         &desk,
         &document_with_agent("{ email: helper@b.example, name: Helper }"),
@@ -406,7 +402,7 @@ async fn bots_are_identified_by_email() {
     assert!(
         person.change_lines.contains(&"~ agent helper@b.example: bot true -> false".to_owned())
     );
-    assert!(bot_emails(desk.find_site_config(&demo_site_id()).await.unwrap().unwrap()).is_empty());
+    assert!(bot_emails().await.is_empty());
     let bot_supervisor =
         document_with_agent("{ email: a@b, name: A, role: supervisor, bot: true }");
     let refused = apply_document(&desk, &bot_supervisor, true).await.problems;

@@ -271,7 +271,7 @@ fn to_yaml_queue(stored: &QueueConfig) -> YamlQueue {
 }
 
 /// Converts a stored account to the form used in a document.
-pub(super) fn to_yaml_agent(stored: &AgentAccount, site: &SiteConfig) -> YamlAgent {
+pub(super) fn to_yaml_agent(stored: &AgentAccount) -> YamlAgent {
     let profile = &stored.profile;
     YamlAgent {
         email: stored.email.clone(),
@@ -282,7 +282,7 @@ pub(super) fn to_yaml_agent(stored: &AgentAccount, site: &SiteConfig) -> YamlAge
         languages: profile.languages.clone(),
         skills: profile.skills.clone(),
         disabled: stored.disabled,
-        bot: site.bot_emails.contains(&stored.email),
+        bot: profile.bot,
     }
 }
 
@@ -294,6 +294,7 @@ impl YamlAgent {
             capacity: self.capacity,
             queues: self.queues.iter().map(|queue| queue.queue_name().clone()).collect(),
             supervisor: matches!(self.role, YamlRole::Supervisor),
+            bot: self.bot,
             skills: self.skills.clone(),
             languages: self.languages.clone(),
             queue_limits: agent_queue_rules::conversation_limits_by_queue(&self.queues),

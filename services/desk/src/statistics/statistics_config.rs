@@ -47,7 +47,7 @@ impl StatisticsConfig for SiteStatisticsConfig {
 
     fn is_bot(&self, agent: AgentId) -> bool {
         let account = self.accounts_by_id.get(&agent);
-        account.is_some_and(|account| self.config.bot_emails.contains(&account.email))
+        account.is_some_and(|account| account.profile.bot)
     }
 
     fn slots_per_conversation(&self, queue: &QueueId) -> u32 {

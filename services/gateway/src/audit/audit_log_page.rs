@@ -58,7 +58,7 @@ fn parse_audit_query(
 
 fn audit_entry_to_proto(entry: AuditEntry) -> v1::AuditEntry {
     let AuditAuthor { at, id, name, role, network_address } = entry.author;
-    let actor = Principal { site: entry.site, role, id: id.as_uuid(), name };
+    let actor = Principal { site: entry.site, role, id: id.as_uuid(), name, is_bot: false };
     v1::AuditEntry {
         id: entry.id.to_string(),
         at: Some(timestamp_to_proto(at)),

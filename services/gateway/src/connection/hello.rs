@@ -228,6 +228,7 @@ async fn check_account_and_load_profile(
         unauthenticated_hello_error("the account is disabled, signed out or has another role")
     })?;
     principal.name = account.profile.name.clone();
+    principal.is_bot = account.profile.bot;
     Ok(Some(account.profile.clone()))
 }
 

@@ -139,7 +139,7 @@ fn deliver_to_follower(
     }
 }
 
-/// The first event that this agent may not see, if the event ends the agent's access. An agent who
+/// The first event that this reader may not see, if the event ends their access. An agent who
 /// is removed still sees the removal.
 fn first_forbidden_seq(principal: &Principal, event: &LiveEvent<'_>) -> Option<Seq> {
     let is_same_agent =
@@ -153,6 +153,11 @@ fn first_forbidden_seq(principal: &Principal, event: &LiveEvent<'_>) -> Option<S
         }
         Some(ReadAccessChange::GuestDismissed(agent)) => {
             is_same_agent(agent).then(|| event.seq.next())
+        }
+        Some(ReadAccessChange::CustomerIdentified(customer)) => {
+            let is_other_visitor =
+                principal.role == UserRole::Visitor && !principal.is_visitor_with_id(*customer);
+            is_other_visitor.then_some(event.seq)
         }
         None => None,
     }

@@ -12,8 +12,13 @@ use prost::Message as _;
 use uuid::Uuid;
 
 fn new_reader(role: UserRole, id: u128) -> Arc<ReaderConnection> {
-    let principal =
-        Principal { site: "demo".parse().unwrap(), role, id: Uuid::from_u128(id), name: "".into() };
+    let principal = Principal {
+        site: "demo".parse().unwrap(),
+        role,
+        id: Uuid::from_u128(id),
+        name: "".into(),
+        is_bot: false,
+    };
     let connection = ConnectionId::from_uuid(Uuid::now_v7());
     Arc::new(ReaderConnection::new(
         connection,

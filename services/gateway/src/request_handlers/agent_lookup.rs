@@ -4,7 +4,7 @@ use crate::connection::ConnectedClient;
 use crate::gateway_state::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::principal::{Participant, ParticipantKind, UserRole};
+use frontdesk_core::principal::Participant;
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::{ApiError, SiteConfig};
 use frontdesk_telemetry::tasks;
@@ -28,11 +28,7 @@ pub(super) async fn load_agent_participant(
         .await?
         .filter(|account| !account.disabled)
         .ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
-    let mut participant = Participant::agent_participant(agent, account.profile.name.clone());
-    if account.role == UserRole::Supervisor {
-        participant.kind = ParticipantKind::Supervisor;
-    }
-    Ok(participant)
+    Ok(Participant::from_agent_profile(agent, &account.profile))
 }
 
 /// Like `load_agent_participant`, but fails when the agent is offline.

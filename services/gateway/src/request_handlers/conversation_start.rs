@@ -132,6 +132,7 @@ pub(super) async fn start_and_follow_conversation(
         consent_version: consent,
         extra_priority_minutes: extra_minutes,
         first_message: new_conversation.first_message,
+        customer: None,
     });
     let envelope = CommandEnvelope {
         conversation: id,

@@ -34,7 +34,8 @@ const JUST_OVER_A_SECOND: Duration = Duration::from_millis(1_010);
 
 fn new_watcher() -> Arc<ReaderConnection> {
     let (id, name) = (Uuid::now_v7(), Arc::from(""));
-    let principal = Principal { site: demo_site(), role: UserRole::Supervisor, id, name };
+    let principal =
+        Principal { site: demo_site(), role: UserRole::Supervisor, id, name, is_bot: false };
     let outbox = Arc::new(Outbox::new(WireFormat::Protobuf));
     Arc::new(ReaderConnection::new(ConnectionId::from_uuid(Uuid::now_v7()), principal, outbox))
 }
@@ -267,6 +268,7 @@ fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSumma
         role: UserRole::Visitor,
         id: Uuid::from_u128(9),
         name: "".into(),
+        is_bot: false,
     };
     let attributes = [(Arc::from("tier"), Arc::from("gold"))].into();
     let start = StartRequest {
@@ -278,6 +280,7 @@ fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSumma
         first_message: None,
         channel: Default::default(),
         extra_priority_minutes: 0,
+        customer: None,
     };
     let (opened, _) = Conversation::start_conversation(
         id,

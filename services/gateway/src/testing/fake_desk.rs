@@ -11,7 +11,7 @@ use frontdesk_rpc::{
     AttachmentState, AuditPage, Desk, PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig,
     Statistics, VisitorData,
 };
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use uuid::Uuid;
@@ -67,7 +67,7 @@ impl FakeDesk {
             calendars: BTreeMap::new(),
             away_after_missed: None,
             privacy: Default::default(),
-            bot_emails: BTreeSet::new(),
+            sign_in: Default::default(),
             proof_of_work_bits: Some(self.proof_of_work_bits.load(Ordering::SeqCst))
                 .filter(|bits| *bits > 0),
         })

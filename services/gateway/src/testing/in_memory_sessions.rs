@@ -59,6 +59,7 @@ impl InMemorySessions {
             extra_priority_minutes: 0,
             consent_version: None,
             first_message: None,
+            customer: None,
         });
         self.apply_command(id, &Origin::Client(visitor.clone()), &start).unwrap();
         id
@@ -155,6 +156,7 @@ impl InMemorySessions {
                     .collect(),
                 dismissed_agent_id: dismissed
                     .map_or(Bytes::new(), |a| a.as_bytes().to_vec().into()),
+                customer_visitor_id: Bytes::new(),
                 trace: None,
             }),
         );

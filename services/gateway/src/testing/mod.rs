@@ -63,7 +63,7 @@ pub(crate) fn test_token_key() -> TokenKey {
 }
 
 pub(crate) fn test_principal(role: UserRole, id: Uuid) -> Principal {
-    Principal { site: demo_site(), role, id, name: "".into() }
+    Principal { site: demo_site(), role, id, name: "".into(), is_bot: false }
 }
 
 /// A connection without a socket.

@@ -85,6 +85,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             ClosedReason::VisitorLost => "closed: the visitor was disconnected".to_owned(),
             _ => format!("{author} closed the chat"),
         },
+        Body::CustomerIdentified(_) => format!("{author} is signed in"),
         Body::Erased(_) => "the messages are erased".to_owned(),
         Body::Reopened(_) => format!("{author} reopened the chat"),
         Body::ContactRequested(_) => {
@@ -116,6 +117,7 @@ pub(crate) fn participant_name(p: &Participant) -> String {
     match p.kind() {
         ParticipantKind::Visitor => "visitor",
         ParticipantKind::Agent => "agent",
+        ParticipantKind::Bot => "bot",
         ParticipantKind::Supervisor => "supervisor",
         ParticipantKind::System | ParticipantKind::Unspecified => "frontdesk",
     }

@@ -14,7 +14,7 @@ use frontdesk_core::time::Millis;
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::*;
 use prost::Message as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::broadcast;
 
@@ -181,7 +181,7 @@ impl Desk for QueueingFixture {
             calendars,
             away_after_missed: None,
             privacy: Default::default(),
-            bot_emails: BTreeSet::new(),
+            sign_in: Default::default(),
             proof_of_work_bits: None,
         })])
     }

@@ -58,9 +58,11 @@ fn opened_conversation(n: u128, waiting_since: u64) -> (Conversation, Vec<Event>
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,
+        customer: None,
     };
     let (site, role, name) = (site_id(), UserRole::Visitor, "".into());
-    let origin = Origin::Client(Principal { site, role, id: Uuid::from_u128(n), name });
+    let origin =
+        Origin::Client(Principal { site, role, id: Uuid::from_u128(n), name, is_bot: false });
     let opened = Conversation::start_conversation(
         conversation_id(n),
         &origin,
@@ -184,7 +186,8 @@ impl QueueingFixture {
             true => (UserRole::Visitor, Uuid::from_u128(n)),
             false => (UserRole::Agent, ann().id),
         };
-        let principal = Principal { site: site_id(), role, id: sender_id, name: "".into() };
+        let principal =
+            Principal { site: site_id(), role, id: sender_id, name: "".into(), is_bot: false };
         let client_msg_id = now.as_millis().to_string().parse().unwrap();
         let (text, attachments, previous_message) = ("hm".into(), vec![], None);
         let command = Command::Send { client_msg_id, text, attachments, previous_message };
@@ -201,7 +204,8 @@ impl QueueingFixture {
         let mut state = self.lock_state();
         let conversation = state.conversations.get_mut(&conversation_id(n)).unwrap();
         let role = UserRole::Agent;
-        let principal = Principal { site: site_id(), role, id: ann().id, name: "Ann".into() };
+        let principal =
+            Principal { site: site_id(), role, id: ann().id, name: "Ann".into(), is_bot: false };
         let target = TransferTarget::Queue(queue_id(queue_name));
         let command = Command::Transfer { target, note: "".into(), warm: false };
         conversation.apply_command(&Origin::Client(principal), &command, timestamp(now)).unwrap();
@@ -290,8 +294,13 @@ impl QueueingFixture {
         let mut state = self.lock_state();
         let conversation = state.conversations.get_mut(&conversation_id(n)).unwrap();
         let role = UserRole::Visitor;
-        let principal =
-            Principal { site: site_id(), role, id: Uuid::from_u128(n), name: "".into() };
+        let principal = Principal {
+            site: site_id(),
+            role,
+            id: Uuid::from_u128(n),
+            name: "".into(),
+            is_bot: false,
+        };
         conversation
             .apply_command(&Origin::Client(principal), &Command::Close, timestamp(now))
             .unwrap();

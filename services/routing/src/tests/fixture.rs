@@ -18,7 +18,7 @@ use frontdesk_proto::internal::AgentNotice;
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::*;
 use prost::Message as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::future::pending;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
@@ -48,7 +48,7 @@ pub(super) fn conversation_id(id: u128) -> ConversationId {
 }
 
 pub(super) fn test_principal(role: UserRole, id: u128) -> Principal {
-    Principal { site: site_id(), role, id: Uuid::from_u128(id), name: "".into() }
+    Principal { site: site_id(), role, id: Uuid::from_u128(id), name: "".into(), is_bot: false }
 }
 
 fn gateway_id() -> NodeId {
@@ -104,7 +104,7 @@ impl RoutingFixture {
             calendars: BTreeMap::new(),
             away_after_missed: None,
             privacy: Default::default(),
-            bot_emails: BTreeSet::new(),
+            sign_in: Default::default(),
             proof_of_work_bits: None,
         };
         change(&mut config);
@@ -285,6 +285,7 @@ impl RoutingFixture {
             consent_version: None,
             extra_priority_minutes: 0,
             first_message: None,
+            customer: None,
         };
         let origin = Origin::Client(test_principal(UserRole::Visitor, id));
         let opened = Conversation::start_conversation(

@@ -4,7 +4,7 @@ use super::trace_spans;
 use crate::shard_requests::{DeferredReply, ShardRequest};
 use bytes::{Bytes, BytesMut};
 use frontdesk_core::conversation::{Conversation, ConversationSummary, Event, EventBody};
-use frontdesk_core::ids::{AgentId, Seq};
+use frontdesk_core::ids::{AgentId, Seq, VisitorId};
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::{ReadAccessChange, encode_event_into};
 use frontdesk_store::journal::{DedupKey, Record};
@@ -141,17 +141,20 @@ impl EncodedEvent {
             dedup_key: dedup,
             payload: encoder.encode_event(event),
         };
-        Self { record, access_change: access_change_from_event(&event.body, readers), trace: None }
+        Self { record, access_change: access_change_from_event(event, readers), trace: None }
     }
 }
 
 /// The change of read access by an event, if any. `readers` may read the conversation even if
 /// another agent is assigned.
 pub(super) fn access_change_from_event(
-    body: &EventBody,
+    event: &Event,
     readers: &[AgentId],
 ) -> Option<Box<ReadAccessChange>> {
-    let access_change = match body {
+    let access_change = match &event.body {
+        EventBody::CustomerIdentified(_) => {
+            ReadAccessChange::CustomerIdentified(VisitorId::from_uuid(event.by.id))
+        }
         EventBody::Assigned { agent } => ReadAccessChange::Assigned {
             agent: agent.agent_id()?,
             remaining_readers: readers.to_vec(),

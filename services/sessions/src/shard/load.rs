@@ -225,7 +225,7 @@ async fn read_events_between(
     while last_read < head {
         let page = read_records_after(journal, id, last_read).await?;
         for record in page.records.into_iter().take_while(|record| record.seq <= head) {
-            let access_change = access_change_from_event(&decode_record(&record)?.body, readers);
+            let access_change = access_change_from_event(&decode_record(&record)?, readers);
             last_read = record.seq;
             events.push(EncodedEvent { record, access_change, trace: None });
         }

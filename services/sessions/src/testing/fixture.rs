@@ -151,12 +151,24 @@ pub(crate) fn conversation_id(n: u128) -> ConversationId {
 
 pub(crate) fn test_visitor(n: u128) -> Principal {
     let id = VisitorId::from_uuid(Uuid::from_u128(0xa000 + n)).as_uuid();
-    Principal { site: "demo".parse().unwrap(), role: UserRole::Visitor, id, name: "Vi".into() }
+    Principal {
+        site: "demo".parse().unwrap(),
+        role: UserRole::Visitor,
+        id,
+        name: "Vi".into(),
+        is_bot: false,
+    }
 }
 
 pub(crate) fn test_agent(n: u128) -> Principal {
     let id = AgentId::from_uuid(Uuid::from_u128(0xb000 + n)).as_uuid();
-    Principal { site: "demo".parse().unwrap(), role: UserRole::Agent, id, name: "Ana".into() }
+    Principal {
+        site: "demo".parse().unwrap(),
+        role: UserRole::Agent,
+        id,
+        name: "Ana".into(),
+        is_bot: false,
+    }
 }
 
 pub(crate) fn gateway_id() -> NodeId {
@@ -173,6 +185,7 @@ pub(crate) fn start_command() -> Command {
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,
+        customer: None,
     })
 }
 

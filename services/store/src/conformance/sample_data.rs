@@ -175,6 +175,7 @@ pub(super) fn waiting_summary(
         agent_read_seq: Seq::ZERO,
         consent: None,
         erased: false,
+        customer: None,
     }
 }
 

@@ -10,7 +10,7 @@ use frontdesk_rpc::{
     AgentAccount, ApiError, ApplySiteConfigResult, AttachmentRecord, Desk, PasswordSignIn,
     QueueConfig, SiteConfig, Statistics, VisitorData,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -43,7 +43,7 @@ impl SimulatedDesk {
             calendars: BTreeMap::new(),
             away_after_missed: None,
             privacy: Default::default(),
-            bot_emails: BTreeSet::new(),
+            sign_in: Default::default(),
             proof_of_work_bits: None,
         };
         let account = |n: usize| {

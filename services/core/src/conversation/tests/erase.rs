@@ -15,6 +15,7 @@ fn start_command_with_marker() -> Command {
         extra_priority_minutes: 0,
         consent_version: Some(Arc::from("v1")),
         first_message: Some(("m1".parse().unwrap(), text)),
+        customer: None,
     })
 }
 

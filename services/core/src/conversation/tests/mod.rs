@@ -37,6 +37,7 @@ fn principal_with_id(site: &str, role: UserRole, id: u128) -> Principal {
         role,
         id: Uuid::from_u128(id),
         name: Arc::from(format!("person {id}")),
+        is_bot: false,
     }
 }
 
@@ -78,6 +79,7 @@ fn start_command() -> Command {
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,
+        customer: None,
     })
 }
 

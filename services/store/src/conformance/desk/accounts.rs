@@ -120,6 +120,7 @@ fn sample_profile(n: u8, name: &str) -> AgentProfile {
         skills: (0..n % 4).map(skill).collect(),
         languages: languages.collect(),
         queue_limits: (0..n % 3).map(|n| (queue(n), u32::from(n) + 1)).collect(),
+        bot: false,
     }
 }
 

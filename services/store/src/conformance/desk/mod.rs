@@ -26,7 +26,7 @@ use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
 use frontdesk_core::time::Timestamp;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -135,7 +135,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
         calendars: BTreeMap::new(),
         away_after_missed: Some(3),
         privacy: Default::default(),
-        bot_emails: BTreeSet::new(),
+        sign_in: Default::default(),
         proof_of_work_bits: None,
     }
 }

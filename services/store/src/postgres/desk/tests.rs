@@ -16,7 +16,7 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -81,7 +81,7 @@ fn sample_site(name: &str) -> SiteConfig {
         calendars: BTreeMap::new(),
         away_after_missed: None,
         privacy: Default::default(),
-        bot_emails: BTreeSet::new(),
+        sign_in: Default::default(),
         proof_of_work_bits: None,
     }
 }

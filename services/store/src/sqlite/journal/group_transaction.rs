@@ -26,8 +26,8 @@ const RAISE_EPOCH: &str = "INSERT INTO shards (shard, epoch) VALUES (?1, ?2)
 const PUT_SUMMARY: &str = "INSERT INTO conversations
     (id, site, visitor, queue, phase, agent, last_agent, waiting_since, updated_at, summary)
     VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)
-    ON CONFLICT (id) DO UPDATE SET queue = excluded.queue, phase = excluded.phase,
-        agent = excluded.agent, last_agent = excluded.last_agent,
+    ON CONFLICT (id) DO UPDATE SET visitor = excluded.visitor, queue = excluded.queue,
+        phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
         waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
         summary = excluded.summary";
 const PUT_SNAPSHOT: &str = "INSERT INTO snapshots (conversation, seq, payload)

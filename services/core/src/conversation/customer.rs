@@ -1,0 +1,65 @@
+//! Signed-in customers. A conversation moves from an anonymous visitor to a customer at most once,
+//! and never from one customer to another.
+
+use super::command::CommandError;
+use super::event::EventBody;
+use super::state::Conversation;
+use crate::ids::VisitorId;
+use crate::principal::Participant;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// What the site's back end has signed about a visitor.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Customer {
+    /// The site's own id of the customer.
+    pub id: Arc<str>,
+    /// May be empty, like `email`.
+    pub name: Arc<str>,
+    pub email: Arc<str>,
+    pub attributes: BTreeMap<Arc<str>, Arc<str>>,
+}
+
+/// An anonymous visitor has signed in. The gateway has verified both identities.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CustomerSignIn {
+    pub anonymous_visitor: VisitorId,
+    /// The customer's id as a visitor.
+    pub visitor: VisitorId,
+    pub customer: Arc<Customer>,
+}
+
+impl Conversation {
+    /// The visitor after the sign-in. A customer without a name keeps the one that they have typed.
+    pub(super) fn visitor_after_sign_in(&self, sign_in: &CustomerSignIn) -> Participant {
+        let signed_name = &sign_in.customer.name;
+        let name = if signed_name.is_empty() { &self.visitor.name } else { signed_name };
+        Participant::visitor_participant(sign_in.visitor, name.clone())
+    }
+
+    /// A closed conversation stays anonymous: on a shared computer it may be somebody else's.
+    pub(super) fn events_for_customer_sign_in(
+        &self,
+        sign_in: &CustomerSignIn,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        if self.visitor_id() == sign_in.visitor {
+            return Ok(vec![]);
+        }
+        if self.visitor_id() != sign_in.anonymous_visitor || self.customer.is_some() {
+            return Err(CommandError::NotFound);
+        }
+        if self.is_closed() {
+            return Err(CommandError::InvalidState("the conversation is closed"));
+        }
+        Ok(vec![EventBody::CustomerIdentified(sign_in.customer.clone())])
+    }
+
+    pub(super) fn apply_customer(&mut self, visitor: &Participant, customer: &Arc<Customer>) {
+        // The customer's client may repeat messages that it has sent anonymously.
+        self.recent_messages.replace_sender(self.visitor.id, visitor.id);
+        self.visitor = visitor.clone();
+        self.attributes.retain(|key, _| !customer.attributes.contains_key(key));
+        self.customer = Some(customer.clone());
+    }
+}
