@@ -59,6 +59,7 @@ pub fn summary_to_conversation_state(
         guests: summary.guests.iter().map(participant_to_proto).collect(),
         extra_priority_minutes: if is_staff { summary.extra_priority_minutes } else { 0 },
         waiting_since: None,
+        warnings: Vec::new(),
         alarms: match is_staff {
             true => AlarmInputs::inputs_from_summary(summary)
                 .alarm_kinds_for_supervisors()

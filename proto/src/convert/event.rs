@@ -110,10 +110,13 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::Assigned { agent } => {
             ProtoEventBody::Assigned(v1::Assigned { agent: Some(participant_to_proto(agent)) })
         }
-        EventBody::Released { agent, reason } => ProtoEventBody::Released(v1::Released {
-            agent: Some(participant_to_proto(agent)),
-            reason: released_reason_to_proto(*reason).into(),
-        }),
+        EventBody::Released { agent, reason, next_agent_name } => {
+            ProtoEventBody::Released(v1::Released {
+                agent: Some(participant_to_proto(agent)),
+                reason: released_reason_to_proto(*reason).into(),
+                next_agent_name: next_agent_name.as_deref().unwrap_or_default().to_owned(),
+            })
+        }
         EventBody::Transferred { to_queue, to_agent, note, to_skills, warm } => {
             ProtoEventBody::Transferred(v1::Transferred {
                 to_queue: to_queue.to_string(),
@@ -244,6 +247,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
         ProtoEventBody::Released(b) => EventBody::Released {
             reason: released_reason_from_proto(b.reason())?,
             agent: required_participant(b.agent, "released.agent")?,
+            next_agent_name: (!b.next_agent_name.is_empty()).then(|| b.next_agent_name.into()),
         },
         ProtoEventBody::Transferred(b) => EventBody::Transferred {
             to_queue: parse_field(&b.to_queue, "transferred.to_queue")?,

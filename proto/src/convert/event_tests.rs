@@ -46,7 +46,11 @@ fn common_event_bodies() -> Vec<EventBody> {
             reason: text.clone(),
         },
         EventBody::Assigned { agent: agent.clone() },
-        EventBody::Released { agent: agent.clone(), reason: ReleasedReason::Transferred },
+        EventBody::Released {
+            agent: agent.clone(),
+            reason: ReleasedReason::Transferred,
+            next_agent_name: Some("Kim".into()),
+        },
         EventBody::Transferred {
             to_queue: "sales".parse().unwrap(),
             to_agent: Some(agent),
@@ -73,7 +77,8 @@ fn staff_event_bodies() -> Vec<EventBody> {
     let agent = Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(7)), "Ana");
     let id: frontdesk_core::ids::ClientMsgId = "m-1".parse().unwrap();
     let (text, queue) = ("psst: 你好".into(), || "sales".parse().unwrap());
-    let released = |reason| EventBody::Released { agent: agent.clone(), reason };
+    let released =
+        |reason| EventBody::Released { agent: agent.clone(), reason, next_agent_name: None };
     let skills: Skills = [
         ("tax".parse().unwrap(), SkillLevel::LOWEST),
         ("law".parse().unwrap(), 5.try_into().unwrap()),

@@ -14,6 +14,7 @@ pub mod limits;
 pub mod matching;
 pub mod oidc_identity;
 pub mod opening_hours;
+pub mod page_input;
 pub mod page_origins;
 pub mod presence;
 pub mod principal;

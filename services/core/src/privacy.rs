@@ -1,4 +1,5 @@
-//! How long a site keeps data of its visitors, and the text to which visitors agree.
+//! The data that a site accepts from its visitors, how long it keeps them, and the text to which
+//! visitors agree.
 
 use crate::conversation::{ConversationPhase, ConversationSummary, ErasedReason, LocalizedText};
 use crate::ids::{ConversationId, Seq, SiteId};
@@ -14,6 +15,18 @@ pub struct PrivacySettings {
     /// Visitors must accept this text before they start a conversation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consent: Option<ConsentText>,
+    /// Query parameters that stay in the address of a visitor's page.
+    pub page_parameters: Vec<String>,
+    /// Kinds of files that may be uploaded, in lower case and without the dot. Empty: every kind.
+    pub file_extensions: Vec<String>,
+}
+
+impl PrivacySettings {
+    pub fn accepts_file_name(&self, name: &str) -> bool {
+        let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+        let is_listed = |listed: &String| listed.eq_ignore_ascii_case(extension);
+        self.file_extensions.is_empty() || self.file_extensions.iter().any(is_listed)
+    }
 }
 
 /// How long data is kept; `None`: forever.

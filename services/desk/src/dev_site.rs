@@ -3,7 +3,7 @@
 //! Every step is safe to repeat, so that the next start completes an interrupted one.
 
 use crate::accounts::NewAgent;
-use crate::config_document::with_alarm_and_transfer_defaults;
+use crate::config_document::with_document_defaults;
 use crate::error::DeskError;
 use crate::password::{Password, random_characters};
 use crate::service::DeskService;
@@ -138,7 +138,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
 }
 
 fn dev_queue_config(id: QueueId) -> QueueConfig {
-    with_alarm_and_transfer_defaults(QueueConfig {
+    with_document_defaults(QueueConfig {
         wrap_up: Millis::from_secs(10),
         ..QueueConfig::queue_with_defaults(id)
     })

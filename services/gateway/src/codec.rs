@@ -4,6 +4,7 @@
 //! and length; in JSON, it is the bare object. So a frame is encoded once and shared by all its
 //! receivers. Decoding never panics, whatever the bytes.
 
+use crate::client_json::parse_client_json;
 use bytes::Bytes;
 use frontdesk_proto::convert::{MessageAcknowledgement, encode_acknowledgement_into};
 use frontdesk_proto::v1;
@@ -65,7 +66,7 @@ pub(crate) fn decode_client_batch(
             .map_err(|e| BatchDecodeError::InvalidProtobuf(e.to_string()))?,
         WireFormat::Json => {
             let text = std::str::from_utf8(bytes).map_err(|_| BatchDecodeError::InvalidUtf8)?;
-            serde_json::from_str(text).map_err(|e| BatchDecodeError::InvalidJson(e.to_string()))?
+            parse_client_json(text).map_err(|e| BatchDecodeError::InvalidJson(e.to_string()))?
         }
     };
     if batch.frames.len() > MAX_BATCH_FRAMES {

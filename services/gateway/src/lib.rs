@@ -16,6 +16,7 @@ mod auth;
 mod browser_tokens;
 mod busy_time;
 mod call_traces;
+mod client_json;
 mod codec;
 mod connection;
 mod connection_inspector;

@@ -132,8 +132,11 @@ impl SiteState {
     pub(crate) fn find_unserved_conversations(&self, now: Timestamp) -> UnservedCheckResult {
         let mut result = UnservedCheckResult::default();
         let queues = self.config.iter().flat_map(|config| &config.queues);
-        let is_limited =
-            |queue: &&QueueConfig| queue.hours.is_some() || !queue.limits.is_unlimited();
+        let is_limited = |queue: &&QueueConfig| {
+            queue.hours.is_some()
+                || !queue.limits.is_unlimited()
+                || queue.limits.ask_for_contact_after.is_some()
+        };
         for queue in queues.filter(is_limited) {
             if self.queues.queued_conversations(&queue.id).next().is_none() {
                 continue;

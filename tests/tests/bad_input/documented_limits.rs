@@ -154,6 +154,11 @@ async fn conversation_start_limits_are_enforced() {
             conversation_id: "9b2f3c1e-5d4a-4f6b-8c7d-0e1f2a3b4c5d".into(),
             ..new_start_request()
         },
+    ];
+    for request in invalid_starts {
+        expect_refusal(&mut connection, Request::Start(request), ErrorCode::InvalidArgument).await;
+    }
+    let corrected_starts = [
         StartConversation { queue: "no-such-queue".into(), ..new_start_request() },
         StartConversation { queue: "Not A Name".into(), ..new_start_request() },
         StartConversation {
@@ -175,9 +180,12 @@ async fn conversation_start_limits_are_enforced() {
         StartConversation { page: "p".repeat(2_049), ..new_start_request() },
         StartConversation { language: "l".repeat(36), ..new_start_request() },
         StartConversation { visitor_name: "n".repeat(81), ..new_start_request() },
+        StartConversation { channel: "Not A Name".into(), ..new_start_request() },
     ];
-    for request in invalid_starts {
-        expect_refusal(&mut connection, Request::Start(request), ErrorCode::InvalidArgument).await;
+    for request in corrected_starts {
+        let state = connection.request_or_panic(request).await;
+        assert_eq!((state.queue.as_str(), state.warnings.len()), ("general", 1), "{state:?}");
+        connection.close_conversation(&state.conversation_id).await;
     }
     let largest_attributes = build_attributes(32, 64, 192).into_iter().collect();
     connection

@@ -7,7 +7,7 @@ use frontdesk_tests::http_client::{TestHttpClient, TestHttpResponse};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 
 async fn upload_attachment(
     http: TestHttpClient,
@@ -23,7 +23,7 @@ async fn upload_attachment(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn large_files_and_executable_content_are_refused() {
+async fn large_files_are_refused_and_executable_content_is_a_mere_download() {
     let server = ServerOptions::default()
         .with_setting("gateway.attachment_max_bytes", 1_000)
         .start_server()
@@ -37,17 +37,18 @@ async fn large_files_and_executable_content_are_refused() {
     let too_large = upload_attachment(http, &token, &id, "large.txt", vec![b'x'; 1_001]).await;
     assert_eq!(too_large.status, 413);
 
-    let executable_contents: [&[u8]; 5] = [
+    let executable_contents: [&[u8]; 4] = [
         b"<!doctype html><script>alert(1)</script>",
         b"  <html><body onload=alert(1)>",
         b"<svg xmlns='http://www.w3.org/2000/svg' onload='alert(1)'/>",
         b"\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00",
-        b"",
     ];
     for bytes in executable_contents {
         let answer = upload_attachment(http, &token, &id, "picture.png", bytes.to_vec()).await;
-        assert_eq!(answer.status, 415, "{:?}", String::from_utf8_lossy(bytes));
-        assert_eq!(answer.parse_json_body::<Value>()["code"], "ERROR_CODE_INVALID_ARGUMENT");
+        let path = format!("/v1/attachments/{}", answer.parse_json_body::<Attachment>().id);
+        let download = http.get_with_token(&token, &path).await.expect_ok();
+        assert_eq!(download.header("content-type"), "application/octet-stream");
+        assert!(download.header("content-disposition").starts_with("attachment; "));
     }
 }
 

@@ -36,7 +36,6 @@ async fn malformed_batches_end_only_their_own_connection() {
         "{\"frames\":{}}",
         "{\"frames\":[{\"id\":-1}]}",
         "{\"frames\":[{\"id\":1,\"send\":\"not an object\"}]}",
-        "{\"frames\":[{\"id\":1,\"send\":{\"text\":\"\\ud800\"}}]}",
     ];
     for text in invalid_texts {
         let mut connection =

@@ -175,9 +175,9 @@ impl AlarmInputs {
         let has_action = |action_kind: AlarmActionKind| {
             actions.iter().any(|action| action.action_kind() == action_kind)
         };
-        // A visitor who was asked for contact details does not have to stay connected, so the
+        // A visitor who has left contact details does not have to stay connected, so the
         // conversation is not closed. An open offer is not taken away from its agent.
-        !(has_action(AlarmActionKind::Close) && self.contact_status != ContactStatus::NotRequested
+        !(has_action(AlarmActionKind::Close) && self.contact_status == ContactStatus::Provided
             || has_action(AlarmActionKind::MoveToQueue)
                 && self.phase == ConversationPhaseKind::Offered)
     }

@@ -360,6 +360,7 @@ impl Conversation {
                     EventBody::Released {
                         agent: assigned.clone(),
                         reason: ReleasedReason::AgentLost,
+                        next_agent_name: None,
                     },
                     EventBody::Queued {
                         queue: self.queue.clone(),

@@ -154,6 +154,8 @@ pub enum EventBody {
     Released {
         agent: Participant,
         reason: ReleasedReason,
+        /// For the visitor, who does not see `Transferred`.
+        next_agent_name: Option<Arc<str>>,
     },
     /// Transferred to a queue, or to an agent of the current queue.
     Transferred {

@@ -71,16 +71,12 @@ pub(super) fn check_contact_details(contact: &ContactDetails) -> Result<(), Comm
         let is_plain = email.chars().all(|c| !c.is_whitespace() && !c.is_control());
         is_plain && !name.is_empty() && !host.is_empty() && !host.starts_with('.')
     };
-    let is_number = |phone: &str| {
-        let is_phone_char = |c: char| c.is_ascii_digit() || "+-()./ ".contains(c);
-        phone.chars().all(is_phone_char) && phone.bytes().any(|b| b.is_ascii_digit())
-    };
     let problem = if email.is_empty() && phone.is_empty() {
         "an e-mail address or a telephone number is required"
     } else if email.len() > MAX_EMAIL_BYTES || !email.is_empty() && !is_address(email) {
         "the e-mail address is invalid"
-    } else if phone.len() > MAX_PHONE_BYTES || !phone.is_empty() && !is_number(phone) {
-        "the telephone number is invalid"
+    } else if phone.len() > MAX_PHONE_BYTES || phone.contains(char::is_control) {
+        "the telephone number is longer than 200 bytes or has control characters"
     } else if text.len() > MAX_CONTACT_TEXT_BYTES {
         "the text is longer than 4 KiB"
     } else {

@@ -24,7 +24,8 @@ pub const MAX_TRANSFER_NOTE_BYTES: usize = 4 * 1024;
 pub const MAX_RATING_COMMENT_BYTES: usize = 2_000;
 /// RFC 5321, section 4.5.3.1.3, without the angle brackets.
 pub const MAX_EMAIL_BYTES: usize = 254;
-pub const MAX_PHONE_BYTES: usize = 32;
+/// Free text, because people add extensions and times, and write digits in their own script.
+pub const MAX_PHONE_BYTES: usize = 200;
 pub const MAX_CONTACT_TEXT_BYTES: usize = 4 * 1024;
 pub const MAX_REASON_BYTES: usize = 200;
 /// The visitor's first words, which an offer shows.

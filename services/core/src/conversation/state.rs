@@ -297,7 +297,7 @@ impl Conversation {
                 self.reserved_for = None;
                 self.transfer_skills = None;
             }
-            EventBody::Released { agent, reason } => {
+            EventBody::Released { agent, reason, .. } => {
                 self.phase = ConversationPhase::Waiting;
                 // Otherwise this agent would be asked first, as the last agent of the conversation.
                 if let ReleasedReason::Transferred | ReleasedReason::Forced = reason {

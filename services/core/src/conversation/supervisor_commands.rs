@@ -38,6 +38,7 @@ impl Conversation {
                 vec![EventBody::Released {
                     agent: agent.clone(),
                     reason: ReleasedReason::TakenOver,
+                    next_agent_name: None,
                 }]
             }
             ConversationPhase::Offered(offer) => {
@@ -60,7 +61,11 @@ impl Conversation {
             return Ok(vec![]);
         }
         Ok(vec![
-            EventBody::Released { agent: agent.clone(), reason: ReleasedReason::Forced },
+            EventBody::Released {
+                agent: agent.clone(),
+                reason: ReleasedReason::Forced,
+                next_agent_name: None,
+            },
             EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::Released },
         ])
     }

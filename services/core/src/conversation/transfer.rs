@@ -45,9 +45,14 @@ impl Conversation {
             TransferTarget::Skill(skills) => (current_queue(), None, skills.clone()),
         };
         let note = note.clone();
+        let next_agent_name = to_agent.as_ref().map(|to| to.name.clone());
         Ok(vec![
             EventBody::Transferred { to_queue: to_queue.clone(), to_agent, note, to_skills, warm },
-            EventBody::Released { agent: agent.clone(), reason: ReleasedReason::Transferred },
+            EventBody::Released {
+                agent: agent.clone(),
+                reason: ReleasedReason::Transferred,
+                next_agent_name,
+            },
             EventBody::Queued { queue: to_queue, reason: QueuedReason::Transferred },
         ])
     }

@@ -37,7 +37,12 @@ impl Conversation {
         opens_at: Option<Timestamp>,
     ) -> Vec<EventBody> {
         let contact_requested = EventBody::ContactRequested { reason, opens_at };
-        if self.phase != ConversationPhase::Waiting || self.queue != *queue {
+        let allows_action = match self.phase {
+            ConversationPhase::Waiting => true,
+            ConversationPhase::Offered(_) => *action == UnservedAction::OfferCallback,
+            ConversationPhase::Assigned { .. } | ConversationPhase::Closed { .. } => false,
+        };
+        if !allows_action || self.queue != *queue {
             return vec![];
         }
         match action {

@@ -239,7 +239,7 @@ impl ObservedConversation {
         let inputs = &self.alarm_inputs;
         let closes_conversation = rule.actions.contains(&AlarmAction::Close);
         if inputs.phase == ConversationPhaseKind::Closed
-            || closes_conversation && inputs.contact_status != ContactStatus::NotRequested
+            || closes_conversation && inputs.contact_status == ContactStatus::Provided
         {
             return;
         }

@@ -34,6 +34,8 @@ pub struct QueueLimits {
     /// A conversation that has waited for so long in this queue, counted by the opening hours, is
     /// not served.
     pub max_wait: Option<Millis>,
+    /// After this wait the visitor is asked for contact details, and keeps the place in the queue.
+    pub ask_for_contact_after: Option<Millis>,
     /// For conversations that arrive outside the opening hours.
     pub when_closed: UnservedPolicy,
     /// For conversations that arrive when the queue is full.
@@ -114,8 +116,8 @@ impl QueueLimits {
 }
 
 impl SiteQueues {
-    /// Finds the conversations that the queue does not serve. Conversations with an open offer are
-    /// not included.
+    /// Finds the conversations that the queue does not serve. A conversation with an open offer is
+    /// never ended or moved, but its visitor may be asked for contact details.
     pub fn find_unserved(
         &self,
         queue: &QueueId,
@@ -125,7 +127,9 @@ impl SiteQueues {
     ) -> UnservedConversations {
         let conversations: Vec<_> =
             self.queued_conversations(queue).map(|p| (&p.entry, p.offer_state)).collect();
-        limits.select_unserved(&conversations, hours, now)
+        let mut unserved = limits.select_unserved(&conversations, hours, now);
+        limits.add_contact_requests(&mut unserved, &conversations, hours, now);
+        unserved
     }
 }
 
@@ -181,6 +185,43 @@ impl QueueLimits {
             }
         }
         unserved
+    }
+
+    /// Asks visitors for contact details after a long wait, also while offers keep expiring.
+    fn add_contact_requests(
+        &self,
+        unserved: &mut UnservedConversations,
+        conversations: &[(&WaitingConversation, OfferState)],
+        hours: Option<&OpeningHours>,
+        now: Timestamp,
+    ) {
+        let ends_with_request =
+            matches!(self.when_max_wait_reached, UnservedPolicy::Form | UnservedPolicy::Callback);
+        let max_wait = self.max_wait.filter(|_| ends_with_request);
+        let Some(ask_after) = self.ask_for_contact_after.into_iter().chain(max_wait).min() else {
+            return;
+        };
+        let handled: HashSet<_> = unserved.entries.iter().map(|(id, ..)| *id).collect();
+        let wait_counts_from = match hours.map(|hours| hours.opening_state(now)) {
+            None | Some(OpeningState::Open { .. }) => Some(now),
+            Some(OpeningState::Closed { until }) => until,
+        };
+        for (entry, _) in conversations {
+            if entry.contact_status != ContactStatus::NotRequested
+                || handled.contains(&entry.conversation)
+            {
+                continue;
+            }
+            let remaining = ask_after.saturating_sub(open_time_since(hours, entry.arrival.at, now));
+            if remaining == Millis::ZERO {
+                let (reason, action) =
+                    (UnservedReason::WaitedTooLong, UnservedAction::OfferCallback);
+                unserved.entries.push((entry.conversation, reason, action));
+            } else {
+                let due_at = wait_counts_from.map(|from| from + remaining);
+                unserved.next_check_at = unserved.next_check_at.into_iter().chain(due_at).min();
+            }
+        }
     }
 
     /// Conversations that arrived when the queue was full.

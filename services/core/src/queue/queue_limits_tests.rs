@@ -114,6 +114,21 @@ fn visitor_with_contact_details_keeps_place() {
     assert_eq!(find_unserved(&with_contact, &limits, None, 10_000).entries, []);
 }
 
+#[test]
+fn visitor_is_asked_for_contact_details_while_offers_expire() {
+    let minute = Some(Millis::from_mins(1));
+    let offered = site_queues(&[build_summary(1, 1, "sales", 10, offered())]);
+    let ask = [(conversation(1), UnservedReason::WaitedTooLong, UnservedAction::OfferCallback)];
+    for limits in [
+        QueueLimits { ask_for_contact_after: minute, ..QueueLimits::default() },
+        QueueLimits { max_wait: minute, ..QueueLimits::default() },
+    ] {
+        let early = find_unserved(&offered, &limits, None, 69);
+        assert_eq!((early.entries.len(), early.next_check_at), (0, Some(at(70))));
+        assert_eq!(find_unserved(&offered, &limits, None, 70).entries, ask);
+    }
+}
+
 proptest! {
     #[test]
     fn waiting_count_never_exceeds_the_limit(

@@ -73,7 +73,7 @@ impl RecordBuilder {
                 OfferOutcome::Withdrawn => RecordedOfferOutcome::Withdrawn,
             }),
             EventBody::Assigned { agent } => self.apply_assignment(agent, at),
-            EventBody::Released { agent, reason } => self.apply_release(agent, *reason, at),
+            EventBody::Released { agent, reason, .. } => self.apply_release(agent, *reason, at),
             EventBody::TagsChanged { tags } => self.record.tags.clone_from(tags),
             EventBody::Closed { reason } => self.apply_close(*reason, at),
             EventBody::Rated { score, .. } => {

@@ -72,7 +72,7 @@ fn offer_ended_event(id: u128, outcome: OfferOutcome) -> EventBody {
 }
 
 fn released_event(id: u128, reason: ReleasedReason) -> EventBody {
-    EventBody::Released { agent: agent_participant(id), reason }
+    EventBody::Released { agent: agent_participant(id), reason, next_agent_name: None }
 }
 
 fn build_record(id: u128, events: Vec<(u64, Participant, EventBody)>) -> ConversationRecord {

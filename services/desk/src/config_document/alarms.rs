@@ -2,6 +2,7 @@
 //! that can never take effect.
 
 use super::document_check::DocumentChecker;
+use super::waiting_limits::default_ask_for_contact_after;
 use super::yaml_format::{YamlDuration, YamlQueue};
 use frontdesk_core::conversation::{AlarmAction, AlarmKind, LocalizedText};
 use frontdesk_core::ids::QueueId;
@@ -181,8 +182,9 @@ fn default_lost_visitor_alarm() -> AlarmRule {
     AlarmRule { kind: AlarmKind::VisitorLost, after: Some(DEFAULT_LOST_VISITOR_DELAY), actions }
 }
 
-/// Adds the default alarms and the default transfer time to a queue.
-pub(crate) fn with_alarm_and_transfer_defaults(queue: QueueConfig) -> QueueConfig {
+/// Adds the alarms and times that a queue has if its document names none.
+pub(crate) fn with_document_defaults(mut queue: QueueConfig) -> QueueConfig {
+    queue.limits.ask_for_contact_after = Some(default_ask_for_contact_after().0);
     let return_transfer_after = Some(default_return_transfer_after().0);
     QueueConfig { alarms: vec![default_lost_visitor_alarm()], return_transfer_after, ..queue }
 }

@@ -79,8 +79,7 @@ pub(super) fn check_document(
         document.proof_of_work_bits.as_ref(),
         MAX_PROOF_BITS,
     );
-    let (retention, consent) = (document.retention.as_ref(), document.consent.as_ref());
-    let privacy = privacy::check_and_convert_privacy(&mut checker, retention, consent);
+    let privacy = privacy::check_and_convert_privacy(&mut checker, &document);
     waiting_limits::check_queue_references_and_cycles(
         &mut checker,
         &document.queues.value,

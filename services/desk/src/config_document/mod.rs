@@ -20,7 +20,7 @@ mod yaml_format;
 
 pub use preview_config::{ConfigPreview, preview_config};
 
-pub(crate) use alarms::with_alarm_and_transfer_defaults;
+pub(crate) use alarms::with_document_defaults;
 
 use crate::accounts::NewAgent;
 use crate::audit_log;

@@ -1,8 +1,9 @@
-//! Retention times and the consent text in a site's document, and their checks.
+//! Retention times, the consent text, and the accepted page parameters and files in a site's
+//! document, and their checks.
 
 use super::change_lines;
 use super::document_check::DocumentChecker;
-use super::yaml_format::YamlDuration;
+use super::yaml_format::{SiteConfigDocument, YamlDuration};
 use frontdesk_core::conversation::{LocalizedText, MAX_CONSENT_VERSION_BYTES};
 use frontdesk_core::privacy::{ConsentText, PrivacySettings, RetentionPeriods};
 use frontdesk_core::time::Millis;
@@ -20,6 +21,9 @@ const MAX_CONSENT_LANGUAGES: usize = 64;
 const MAX_CONSENT_TEXT_BYTES: usize = 2_000;
 /// Limit for a link.
 const MAX_CONSENT_LINK_BYTES: usize = 500;
+/// Limits for the page parameters and for the file extensions, and for the bytes of each.
+const MAX_LISTED_NAMES: usize = 64;
+const MAX_LISTED_NAME_BYTES: usize = 64;
 
 /// How long data is kept.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,19 +72,51 @@ pub(super) struct YamlConsent {
     link: String,
 }
 
-/// Checks retention and consent.
 pub(super) fn check_and_convert_privacy(
     checker: &mut DocumentChecker,
-    yaml_retention: Option<&Spanned<YamlRetention>>,
-    consent: Option<&Spanned<YamlConsent>>,
+    document: &SiteConfigDocument,
 ) -> PrivacySettings {
+    let (yaml_retention, consent) = (document.retention.as_ref(), document.consent.as_ref());
     let retention = yaml_retention
         .map(|yaml_retention| check_and_convert_retention(checker, yaml_retention))
         .unwrap_or_default();
     let consent = consent.and_then(|yaml_consent| {
         check_and_convert_consent(checker, yaml_consent.referenced, &yaml_consent.value)
     });
-    PrivacySettings { retention, consent }
+    let page_parameters =
+        check_names(checker, "page_parameters", &document.page_parameters, "_-.[]");
+    let mut file_extensions =
+        check_names(checker, "file_extensions", &document.file_extensions, "");
+    for extension in &mut file_extensions {
+        extension.make_ascii_lowercase();
+    }
+    if let Some(empty) = document.file_extensions.as_ref().filter(|list| list.value.is_empty()) {
+        let reason = "file_extensions is empty; remove it to accept every kind of file";
+        checker.add_problem(empty.referenced, reason.into());
+    }
+    PrivacySettings { retention, consent, page_parameters, file_extensions }
+}
+
+/// A name consists of ASCII letters, digits and `punctuation`.
+fn check_names(
+    checker: &mut DocumentChecker,
+    setting: &str,
+    names: &Option<Spanned<Vec<String>>>,
+    punctuation: &str,
+) -> Vec<String> {
+    let Some(Spanned { value: names, referenced, .. }) = names else { return Vec::new() };
+    if names.len() > MAX_LISTED_NAMES {
+        checker.add_problem(*referenced, format!("{setting}: more than {MAX_LISTED_NAMES} names"));
+    }
+    let is_valid = |name: &str| {
+        (1..=MAX_LISTED_NAME_BYTES).contains(&name.len())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
+    };
+    if let Some(name) = names.iter().find(|name| !is_valid(name)) {
+        let rule = format!("1 to {MAX_LISTED_NAME_BYTES} characters of a-zA-Z0-9{punctuation}");
+        checker.add_problem(*referenced, format!("{setting}: {name:?} must have {rule}"));
+    }
+    names.clone()
 }
 
 fn check_and_convert_retention(
@@ -159,6 +195,14 @@ pub(super) fn describe_privacy_changes(
         old_consent.as_ref(),
         new_consent.as_ref(),
     ));
+    for (setting, before, now) in [
+        ("page_parameters", &before.page_parameters, &now.page_parameters),
+        ("file_extensions", &before.file_extensions, &now.file_extensions),
+    ] {
+        if before != now {
+            changes.push(format!("~ {setting}: {before:?} -> {now:?}"));
+        }
+    }
     changes
 }
 
@@ -232,6 +276,9 @@ consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 
             ("retention: { closed: 1d, attachments: 2d }", "attachments cannot be kept longer"),
             ("retention: { closed: soon }", "is not a duration"),
             ("retention: { audit: 1d }", "audit"),
+            ("file_extensions: [.pdf]", "must have 1 to 64 characters"),
+            ("file_extensions: []", "remove it to accept every kind"),
+            ("page_parameters: ['a=b']", "must have 1 to 64 characters"),
             ("consent: { version: '', text: { en: x } }", "the version must have 1 to 64 bytes"),
             ("consent: { version: '1', text: {} }", "the text must have 1 to 64 languages"),
             ("consent: { version: '1', text: { en: ' ' } }", "the text in en is empty"),

@@ -19,6 +19,10 @@ const MIN_WAIT_LIMIT: Millis = Millis::from_secs(30);
 /// Longest limit for the waiting time: a week.
 const MAX_WAIT_LIMIT: Millis = Millis::from_mins(7 * 24 * 60);
 
+pub(super) const fn default_ask_for_contact_after() -> YamlDuration {
+    YamlDuration(Millis::from_mins(3))
+}
+
 /// Checks the limits of a queue and converts them to their stored form.
 pub(super) fn check_and_convert_waiting_limits(
     checker: &mut DocumentChecker,
@@ -32,11 +36,12 @@ pub(super) fn check_and_convert_waiting_limits(
     {
         refuse(format!("max_waiting {max} is not within 1 to {MAX_WAITING_CONVERSATIONS}"));
     }
-    if let Some(max) = queue.max_wait
-        && !(MIN_WAIT_LIMIT..=MAX_WAIT_LIMIT).contains(&max.0)
-    {
-        let (least, most) = (YamlDuration(MIN_WAIT_LIMIT), YamlDuration(MAX_WAIT_LIMIT));
-        refuse(format!("max_wait {max} is not within {least} to {most}"));
+    let ask_after = Some(queue.ask_for_contact_after).filter(|after| after.0 != Millis::ZERO);
+    for (setting, wait) in [("max_wait", queue.max_wait), ("ask_for_contact_after", ask_after)] {
+        if let Some(wait) = wait.filter(|w| !(MIN_WAIT_LIMIT..=MAX_WAIT_LIMIT).contains(&w.0)) {
+            let (least, most) = (YamlDuration(MIN_WAIT_LIMIT), YamlDuration(MAX_WAIT_LIMIT));
+            refuse(format!("{setting} {wait} is not within {least} to {most}"));
+        }
     }
     let closed = ("when_closed", &queue.when_closed, "hours", queue.hours.is_some());
     let full = ("when_full", &queue.when_full, "max_waiting", queue.max_waiting.is_some());
@@ -58,6 +63,7 @@ pub(super) fn check_and_convert_waiting_limits(
     QueueLimits {
         max_waiting: queue.max_waiting,
         max_wait: queue.max_wait.map(|max| max.0),
+        ask_for_contact_after: ask_after.map(|after| after.0),
         when_closed: or_default(&queue.when_closed),
         when_full: or_default(&queue.when_full),
         when_max_wait_reached: or_default(&queue.when_max_wait_reached),

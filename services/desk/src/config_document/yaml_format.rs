@@ -6,6 +6,7 @@ use super::alarms::{self, YamlAlarm};
 use super::calendars::YamlCalendar;
 use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
+use super::waiting_limits;
 use frontdesk_core::ids::{CalendarId, QueueId};
 use frontdesk_core::language::Language;
 use frontdesk_core::matching::{AcceptanceMode, SelectionPolicy};
@@ -42,6 +43,10 @@ pub(super) struct SiteConfigDocument {
     pub(super) retention: Option<Spanned<YamlRetention>>,
     /// The text that visitors must accept before they start. None if absent.
     pub(super) consent: Option<Spanned<YamlConsent>>,
+    /// Query parameters that stay in the address of a visitor's page. None if absent.
+    pub(super) page_parameters: Option<Spanned<Vec<String>>>,
+    /// Kinds of files that may be uploaded, such as `pdf`. Every kind if absent.
+    pub(super) file_extensions: Option<Spanned<Vec<String>>>,
     /// All queues of the site.
     pub(super) queues: Spanned<Vec<Spanned<YamlQueue>>>,
     /// Accounts to create or change. Accounts not listed here stay unchanged.
@@ -107,6 +112,9 @@ pub(super) struct YamlQueue {
     /// What happens to conversations that have waited that long.
     #[serde(default)]
     pub(super) when_max_wait_reached: Option<UnservedPolicy>,
+    /// The wait after which a visitor is asked for contact details. 0 means never.
+    #[serde(default = "waiting_limits::default_ask_for_contact_after")]
+    pub(super) ask_for_contact_after: YamlDuration,
     /// Actions for states that last too long.
     #[serde(default)]
     pub(super) alarms: Vec<Spanned<YamlAlarm>>,
@@ -265,6 +273,7 @@ fn to_yaml_queue(stored: &QueueConfig) -> YamlQueue {
             limits.max_wait.is_some(),
             &limits.when_max_wait_reached,
         ),
+        ask_for_contact_after: YamlDuration(limits.ask_for_contact_after.unwrap_or(Millis::ZERO)),
         alarms: alarms::to_yaml_alarms(&stored.alarms),
         return_transfer_after: YamlDuration(stored.return_transfer_after.unwrap_or(Millis::ZERO)),
     }

@@ -104,7 +104,7 @@ pub(super) async fn open_connection(
     let (resumed_conversations, resume_errors) =
         resume_conversations(&client, hello.resume_cursors).await;
 
-    let consent = load_required_consent(&shared, client.principal()).await?;
+    let (consent, file_extensions) = load_site_rules(&shared, client.principal()).await?;
     let settings = &shared.settings;
     let welcome = Some(Box::new(v1::Welcome {
         session_id: connection.to_string(),
@@ -119,6 +119,8 @@ pub(super) async fn open_connection(
         resumed_conversations,
         agent_state: agent_view.as_ref().map(agent_view_to_agent_state),
         consent,
+        file_extensions,
+        max_file_bytes: u32::try_from(settings.attachment_max_bytes).unwrap_or(u32::MAX),
     }));
     tracing::debug!(%connection, client = hello.client_program, "client connection opened");
     Ok(Box::new(AuthenticatedConnection {
@@ -193,18 +195,18 @@ async fn check_connection_origin(
     check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRefused, error))
 }
 
-/// The text that a visitor must agree to before starting a conversation, if any.
-async fn load_required_consent(
+/// The text that a visitor must agree to before starting a conversation, and the accepted files.
+async fn load_site_rules(
     shared: &GatewayState,
     principal: &Principal,
-) -> Result<Option<v1::ConsentText>, HelloError> {
-    if principal.role != UserRole::Visitor {
-        return Ok(None);
-    }
+) -> Result<(Option<v1::ConsentText>, Vec<String>), HelloError> {
     let site =
         with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&principal.site));
-    let site = site.await.map_err(overloaded_hello_error)?;
-    Ok(site.and_then(|site| site.privacy.consent.as_ref().map(consent_text_to_proto)))
+    let Some(site) = site.await.map_err(overloaded_hello_error)? else {
+        return Ok((None, Vec::new()));
+    };
+    let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
+    Ok((consent.map(consent_text_to_proto), site.privacy.file_extensions.clone()))
 }
 
 /// The account of an agent's token. It may have been disabled since the token was issued.

@@ -1,10 +1,13 @@
 //! Detects the type of a file from its content. Never trusts the type that the client claims.
 
-/// Binary types that may be uploaded.
-const ALLOWED_MEDIA_TYPES: [&str; 6] =
+/// Browsers only save a file of this type. Every file that is not known to be harmless gets it.
+const DOWNLOAD_MEDIA_TYPE: &str = "application/octet-stream";
+
+/// Binary types that pages may show.
+const HARMLESS_MEDIA_TYPES: [&str; 6] =
     ["image/png", "image/jpeg", "image/gif", "image/webp", "application/pdf", "application/zip"];
 
-/// Text that browsers or shells might run. A file with any of these near its start is refused.
+/// Text that browsers or shells might run. A file with any of these near its start is no text.
 const ACTIVE_CONTENT_MARKERS: [&str; 8] =
     ["<script", "<html", "<!doctype", "<svg", "<?xml", "<iframe", "<body", "<?php"];
 
@@ -53,12 +56,13 @@ impl FileTypeDetector {
         }
     }
 
-    /// The media type of the complete file; `None` when the file is not allowed.
-    pub(super) fn allowed_media_type(&self) -> Option<&'static str> {
-        if let Some(kind) = infer::get(&self.head) {
-            return ALLOWED_MEDIA_TYPES.into_iter().find(|a| *a == kind.mime_type());
-        }
-        self.is_harmless_text().then_some("text/plain")
+    /// The media type of the complete file.
+    pub(super) fn media_type(&self) -> &'static str {
+        let harmless_type = match infer::get(&self.head) {
+            Some(kind) => HARMLESS_MEDIA_TYPES.into_iter().find(|known| *known == kind.mime_type()),
+            None => self.is_harmless_text().then_some("text/plain"),
+        };
+        harmless_type.unwrap_or(DOWNLOAD_MEDIA_TYPE)
     }
 
     fn is_harmless_text(&self) -> bool {
@@ -73,16 +77,16 @@ impl FileTypeDetector {
     }
 }
 
-/// Also checks that the answer does not depend on the size of the chunks.
+/// `None` for a mere download. Also checks that the answer does not depend on the size of the chunks.
 #[cfg(any(test, feature = "fuzzing"))]
 pub(super) fn detect_media_type(bytes: &[u8]) -> Option<&'static str> {
     let [at_once, bytewise] = [usize::MAX, 1].map(|chunk_bytes| {
         let mut detector = FileTypeDetector::default();
         bytes.chunks(chunk_bytes).for_each(|chunk| detector.examine_chunk(chunk));
-        detector.allowed_media_type()
+        detector.media_type()
     });
     assert_eq!(at_once, bytewise);
-    at_once
+    Some(at_once).filter(|media_type| *media_type != DOWNLOAD_MEDIA_TYPE)
 }
 
 #[cfg(test)]
@@ -120,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn markup_and_scripts_are_refused() {
+    fn markup_and_scripts_are_mere_downloads() {
         for text in [
             "<!DOCTYPE html><p>x",
             "  \n<HTML>",

@@ -45,8 +45,9 @@ impl EmbeddedWebApp {
     }
 }
 
+/// The target is relative, because a proxy may serve the gateway below a path.
 pub(super) async fn redirect_to_start_page(State(shared): State<Arc<GatewayState>>) -> Redirect {
-    Redirect::temporary(if shared.settings.demo.is_some() { "/demo/" } else { "/console/" })
+    Redirect::temporary(if shared.settings.demo.is_some() { "demo/" } else { "console/" })
 }
 
 pub(super) async fn serve_widget_file(Path(path): Path<String>, headers: HeaderMap) -> Response {

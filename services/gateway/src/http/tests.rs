@@ -251,7 +251,7 @@ async fn uploaded_file_is_served_as_a_download() {
 }
 
 #[tokio::test]
-async fn files_that_are_too_large_or_active_are_refused() {
+async fn files_that_are_too_large_or_empty_are_refused() {
     let fixture = GatewayFixture::start_with_settings(|s| s.attachment_max_bytes = 1_000).await;
     let (token, id) = start_conversation(&fixture).await;
     let path = format!("/v1/conversations/{id}/attachments");
@@ -261,8 +261,7 @@ async fn files_that_are_too_large_or_active_are_refused() {
     };
     assert_eq!(upload("x".repeat(1_000)).await, StatusCode::CREATED);
     assert_eq!(upload("x".repeat(1_001)).await, StatusCode::PAYLOAD_TOO_LARGE);
-    let html = "<html><script>alert(1)</script>".to_owned();
-    assert_eq!(upload(html).await, StatusCode::UNSUPPORTED_MEDIA_TYPE);
+    assert_eq!(upload(String::new()).await, StatusCode::BAD_REQUEST);
     let elsewhere = format!("/v1/conversations/{}/attachments", Uuid::now_v7());
     let answer = send_request(&fixture, Method::POST, &elsewhere, &headers, "x").await;
     assert_eq!(answer.status, StatusCode::NOT_FOUND);
@@ -313,14 +312,14 @@ async fn operator_routes_and_root_answer() {
     for path in ["/livez", "/readyz", "/openapi.json"] {
         assert_eq!(send_get(&fixture, path, &[]).await.status, StatusCode::OK, "{path}");
     }
-    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "/console/");
+    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "console/");
     assert_eq!(send_get(&fixture, "/demo/config.json", &[]).await.status, StatusCode::NOT_FOUND);
     assert_eq!(send_get(&fixture, "/nothing", &[]).await.status, StatusCode::NOT_FOUND);
     assert_eq!(send_get(&fixture, "/v1/ws", &[]).await.status, StatusCode::UPGRADE_REQUIRED);
 
     let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
     let fixture = GatewayFixture::start_with_settings(|s| s.demo = demo).await;
-    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "/demo/");
+    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "demo/");
     let config = send_get(&fixture, "/demo/config.json", &[]).await;
     assert_eq!(config.json()["siteKey"], SITE_KEY);
 }

@@ -8,6 +8,7 @@ use super::error::HttpError;
 use super::upload_body::{UploadBody, unfinished_upload_error};
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
+use axum::http::StatusCode;
 use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::Principal;
@@ -59,6 +60,7 @@ impl FileUpload {
         &self,
         body: &mut UploadBody,
     ) -> Result<AttachmentRecord, HttpError> {
+        self.check_file_extension().await?;
         body.admit_declared_size()?;
         let pending = self.add_pending_record().await?;
         let uploaded = match self.store_bytes(&pending, body).await {
@@ -74,6 +76,20 @@ impl FileUpload {
             return Err(error.into());
         }
         Ok(uploaded)
+    }
+
+    /// The name decides which program opens a download, so the site restricts names.
+    async fn check_file_extension(&self) -> Result<(), HttpError> {
+        let call = self.shared.deps.desk.find_site_config(&self.uploader.site);
+        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let Some(site) = site.filter(|site| !site.privacy.accepts_file_name(&self.file_name))
+        else {
+            return Ok(());
+        };
+        let accepted = site.privacy.file_extensions.join(", ");
+        let error =
+            ApiError::InvalidArgument(format!("the site accepts only these files: {accepted}"));
+        Err(HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error))
     }
 
     async fn add_pending_record(&self) -> Result<AttachmentRecord, ApiError> {
@@ -118,7 +134,7 @@ impl FileUpload {
         check_conversation_open(&self.shared, &self.uploader, self.conversation).await?;
         Ok(AttachmentRecord {
             file_name: self.file_name.clone(),
-            media_type: body.media_type()?.to_owned(),
+            media_type: body.media_type().to_owned(),
             size_bytes: u32::try_from(body.received_bytes()).unwrap_or(u32::MAX),
             created_at: self.shared.now(),
             state: AttachmentState::Uploaded,

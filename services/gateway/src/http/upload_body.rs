@@ -1,4 +1,4 @@
-//! Reads the body of an upload chunk by chunk, and checks its size, budget, progress and type.
+//! Reads the body of an upload chunk by chunk, and checks its size, budget and progress.
 
 use super::error::HttpError;
 use super::file_type::FileTypeDetector;
@@ -70,10 +70,13 @@ impl UploadBody {
         Ok(())
     }
 
-    /// Returns `None` only after a complete file of an allowed type.
+    /// Returns `None` only after a complete file that is not empty.
     pub(super) async fn read_chunk(&mut self) -> Result<Option<Bytes>, HttpError> {
         let Some(chunk) = self.receive_chunk().await? else {
-            return self.media_type().map(|_| None);
+            return match self.received_bytes {
+                0 => Err(ApiError::InvalidArgument("the file is empty".into()).into()),
+                _ => Ok(None),
+            };
         };
         self.admit_size(self.received_bytes)?;
         self.file_type.examine_chunk(&chunk);
@@ -107,11 +110,8 @@ impl UploadBody {
         {}
     }
 
-    pub(super) fn media_type(&self) -> Result<&'static str, HttpError> {
-        self.file_type.allowed_media_type().ok_or_else(|| {
-            let error = ApiError::InvalidArgument("this kind of file is not allowed".into());
-            HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error)
-        })
+    pub(super) fn media_type(&self) -> &'static str {
+        self.file_type.media_type()
     }
 
     pub(super) fn received_bytes(&self) -> usize {

@@ -67,6 +67,7 @@ async fn trickle_ends_and_slow_upload_finishes() {
     assert_eq!(visitor.upload(100, 1).await, StatusCode::REQUEST_TIMEOUT);
     assert_eq!(stored_files(&fixture), (vec![AttachmentState::Pending], 0));
     assert_eq!(visitor.upload(300, 1_000).await, StatusCode::CREATED);
+    assert_eq!(visitor.upload(90, 100_000).await, StatusCode::CREATED);
 }
 
 #[tokio::test(start_paused = true)]

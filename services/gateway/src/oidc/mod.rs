@@ -128,7 +128,7 @@ impl OidcClient {
         settings.validate()?;
         Ok(Self {
             client_secret: settings.load_client_secret()?,
-            redirect_uri: format!("{}{CALLBACK_PATH}", settings.public_origin),
+            redirect_uri: format!("{}{CALLBACK_PATH}", settings.public_url),
             http_client: ProviderHttpClient::new(settings.ca.as_deref())?,
             provider: OidcProvider::new(settings.issuer.clone()),
             cookie_sealer: CookieSealer::new(keys),
@@ -138,9 +138,14 @@ impl OidcClient {
         })
     }
 
+    pub(crate) fn public_origin(&self) -> String {
+        let endpoint = ProviderEndpoint::parse_endpoint(&self.settings.public_url);
+        endpoint.map(|endpoint| endpoint.origin()).unwrap_or_default()
+    }
+
     /// Whether browsers connect with TLS.
-    pub(crate) fn is_public_origin_https(&self) -> bool {
-        ProviderEndpoint::parse_endpoint(&self.settings.public_origin)
+    pub(crate) fn is_public_url_https(&self) -> bool {
+        ProviderEndpoint::parse_endpoint(&self.settings.public_url)
             .is_ok_and(|origin| origin.is_tls())
     }
 

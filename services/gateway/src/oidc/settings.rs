@@ -22,9 +22,10 @@ pub struct OidcSettings {
     /// A file with the client secret, used instead of `client_secret`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_secret_file: Option<PathBuf>,
-    /// The address of the gateways for browsers: `https://chat.example`. The provider must allow
+    /// The address of the gateways for browsers: `https://chat.example`, or
+    /// `https://shop.example/chat` behind a proxy that removes the path. The provider must allow
     /// its `/auth/oidc/callback` as a redirect URI.
-    pub public_origin: String,
+    pub public_url: String,
     /// The provider's name on the sign-in button.
     #[serde(default = "OidcSettings::default_label")]
     pub label: String,
@@ -117,10 +118,13 @@ impl OidcSettings {
     /// Validates the settings. The error is one line.
     pub(super) fn validate(&self) -> Result<(), String> {
         ProviderEndpoint::parse_endpoint(&self.issuer).map_err(|e| format!("issuer: {e}"))?;
-        let origin = ProviderEndpoint::parse_endpoint(&self.public_origin);
-        let origin = origin.map_err(|e| format!("public_origin: {e}"))?;
-        if origin.origin() != self.public_origin {
-            return Err(format!("public_origin: write {:?}, without a path", origin.origin()));
+        ProviderEndpoint::parse_endpoint(&self.public_url)
+            .map_err(|e| format!("public_url: {e}"))?;
+        let plain_url = self.public_url.split('?').next().unwrap_or_default().trim_end_matches('/');
+        if plain_url != self.public_url {
+            return Err(format!(
+                "public_url: write {plain_url:?}, without a query or a final slash"
+            ));
         }
         let problem = if self.client_id.is_empty() {
             "client_id is empty"

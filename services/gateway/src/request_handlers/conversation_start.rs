@@ -5,13 +5,15 @@ use super::conversation_opening::submit_opening_command;
 use crate::connection::ConnectedClient;
 use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::{Command, MAX_NAME_CHARS, StartRequest, is_valid_channel_name};
+use frontdesk_core::conversation::{Command, StartRequest};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq};
-use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::page_input::PageInputCorrector;
+use frontdesk_core::principal::Origin;
 use frontdesk_core::queue_routes::{self, VisitContext};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
+use frontdesk_telemetry::LogLimit;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -22,41 +24,22 @@ const MAX_ID_CLOCK_SKEW: Millis = Millis::from_mins(24 * 60);
 /// A validated request to start a conversation.
 pub(super) struct NewConversation {
     id: ConversationId,
-    /// `None` when the site's rules select the queue.
-    requested_queue: Option<QueueId>,
-    attributes: BTreeMap<Arc<str>, Arc<str>>,
-    page: Arc<str>,
-    language: Arc<str>,
-    channel: Option<Arc<str>>,
-    /// The version of the site's consent text that the visitor has accepted.
-    consent_version: Option<Arc<str>>,
-    /// The caller, with the chosen display name.
-    visitor: Principal,
+    /// The values of the web page, not yet corrected.
+    request: v1::StartConversation,
     first_message: Option<(ClientMsgId, Arc<str>)>,
 }
 
 impl NewConversation {
     pub(super) fn from_request(
         client: &ConnectedClient,
-        r: v1::StartConversation,
+        mut r: v1::StartConversation,
     ) -> Result<Self, ApiError> {
         let id = if r.conversation_id.is_empty() {
             ConversationId::from_uuid(Uuid::now_v7())
         } else {
             parse_client_chosen_id(&r.conversation_id, client.shared.now())?
         };
-        if r.visitor_name.chars().count() > MAX_NAME_CHARS {
-            return Err(ApiError::InvalidArgument("visitor_name is at most 80 characters".into()));
-        }
-        let mut visitor = client.principal().clone();
-        if !r.visitor_name.is_empty() {
-            visitor.name = r.visitor_name.into();
-        }
-        if !r.channel.is_empty() && !is_valid_channel_name(&r.channel) {
-            return Err(ApiError::InvalidArgument("channel is 1 to 32 of a-z, 0-9 and -".into()));
-        }
-        let requested_queue = if r.queue.is_empty() { None } else { Some(r.queue.parse()?) };
-        let first_message = match r.first_message {
+        let first_message = match r.first_message.take() {
             Some(m) if !m.attachment_ids.is_empty() => {
                 return Err(ApiError::InvalidArgument(
                     "a first message cannot have attachments; upload them to the open conversation"
@@ -66,17 +49,7 @@ impl NewConversation {
             Some(m) => Some((m.client_msg_id.parse()?, m.text.into())),
             None => None,
         };
-        Ok(Self {
-            id,
-            requested_queue,
-            attributes: r.attributes.into_iter().map(|(k, v)| (k.into(), v.into())).collect(),
-            page: r.page.into(),
-            language: r.language.into(),
-            channel: (!r.channel.is_empty()).then(|| r.channel.into()),
-            consent_version: (!r.consent_version.is_empty()).then(|| r.consent_version.into()),
-            visitor,
-            first_message,
-        })
+        Ok(Self { id, request: r, first_message })
     }
 }
 
@@ -105,44 +78,82 @@ pub(super) async fn start_and_follow_conversation(
     client: &Arc<ConnectedClient>,
     new_conversation: NewConversation,
 ) -> RequestAnswer {
-    let id = new_conversation.id;
-    let attributes = merge_signed_attributes(client, new_conversation.attributes);
-    let text = new_conversation.first_message.as_ref().map_or("", |(_, text)| text);
+    let NewConversation { id, request, first_message } = new_conversation;
     let call = client.shared.deps.desk.find_site_config(&client.principal().site);
     let site = with_deadline(CALL_DEADLINE, "desk", call)
         .await?
         .ok_or_else(|| ApiError::NotFound("site".into()))?;
-    let consent = check_accepted_consent(&site, new_conversation.consent_version)?;
+    let mut corrector = PageInputCorrector::default();
+    let start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
+    let mut visitor = client.principal().clone();
+    if !request.visitor_name.is_empty() {
+        visitor.name = corrector.correct_visitor_name(&request.visitor_name);
+    }
+    let (origin, command) = (Origin::Client(visitor), Command::Start(start));
+    submit_opening_command(client, CommandEnvelope { conversation: id, origin, command }).await?;
+    let warnings = corrector.into_warnings();
+    log_page_mistakes(&site, id, &warnings);
+    let attached =
+        following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?;
+    let state = client.visible_conversation_state(&attached.summary).await;
+    Ok(Some(Frame::Conversation(v1::ConversationState { warnings, ..state })))
+}
+
+fn build_start_request(
+    client: &ConnectedClient,
+    site: &SiteConfig,
+    request: &v1::StartConversation,
+    first_message: Option<(ClientMsgId, Arc<str>)>,
+    corrector: &mut PageInputCorrector,
+) -> Result<StartRequest, ApiError> {
+    let accepted_version = Some(request.consent_version.as_str()).filter(|v| !v.is_empty());
+    let consent_version = check_accepted_consent(site, accepted_version.map(Arc::from))?;
+    let requested_queue = corrector.correct_queue(site, &request.queue);
+    // Attributes that the token confirms come first, so the page cannot replace them.
+    let page_attributes: BTreeMap<_, _> = request.attributes.iter().collect();
+    let attributes =
+        corrector.correct_attributes(client.signed_attributes.iter().chain(page_attributes));
+    let page = corrector.correct_page(&request.page, &site.privacy.page_parameters);
+    let language = corrector.correct_language(&request.language);
+    let channel = corrector.correct_channel(&request.channel);
     let visit = VisitContext {
-        page: &new_conversation.page,
-        language: &new_conversation.language,
+        page: &page,
+        language: &language,
         attributes: &attributes,
-        text,
-        channel: new_conversation.channel.as_deref().unwrap_or_default(),
+        text: first_message.as_ref().map_or("", |(_, text)| text),
+        channel: channel.as_deref().unwrap_or_default(),
         now: client.shared.now(),
         calendars: &site.calendars,
     };
-    let (queue, extra_minutes) = select_queue(&site, new_conversation.requested_queue, &visit)?;
-    let command = Command::Start(StartRequest {
+    let (queue, extra_priority_minutes) =
+        requested_queue.map_or_else(|| route_to_queue(site, &visit), |queue| (queue, 0));
+    Ok(StartRequest {
         queue,
         attributes,
-        page: new_conversation.page,
-        language: new_conversation.language,
-        channel: new_conversation.channel,
-        consent_version: consent,
-        extra_priority_minutes: extra_minutes,
-        first_message: new_conversation.first_message,
+        page,
+        language,
+        channel,
+        consent_version,
+        extra_priority_minutes,
+        first_message,
         customer: None,
-    });
-    let envelope = CommandEnvelope {
-        conversation: id,
-        origin: Origin::Client(new_conversation.visitor),
-        command,
-    };
-    submit_opening_command(client, envelope).await?;
-    let attached =
-        following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?;
-    Ok(Some(Frame::Conversation(client.visible_conversation_state(&attached.summary).await)))
+    })
+}
+
+fn log_page_mistakes(site: &SiteConfig, conversation: ConversationId, warnings: &[String]) {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    if !warnings.is_empty()
+        && let Some(skipped_lines) = LOG_LIMIT.admit_line()
+    {
+        tracing::warn!(
+            event = "gateway.page_input_corrected",
+            site = %site.id,
+            %conversation,
+            mistakes = warnings.join("; "),
+            skipped_lines,
+            "a web page started a chat with unusable values, the chat goes on without them"
+        );
+    }
 }
 
 /// The accepted consent. It must match the text that the site requires.
@@ -162,34 +173,11 @@ fn check_accepted_consent(
     }
 }
 
-/// The queue that the client names, or else the one that the site's rules select. Also returns the
-/// minutes that a rule adds to the priority.
-fn select_queue(
-    site: &SiteConfig,
-    requested_queue: Option<QueueId>,
-    visit: &VisitContext<'_>,
-) -> Result<(QueueId, i32), ApiError> {
-    match requested_queue {
-        None => {
-            let Some(route) = queue_routes::choose_route(&site.routes, visit).route else {
-                return Ok((site.default_queue.clone(), 0));
-            };
-            // At most about 1,440.
-            let minutes = i32::try_from(route.priority_minutes).unwrap_or(i32::MAX);
-            Ok((route.queue.clone(), minutes))
-        }
-        Some(queue) if site.queues.iter().any(|q| q.id == queue) => Ok((queue, 0)),
-        Some(queue) => Err(ApiError::InvalidArgument(format!("the site has no queue {queue}"))),
-    }
-}
-
-/// Merges the visitor's attributes. Those confirmed by the token override those sent by the page.
-fn merge_signed_attributes(
-    client: &ConnectedClient,
-    mut attributes: BTreeMap<Arc<str>, Arc<str>>,
-) -> BTreeMap<Arc<str>, Arc<str>> {
-    for (key, value) in &client.signed_attributes {
-        attributes.insert(key.as_str().into(), value.as_str().into());
-    }
-    attributes
+/// The queue that the site's routes select, and the minutes that the route adds to the priority.
+fn route_to_queue(site: &SiteConfig, visit: &VisitContext<'_>) -> (QueueId, i32) {
+    let Some(route) = queue_routes::choose_route(&site.routes, visit).route else {
+        return (site.default_queue.clone(), 0);
+    };
+    // At most about 1,440.
+    (route.queue.clone(), i32::try_from(route.priority_minutes).unwrap_or(i32::MAX))
 }

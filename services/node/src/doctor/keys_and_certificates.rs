@@ -81,8 +81,8 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
 
 /// The host name under which browsers reach the gateways, if the settings reveal it.
 fn public_host(settings: &FrontdeskSettings) -> Option<String> {
-    let origin = &settings.gateway.oidc.as_ref()?.public_origin;
-    let host = origin.split_once("://")?.1;
+    let url = &settings.gateway.oidc.as_ref()?.public_url;
+    let host = url.split_once("://")?.1.split('/').next()?;
     let host = host
         .rsplit_once(':')
         .filter(|(_, port)| port.parse::<u16>().is_ok())
@@ -276,7 +276,7 @@ mod tests {
         let host = |origin: &str| {
             let mut settings = FrontdeskSettings::default();
             settings.gateway.oidc = toml::from_str(&format!(
-                "issuer = \"https://p\"\nclient_id = \"f\"\npublic_origin = \"{origin}\"\ngrants = []"
+                "issuer = \"https://p\"\nclient_id = \"f\"\npublic_url = \"{origin}\"\ngrants = []"
             ))
             .unwrap();
             public_host(&settings).unwrap()

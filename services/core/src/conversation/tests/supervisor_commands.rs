@@ -32,8 +32,11 @@ fn takeover_releases_and_assigns_in_one_step() {
     let step =
         conversation.apply_command(&Origin::System, &take_over_command(), at_secs(120)).unwrap();
     let bodies: Vec<EventBody> = step.events.iter().map(|event| event.body.clone()).collect();
-    let released =
-        EventBody::Released { agent: agent_participant(ANN), reason: ReleasedReason::TakenOver };
+    let released = EventBody::Released {
+        agent: agent_participant(ANN),
+        reason: ReleasedReason::TakenOver,
+        next_agent_name: None,
+    };
     assert_eq!(bodies, [released, EventBody::Assigned { agent: sue_participant() }]);
     assert!(
         step.events.iter().all(|event| event.by == sue_participant()),
@@ -105,8 +108,11 @@ fn forced_release_keeps_place_and_excludes_agent() {
         "another agent has the conversation"
     );
     let put_back = Command::ForceRelease { agent: None };
-    let released =
-        EventBody::Released { agent: agent_participant(ANN), reason: ReleasedReason::Forced };
+    let released = EventBody::Released {
+        agent: agent_participant(ANN),
+        reason: ReleasedReason::Forced,
+        next_agent_name: None,
+    };
     let queued = EventBody::Queued { queue: queue_id("sales"), reason: QueuedReason::Released };
     assert_eq!(
         events_of_command(&mut conversation, &supervisor_origin(), &put_back, 120),

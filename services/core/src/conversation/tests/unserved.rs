@@ -107,6 +107,16 @@ fn assigned_or_offered_conversation_is_not_turned_away() {
 }
 
 #[test]
+fn visitor_is_asked_for_contact_details_during_an_offer() {
+    let (mut offered, _) = new_conversation();
+    events_of_system_command(&mut offered, &offer_command(1, ANN, at_secs(130)), 105);
+    let ask = unserved_command(UnservedReason::WaitedTooLong, UnservedAction::OfferCallback);
+    let events = events_of_system_command(&mut offered, &ask, 106);
+    assert!(matches!(events[..], [EventBody::ContactRequested { .. }]), "{events:?}");
+    assert!(matches!(offered.phase(), ConversationPhase::Offered(_)));
+}
+
+#[test]
 fn invalid_or_unneeded_contact_details_are_refused() {
     let refused = |conversation: &mut Conversation, command: &Command| {
         conversation
@@ -134,7 +144,7 @@ fn invalid_or_unneeded_contact_details_are_refused() {
         let (email, text) = (Arc::from(""), Arc::from(""));
         Command::ProvideContact(ContactDetails { email, phone: Arc::from(phone), text })
     };
-    for bad in ["+", "call me", &"1".repeat(33)] {
+    for bad in ["030\n123", &"1".repeat(201)] {
         assert!(
             matches!(
                 refused(&mut conversation, &phone_contact_command(bad)),
@@ -143,9 +153,11 @@ fn invalid_or_unneeded_contact_details_are_refused() {
             "{bad:?}"
         );
     }
-    conversation
-        .apply_command(&visitor_origin(), &phone_contact_command("+49 (30) 123-45"), at_secs(131))
-        .unwrap();
+    for phone in ["+49 30 123 ext. 4", "after 5 pm", "٠١٥٢ ١٢٣٤٥"] {
+        conversation
+            .apply_command(&visitor_origin(), &phone_contact_command(phone), at_secs(131))
+            .unwrap();
+    }
     assert!(
         conversation
             .apply_command(&agent_origin(ANN), &contact_command("a@b.example"), at_secs(132))

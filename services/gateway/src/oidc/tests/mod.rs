@@ -365,10 +365,10 @@ fn invalid_settings_are_reported_in_one_line() {
     for (overrides, expected) in [
         (json!({ "issuer": "http://login.example" }), "issuer: http:// is allowed only"),
         (
-            json!({ "public_origin": "https://a.example/x" }),
-            "public_origin: write \"https://a.example\"",
+            json!({ "public_url": "https://a.example/x/" }),
+            "public_url: write \"https://a.example/x\"",
         ),
-        (json!({ "public_origin": "http://a.example" }), "public_origin: http:// is allowed only"),
+        (json!({ "public_url": "http://a.example" }), "public_url: http:// is allowed only"),
         (json!({ "scopes": ["email"] }), "`openid` is missing"),
         (json!({ "grants": [] }), "grants: at least one"),
         (json!({ "grants": [{ "site": "a", "claim": "groups" }] }), "a claim needs values"),
