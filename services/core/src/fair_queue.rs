@@ -94,9 +94,9 @@ impl<K: Ord + Clone, T> FairQueue<K, T> {
         std::iter::from_fn(|| self.pop_next_if(|_, _| true)).collect()
     }
 
-    /// A lane that has a matching item. Reads the whole queue.
-    pub fn find_lane(&self, matches: impl Fn(&T) -> bool) -> Option<&K> {
-        let mut lanes = self.lanes.iter();
+    /// A lane other than `except` that has a matching item. Reads all these lanes.
+    pub fn find_other_lane(&self, except: &K, matches: impl Fn(&T) -> bool) -> Option<&K> {
+        let mut lanes = self.lanes.iter().filter(|(key, _)| *key != except);
         lanes.find(|(_, lane)| lane.items.iter().any(|(item, _)| matches(item))).map(|(key, _)| key)
     }
 
@@ -155,7 +155,7 @@ mod tests {
         }
         assert_eq!(queue.pop_next_if(|_, _| false), None);
         assert_eq!(queue.pop_next_if(|lane, _| *lane != 0), Some('b'));
-        assert_eq!(queue.find_lane(|item| *item == 'c'), Some(&2));
+        assert_eq!(queue.find_other_lane(&0, |item| *item == 'c'), Some(&2));
         assert_eq!(queue.take_all(), ['a', 'c', 'd']);
     }
 

@@ -37,14 +37,16 @@ struct MailboxState<M> {
 
 impl<M: MailboxRequest> MailboxState<M> {
     /// The waiting requests for a conversation are all in one lane, which keeps their order. They
-    /// are in the lane without a site only as long as no client's request is among them.
+    /// are in the lane without a site only as long as no client's request is among them. A client
+    /// of another site may name the conversation, so the lane is not always that of the request.
     fn push_request(&mut self, request: M) -> Result<(), M> {
         let id = request.conversation_id();
         let is_for_conversation = |waiting: &M| waiting.conversation_id() == id;
         let mut lane = request.site().cloned();
-        match lane {
-            Some(_) => self.requests.move_to_lane(&None, &lane, is_for_conversation),
-            None => lane = self.requests.find_lane(is_for_conversation).cloned().flatten(),
+        match self.requests.find_other_lane(&lane, is_for_conversation).cloned() {
+            Some(None) => self.requests.move_to_lane(&None, &lane, is_for_conversation),
+            Some(other_site) => lane = other_site,
+            None => {}
         }
         self.requests.try_push(lane, request, 1)
     }
@@ -237,14 +239,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn requests_with_and_without_a_site_keep_their_order(
-            steps in prop::collection::vec((0..6_u128, any::<bool>(), 0..4_u8), 0..100),
+        fn requests_of_any_site_and_without_a_site_keep_their_order(
+            steps in prop::collection::vec((0..6_u128, prop::option::of(0..3_u8), 0..4_u8), 0..100),
         ) {
             let mailboxes = ShardMailboxes::default();
             let mailbox = mailboxes.open_mailbox(shard_id(0), 100);
             let (mut received, count) = (Vec::new(), steps.len());
-            for (number, (conversation, names_site, action)) in steps.into_iter().enumerate() {
-                let site = names_site.then(|| format!("site{}", conversation % 3).parse().unwrap());
+            for (number, (conversation, site, action)) in steps.into_iter().enumerate() {
+                let site = site.map(|site| format!("site{site}").parse().unwrap());
                 let request = NumberedRequest { number, conversation, site };
                 mailboxes.post_request(shard_id(0), request).unwrap();
                 if action == 0 {
