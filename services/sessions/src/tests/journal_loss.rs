@@ -2,7 +2,7 @@
 
 use crate::SessionsSettings;
 use crate::testing::{SessionsFixture, test_agent, test_visitor};
-use frontdesk_core::conversation::Command;
+use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, OfferId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
@@ -64,4 +64,17 @@ async fn refused_offer_reveals_a_lost_assignment() {
     sleep(Duration::from_secs(2)).await;
     fixture.submit_command(id, Origin::System, offer).await.unwrap();
     assert_eq!(fixture.bus.published_journal_losses(), [2]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn repeated_erasure_stores_its_lost_events_again() {
+    let (fixture, id) = lose_events(6).await;
+    let erase = Command::Erase { reason: ErasedReason::Retention };
+    fixture.submit_command(id, Origin::System, erase.clone()).await.unwrap();
+    fixture.journal.lock_state().records.get_mut(&id).unwrap().truncate(6);
+    for _ in 0..2 {
+        fixture.submit_command(id, Origin::System, erase.clone()).await.unwrap();
+        sleep(Duration::from_secs(2)).await;
+    }
+    assert!(fixture.replay_from_journal(id).unwrap().is_erased());
 }
