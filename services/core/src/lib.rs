@@ -8,6 +8,7 @@ pub mod conversation;
 pub mod delivery_key;
 pub mod failure_throttle;
 pub mod fair_queue;
+pub mod fair_slots;
 pub mod ids;
 pub mod language;
 pub mod limits;

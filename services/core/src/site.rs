@@ -148,6 +148,8 @@ pub enum AttachmentState {
     Pending,
     /// The file is complete, and no message names it.
     Uploaded,
+    /// A message that names the file was submitted, and may have been stored.
+    Sending,
     /// A message names the file.
     Sent,
     /// The file was not sent in time and is being deleted.
@@ -157,6 +159,6 @@ pub enum AttachmentState {
 impl AttachmentState {
     /// Whether the file may be downloaded and sent.
     pub fn is_available(self) -> bool {
-        matches!(self, Self::Uploaded | Self::Sent)
+        matches!(self, Self::Uploaded | Self::Sending | Self::Sent)
     }
 }

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
     use crate::fake_sessions::TestClock;
     use crate::tests::{demo_site_id, start_desk};
-    use AttachmentState::{Discarded, Pending, Sent, Uploaded};
+    use AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
     use bytes::Bytes;
     use frontdesk_core::ids::{AttachmentId, ConversationId};
     use frontdesk_store::attachments::LocalAttachments;
@@ -159,11 +159,11 @@ mod tests {
     async fn sweep_removes_files_that_were_not_sent_within_an_hour() {
         let folder = tempfile::tempdir().unwrap();
         let sweep = start_sweep(folder.path()).await;
-        for state in [Pending, Uploaded, Sent, Discarded] {
+        for state in [Pending, Uploaded, Sending, Sent, Discarded] {
             let old = add_file(&sweep, state, HOUR_MS - 1).await;
             let recent = add_file(&sweep, state, HOUR_MS).await;
             sweep.sweep_all_sites().await.unwrap();
-            assert_eq!(has_file(&sweep, &old).await, state == Sent, "{state:?}");
+            assert_eq!(has_file(&sweep, &old).await, matches!(state, Sending | Sent), "{state:?}");
             assert!(has_file(&sweep, &recent).await, "{state:?}");
         }
     }

@@ -393,7 +393,7 @@ impl AdminService for GrpcAdminService {
             principal,
             credentials,
             id,
-            Seq::new(cursor.seq),
+            (&cursor).into(),
             events,
         )
         .await

@@ -6,6 +6,7 @@ use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::metrics::TransportKind;
 use crate::outbox::Outbox;
+use crate::reader_cursor::ReaderCursor;
 use crate::registry::{HistoryReadStep, ReaderConnection};
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::Principal;
@@ -33,7 +34,7 @@ pub(crate) async fn start_conversation_follower(
     principal: Principal,
     credentials: ConnectionCredentials,
     id: ConversationId,
-    cursor: Seq,
+    cursor: ReaderCursor,
     events: EventPushSender,
 ) -> Result<(), ApiError> {
     if shared.is_draining() {
@@ -197,7 +198,7 @@ mod tests {
         let credentials = ConnectionCredentials::new(&supervisor, 0, test_token_key().kid.into());
         let (events, stream) = mpsc::channel(capacity);
         let shared = &fixture.gateway.shared;
-        start_conversation_follower(shared, supervisor, credentials, id, Seq::ZERO, events)
+        start_conversation_follower(shared, supervisor, credentials, id, Seq::ZERO.into(), events)
             .await
             .unwrap();
         stream

@@ -2,6 +2,7 @@
 //! follows them.
 
 use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_deadline};
+use crate::reader_cursor::ReaderCursor;
 use crate::registry::ReaderConnection;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
@@ -20,8 +21,10 @@ pub(crate) async fn follow_conversation(
     shared: &Arc<GatewayState>,
     reader: &Arc<ReaderConnection>,
     id: ConversationId,
-    cursor: Seq,
+    cursor: impl Into<ReaderCursor>,
 ) -> Result<GatewayAttachReply, ApiError> {
+    let reader_cursor: ReaderCursor = cursor.into();
+    let cursor = reader_cursor.seq;
     let was_following = shared.registry.is_following(id, reader);
     // Join before attaching, so that events published during the owner's answer are noticed.
     let attach_lock = shared.registry.add_follower(id, reader, cursor).map_err(|_| {
@@ -34,8 +37,13 @@ pub(crate) async fn follow_conversation(
         cursor,
     };
     let attaching = async {
-        let _permit = acquire_attach_lock(&attach_lock).await?;
-        shared.deps.sessions.attach_gateway(request).await
+        let permit = acquire_attach_lock(&attach_lock).await?;
+        let attached = shared.deps.sessions.attach_gateway(request).await?;
+        drop(permit);
+        if reader_cursor.names_lost_event(shared, &reader.principal, &attached.summary).await? {
+            return Err(end_subscription_ahead_of_journal(shared, reader, id));
+        }
+        Ok(attached)
     };
     match with_deadline(CALL_DEADLINE, "sessions", attaching).await {
         Ok(attached) => {

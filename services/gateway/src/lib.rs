@@ -47,6 +47,7 @@ mod outbox;
 mod page_origins;
 mod peer_address;
 mod proof_of_work;
+mod reader_cursor;
 mod recorded_arrivals;
 mod registry;
 mod request_handlers;

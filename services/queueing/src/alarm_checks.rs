@@ -18,13 +18,13 @@ impl SiteGroup {
         let (now, timestamp) = (Instant::now(), self.now());
         let is_due = |site: &SiteState| site.next_alarm_check.is_some_and(|at| at <= now);
         for (id, site) in self.sites.iter_mut().filter(|(_, site)| is_due(site)) {
-            let free_capacity = self.due_actions.free_capacity();
+            let free_capacity = self.due_actions.free_capacity(id);
             // Alarms without free capacity are checked again when a running one finishes.
             site.next_alarm_check = None;
             for (conversation, due_actions) in site.take_due_actions(timestamp, free_capacity) {
                 self.due_actions.start_due_actions(id, conversation, due_actions);
             }
-            if self.due_actions.free_capacity() > 0 {
+            if self.due_actions.free_capacity(id) > 0 {
                 site.schedule_next_alarm_check(timestamp);
             }
         }

@@ -4,6 +4,7 @@
 use crate::calls::call_with_deadline;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ConversationSummary};
+use frontdesk_core::fair_slots::FairSlots;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::queue::DueAction;
@@ -12,7 +13,7 @@ use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::sync::Arc;
 
-/// Conversations handled at the same time. The others wait.
+/// Conversations handled at the same time, without the reserve for quiet sites.
 const MAX_CONVERSATIONS_IN_PROGRESS: usize = 128;
 
 pub(crate) struct DueActionResult {
@@ -31,17 +32,18 @@ pub(crate) enum ConversationOwnerAnswer {
 
 pub(crate) struct DueActionRunner {
     sessions: Arc<dyn Sessions>,
+    slots: FairSlots,
     running_actions: FuturesUnordered<BoxFuture<'static, DueActionResult>>,
 }
 
 impl DueActionRunner {
     pub(crate) fn new(sessions: Arc<dyn Sessions>) -> Self {
-        Self { sessions, running_actions: FuturesUnordered::new() }
+        Self { sessions, slots: FairSlots::default(), running_actions: FuturesUnordered::new() }
     }
 
-    /// How many more conversations can be handled now.
-    pub(crate) fn free_capacity(&self) -> usize {
-        MAX_CONVERSATIONS_IN_PROGRESS.saturating_sub(self.running_actions.len())
+    /// How many more conversations of the site can be handled now.
+    pub(crate) fn free_capacity(&self, site: &SiteId) -> usize {
+        self.slots.free_slots(site, MAX_CONVERSATIONS_IN_PROGRESS)
     }
 
     /// Carries out the due actions of a conversation, in order.
@@ -51,6 +53,7 @@ impl DueActionRunner {
         conversation: ConversationId,
         due_actions: Vec<DueAction>,
     ) {
+        self.slots.take_slot(site);
         let (sessions, site) = (self.sessions.clone(), site.clone());
         self.running_actions.push(Box::pin(async move {
             let mut owner_answer = ConversationOwnerAnswer::CheckAgain;
@@ -75,7 +78,7 @@ impl DueActionRunner {
 
     /// Waits for the next result; `None` if nothing is in progress. Cancel-safe.
     pub(crate) async fn next_result(&mut self) -> Option<DueActionResult> {
-        self.running_actions.next().await
+        self.running_actions.next().await.inspect(|result| self.slots.release_slot(&result.site))
     }
 }
 

@@ -4,6 +4,7 @@
 use crate::calls::call_with_deadline;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, UnservedAction, UnservedReason};
+use frontdesk_core::fair_slots::FairSlots;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
@@ -13,7 +14,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::collections::HashSet;
 use std::sync::Arc;
 
-/// Commands in progress at the same time. The others wait.
+/// Commands in progress at the same time, without the reserve for quiet sites.
 const MAX_COMMANDS_IN_PROGRESS: usize = 128;
 
 /// A conversation that its queue does not serve.
@@ -30,6 +31,7 @@ type FinishedUnservedCommand = (SiteId, ConversationId);
 
 pub(crate) struct UnservedCommandSender {
     sessions: Arc<dyn Sessions>,
+    slots: FairSlots,
     conversations_in_progress: HashSet<ConversationId>,
     commands_in_progress: FuturesUnordered<BoxFuture<'static, FinishedUnservedCommand>>,
 }
@@ -38,6 +40,7 @@ impl UnservedCommandSender {
     pub(crate) fn new(sessions: Arc<dyn Sessions>) -> Self {
         Self {
             sessions,
+            slots: FairSlots::default(),
             conversations_in_progress: HashSet::new(),
             commands_in_progress: FuturesUnordered::new(),
         }
@@ -52,12 +55,13 @@ impl UnservedCommandSender {
         unserved: UnservedConversation,
     ) -> bool {
         let UnservedConversation { conversation, reason, action, opens_at } = unserved;
-        if self.conversations_in_progress.len() >= MAX_COMMANDS_IN_PROGRESS {
+        if self.slots.free_slots(site, MAX_COMMANDS_IN_PROGRESS) == 0 {
             return false;
         }
         if !self.conversations_in_progress.insert(conversation) {
             return true;
         }
+        self.slots.take_slot(site);
         let command = Command::HandleUnserved {
             queue: queue.clone(),
             reason,
@@ -90,6 +94,7 @@ impl UnservedCommandSender {
     pub(crate) async fn next_finished_command(&mut self) -> Option<SiteId> {
         let (site, conversation) = self.commands_in_progress.next().await?;
         self.conversations_in_progress.remove(&conversation);
+        self.slots.release_slot(&site);
         Some(site)
     }
 }

@@ -12,12 +12,13 @@ use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_core::queue::WaitingConversation;
 use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
-    AcquireError, ApiError, Clock, ConversationObserver, Desk, Presence, QueueChange,
+    AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, QueueChange,
     QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, Sessions, ShardHost,
-    ShardOwnership,
+    ShardOwnership, fair_channel,
 };
 use frontdesk_telemetry::tasks;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use tokio::sync::{broadcast, mpsc, oneshot};
@@ -69,18 +70,21 @@ pub fn start_queueing(
     let stop_token = CancellationToken::new();
     let (queue_changes, _) = broadcast::channel(QUEUE_CHANGE_BUFFER);
     let mut running_tasks = JoinSet::new();
-    let mut mailboxes = Vec::new();
+    let (mut mailboxes, mut site_mailboxes) = (Vec::new(), Vec::new());
     for _ in 0..settings.group_count() {
         let (sender, mailbox) = mpsc::channel(MAILBOX_CAPACITY);
+        let (site_sender, site_mailbox) = fair_channel(MAILBOX_CAPACITY);
         let group = SiteGroup::new(queue_changes.clone(), &deps);
         tasks::spawn_in_set(
             &mut running_tasks,
             "queueing.site_group",
-            group.run_until_stopped(mailbox, stop_token.clone()),
+            group.run_until_stopped(mailbox, site_mailbox, stop_token.clone()),
         );
         mailboxes.push(sender);
+        site_mailboxes.push(site_sender);
     }
-    let groups = SiteGroupMailboxes { mailboxes: mailboxes.into() };
+    let groups =
+        SiteGroupMailboxes { mailboxes: mailboxes.into(), site_mailboxes: site_mailboxes.into() };
     let site_configs = Arc::new(SiteConfigCache::new(deps.desk.clone()));
     let owned_shards = deps.owned_shards.clone();
     let (reconcile_sender, reconcile_requests) = mpsc::channel(1);
@@ -105,7 +109,10 @@ pub fn start_queueing(
 /// The mailboxes of the groups. A site always belongs to the same group.
 #[derive(Clone)]
 pub(crate) struct SiteGroupMailboxes {
+    /// For the reconciler and for changes of ownership.
     mailboxes: Arc<[mpsc::Sender<SiteGroupMessage>]>,
+    /// For notifications and requests of other roles. The sites take turns.
+    site_mailboxes: Arc<[FairSender<SiteGroupMessage>]>,
 }
 
 impl SiteGroupMailboxes {
@@ -120,17 +127,18 @@ impl SiteGroupMailboxes {
         (hasher.finish() % self.mailboxes.len() as u64) as usize
     }
 
-    pub(crate) fn mailbox_of_site(&self, site: &SiteId) -> &mpsc::Sender<SiteGroupMessage> {
-        &self.mailboxes[self.group_index(site)]
+    fn mailbox_of_site(&self, site: &SiteId) -> &FairSender<SiteGroupMessage> {
+        &self.site_mailboxes[self.group_index(site)]
     }
 }
 
 async fn ask_group<T>(
-    group: &mpsc::Sender<SiteGroupMessage>,
+    group: &FairSender<SiteGroupMessage>,
+    site: Option<&SiteId>,
     build_message: impl FnOnce(oneshot::Sender<Result<T, QueueingError>>) -> SiteGroupMessage,
 ) -> Result<T, ApiError> {
     let (reply, answer) = oneshot::channel();
-    group.try_send(build_message(reply)).map_err(count_and_convert_send_error)?;
+    group.try_send(site.cloned(), build_message(reply)).map_err(count_and_convert_send_error)?;
     Ok(answer.await.map_err(|_| QueueingError::Stopping)??)
 }
 
@@ -154,11 +162,10 @@ pub struct SiteGroupStatus {
 impl QueueingService {
     /// The state of all groups in this process.
     pub fn group_statuses(&self) -> Vec<SiteGroupStatus> {
-        let mailboxes = self.groups.all_mailboxes().iter().enumerate();
-        let status_of = |(group, mailbox): (usize, &mpsc::Sender<SiteGroupMessage>)| {
-            let mailbox_limit = mailbox.max_capacity();
-            let mailbox_depth = mailbox_limit - mailbox.capacity();
-            SiteGroupStatus { group, mailbox_depth, mailbox_limit }
+        let mailboxes = self.groups.site_mailboxes.iter().enumerate();
+        let status_of = |(group, mailbox): (usize, &FairSender<SiteGroupMessage>)| {
+            let mailbox_depth = mailbox.waiting_message_count();
+            SiteGroupStatus { group, mailbox_depth, mailbox_limit: MAILBOX_CAPACITY }
         };
         mailboxes.map(status_of).collect()
     }
@@ -206,8 +213,7 @@ impl ConversationObserver for QueueingService {
         &self,
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
-        let mut updates_by_group: Vec<Vec<_>> =
-            self.groups.all_mailboxes().iter().map(|_| Vec::new()).collect();
+        let mut updates_by_site = BTreeMap::<SiteId, Vec<_>>::new();
         for summary in changed {
             if !self.owned_shards.owns_shard(ShardId::of_site(&summary.site)) {
                 return Err(ApiError::OwnedByOtherNode);
@@ -218,16 +224,16 @@ impl ConversationObserver for QueueingService {
                 Err(ApiError::NotFound(_)) => continue,
                 Err(e) => return Err(e),
             };
-            updates_by_group[self.groups.group_index(&summary.site)].push((summary, config));
+            updates_by_site.entry(summary.site.clone()).or_default().push((summary, config));
         }
-        for (group, updates) in self.groups.all_mailboxes().iter().zip(updates_by_group) {
-            if !updates.is_empty() {
-                group
-                    .try_send(SiteGroupMessage::UpdateConversations(updates))
-                    .map_err(count_and_convert_send_error)?;
-            }
+        // The refusal of one site's updates must not drop those of the others.
+        let mut result = Ok(());
+        for (site, updates) in updates_by_site {
+            let message = SiteGroupMessage::UpdateConversations(updates);
+            let sent = self.groups.mailbox_of_site(&site).try_send(Some(site), message);
+            result = result.and(sent.map_err(count_and_convert_send_error));
         }
-        Ok(())
+        Ok(result?)
     }
 }
 
@@ -241,13 +247,13 @@ impl Queueing for QueueingService {
         self.check_site_ownership(&queue.site)?;
         let build_message =
             |reply| SiteGroupMessage::ListWaitingConversations(queue.clone(), limit, reply);
-        ask_group(self.groups.mailbox_of_site(&queue.site), build_message).await
+        ask_group(self.groups.mailbox_of_site(&queue.site), Some(&queue.site), build_message).await
     }
 
     async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
         let mut all = Vec::new();
-        for group in self.groups.all_mailboxes() {
-            all.extend(ask_group(group, SiteGroupMessage::ListActiveQueues).await?);
+        for group in &*self.groups.site_mailboxes {
+            all.extend(ask_group(group, None, SiteGroupMessage::ListActiveQueues).await?);
         }
         Ok(all)
     }
@@ -255,7 +261,7 @@ impl Queueing for QueueingService {
     async fn list_site_queues(&self, site: &SiteId) -> Result<Vec<QueueView>, ApiError> {
         self.check_site_ownership(site)?;
         let config = self.site_configs.get_or_fetch_config(site).await?;
-        ask_group(self.groups.mailbox_of_site(site), |reply| {
+        ask_group(self.groups.mailbox_of_site(site), Some(site), |reply| {
             SiteGroupMessage::ListSiteQueues(config, reply)
         })
         .await
@@ -269,7 +275,7 @@ impl Queueing for QueueingService {
         self.check_site_ownership(site)?;
         let build_message =
             |reply| SiteGroupMessage::FindQueuePosition(site.clone(), conversation, reply);
-        ask_group(self.groups.mailbox_of_site(site), build_message).await
+        ask_group(self.groups.mailbox_of_site(site), Some(site), build_message).await
     }
 }
 

@@ -16,7 +16,8 @@ use frontdesk_core::queue::{OfferState, SiteQueues, WaitingConversation};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    Clock, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership, SiteConfig,
+    Clock, FairReceiver, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership,
+    SiteConfig,
 };
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -25,7 +26,7 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-/// Messages that may wait for a group. A batch of conversation updates counts as one message. At
+/// Messages of one site that may wait for a group. A batch of conversation updates counts as one message. At
 /// about 10 µs each, a full mailbox is 10 ms of work.
 pub(crate) const MAILBOX_CAPACITY: usize = 1_024;
 /// Shortest time between two position updates for a waiting visitor.
@@ -99,6 +100,7 @@ impl SiteGroup {
     pub(crate) async fn run_until_stopped(
         mut self,
         mut mailbox: mpsc::Receiver<SiteGroupMessage>,
+        mut site_mailbox: FairReceiver<SiteGroupMessage>,
         stop: CancellationToken,
     ) {
         loop {
@@ -113,6 +115,13 @@ impl SiteGroup {
                     Some(message) => self.handle_group_message(message),
                     None => return,
                 },
+                Some(message) = site_mailbox.recv() => {
+                    // A request must not overtake the listing after which its shard became ready.
+                    while let Ok(earlier) = mailbox.try_recv() {
+                        self.handle_group_message(earlier);
+                    }
+                    self.handle_group_message(message);
+                }
                 () = sleep_until(next_position_update.unwrap_or_else(Instant::now)),
                     if next_position_update.is_some() => self.send_due_position_updates(),
                 () = sleep_until(next_unserved_check.unwrap_or_else(Instant::now)),

@@ -7,6 +7,7 @@ use crate::metrics;
 use crate::reconcile::ReconcileData;
 use crate::routed_conversations::HeldCapacity;
 use crate::saga::{OfferPlan, SagaReport, SagaRunner};
+use frontdesk_core::fair_slots::FairSlots;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::{ApiError, QueueKey};
@@ -16,7 +17,8 @@ use std::future::Future;
 use tokio::sync::oneshot;
 use tokio::task::{Id, JoinSet};
 
-/// Maximum number of conversations with a running operation. Each is a task of about 4 KiB.
+/// Maximum number of conversations with a running operation, without the reserve for quiet sites.
+/// Each is a task of about 4 KiB.
 const MAX_RUNNING_OPERATIONS: usize = 1_024;
 /// No new offers start beyond this number. The rest is reserved for operations that end chats and
 /// release capacity.
@@ -44,8 +46,9 @@ pub(crate) enum RoutingTaskResult {
     ReconcileDataRead(Result<ReconcileData, ApiError>),
 }
 
-#[derive(Default)]
 struct RunningOperation {
+    /// The site whose slot it takes.
+    site: SiteId,
     /// The capacity that the running operation is about to reserve, and the queue it counts for.
     offered_capacity: Option<(HeldCapacity, QueueId)>,
     queued_operations: VecDeque<ConversationOperation>,
@@ -55,6 +58,7 @@ struct RunningOperation {
 pub(crate) struct OperationRunner {
     saga: SagaRunner,
     running_operations: HashMap<ConversationId, RunningOperation>,
+    slots: FairSlots,
     tasks: JoinSet<RoutingTaskResult>,
     /// What each task returns if it panics, so that its work is repeated.
     results_after_panic: HashMap<Id, RoutingTaskResult>,
@@ -65,6 +69,7 @@ impl OperationRunner {
         Self {
             saga,
             running_operations: HashMap::new(),
+            slots: FairSlots::default(),
             tasks: JoinSet::new(),
             results_after_panic: HashMap::new(),
         }
@@ -74,9 +79,9 @@ impl OperationRunner {
         self.running_operations.contains_key(&conversation)
     }
 
-    /// How many offers can start now.
-    pub(crate) fn max_new_offers(&self) -> usize {
-        MAX_RUNNING_FOR_NEW_OFFERS.saturating_sub(self.running_operations.len())
+    /// How many offers of the site can start now.
+    pub(crate) fn max_new_offers(&self, site: &SiteId) -> usize {
+        self.slots.free_slots(site, MAX_RUNNING_FOR_NEW_OFFERS)
     }
 
     /// The capacity that running operations are about to reserve.
@@ -103,12 +108,16 @@ impl OperationRunner {
         } else {
             MAX_RUNNING_OPERATIONS
         };
-        if self.running_operations.len() >= limit {
+        let site = operation.site().clone();
+        if self.slots.free_slots(&site, limit) == 0 {
             metrics::count_refused_request();
             operation.reply_with_error(RoutingError::Overloaded);
             return Err(RoutingError::Overloaded);
         }
-        self.running_operations.insert(conversation, RunningOperation::default());
+        self.slots.take_slot(&site);
+        let running =
+            RunningOperation { site, offered_capacity: None, queued_operations: VecDeque::new() };
+        self.running_operations.insert(conversation, running);
         self.spawn_operation(conversation, operation);
         Ok(())
     }
@@ -142,6 +151,7 @@ impl OperationRunner {
                 false
             }
             None => {
+                self.slots.release_slot(&running.site);
                 self.running_operations.remove(&conversation);
                 metrics::set_running_operations(self.running_operations.len());
                 true
@@ -210,6 +220,15 @@ impl RunningOperation {
 }
 
 impl ConversationOperation {
+    fn site(&self) -> &SiteId {
+        match self {
+            Self::Offer(OfferPlan { site, .. }) | Self::Repair { site, .. } => site,
+            Self::Accept { principal, .. }
+            | Self::Decline { principal, .. }
+            | Self::TakeOver { principal, .. } => &principal.site,
+        }
+    }
+
     fn reply_with_error(self, error: RoutingError) {
         if let Self::Accept { reply, .. }
         | Self::Decline { reply, .. }

@@ -12,10 +12,11 @@ use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
-    AcquireError, ApiError, Clock, ConversationObserver, Desk, Presence, Queueing, Routing,
-    RoutingExplanation, Sessions, ShardHost, ShardOwnership,
+    AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, Queueing,
+    Routing, RoutingExplanation, Sessions, ShardHost, ShardOwnership, fair_channel,
 };
 use frontdesk_telemetry::tasks;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
@@ -63,7 +64,9 @@ impl Drop for RunningRouting {
 }
 
 pub struct RoutingService {
-    mailbox: mpsc::Sender<RouterMessage>,
+    mailbox: FairSender<RouterMessage>,
+    /// Apart from the mailbox, because these messages must never be refused.
+    shard_changes: mpsc::Sender<RouterMessage>,
     owned_shards: ShardOwnership,
 }
 
@@ -72,17 +75,23 @@ pub fn start_routing(
     settings: &RoutingSettings,
 ) -> (Arc<RoutingService>, RunningRouting) {
     let stop_token = CancellationToken::new();
-    let (mailbox, messages) = mpsc::channel(MAILBOX_CAPACITY);
+    let (mailbox, messages) = fair_channel(MAILBOX_CAPACITY);
+    let (shard_changes, changed_shards) = mpsc::channel(MAILBOX_CAPACITY);
     let owned_shards = deps.owned_shards.clone();
     let router = Router::new(deps, settings);
-    let task =
-        tasks::spawn("routing.router", router.run_until_stopped(messages, stop_token.clone()));
-    (Arc::new(RoutingService { mailbox, owned_shards }), RunningRouting { stop_token, task })
+    let task = tasks::spawn(
+        "routing.router",
+        router.run_until_stopped(messages, changed_shards, stop_token.clone()),
+    );
+    (
+        Arc::new(RoutingService { mailbox, shard_changes, owned_shards }),
+        RunningRouting { stop_token, task },
+    )
 }
 
 impl RoutingService {
-    fn send_to_router(&self, message: RouterMessage) -> Result<(), RoutingError> {
-        self.mailbox.try_send(message).map_err(|e| match e {
+    fn send_to_router(&self, site: &SiteId, message: RouterMessage) -> Result<(), RoutingError> {
+        self.mailbox.try_send(Some(site.clone()), message).map_err(|e| match e {
             mpsc::error::TrySendError::Full(_) => {
                 metrics::count_refused_request();
                 RoutingError::Overloaded
@@ -101,10 +110,10 @@ impl RoutingService {
             return Err(ApiError::OwnedByOtherNode);
         }
         let (reply, answer) = oneshot::channel();
-        self.send_to_router(RouterMessage::StartOperation(
-            conversation,
-            Box::new(build_operation(reply)),
-        ))?;
+        self.send_to_router(
+            &principal.site,
+            RouterMessage::StartOperation(conversation, Box::new(build_operation(reply))),
+        )?;
         answer.await.map_err(|_| RoutingError::Stopping)?
     }
 
@@ -118,7 +127,7 @@ impl RoutingService {
             return Err(ApiError::OwnedByOtherNode);
         }
         let (reply, answer) = oneshot::channel();
-        self.send_to_router(build_message(reply))?;
+        self.send_to_router(site, build_message(reply))?;
         Ok(answer.await.map_err(|_| RoutingError::Stopping)?)
     }
 }
@@ -130,14 +139,14 @@ impl ShardHost for RoutingService {
         // conversation check every step.
         self.owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
         self.owned_shards.mark_shards_ready(shards.iter().map(|(shard, _)| *shard));
-        let sent = self.mailbox.send(RouterMessage::ShardsAcquired).await;
+        let sent = self.shard_changes.send(RouterMessage::ShardsAcquired).await;
         sent.map_err(|_| AcquireError::Unavailable(RoutingError::Stopping.to_string()))
     }
 
     async fn release_shards(&self, shards: &[ShardId]) {
         self.owned_shards.remove_shards(shards);
         // Fails only when the role stops.
-        let _ = self.mailbox.send(RouterMessage::ShardsReleased).await;
+        let _ = self.shard_changes.send(RouterMessage::ShardsReleased).await;
     }
 }
 
@@ -150,7 +159,17 @@ impl ConversationObserver for RoutingService {
         if changed.iter().any(|s| !self.owned_shards.owns_shard(ShardId::of_site(&s.site))) {
             return Err(ApiError::OwnedByOtherNode);
         }
-        Ok(self.send_to_router(RouterMessage::UpdateConversations(changed))?)
+        let mut changed_by_site = BTreeMap::<SiteId, Vec<_>>::new();
+        for summary in changed {
+            changed_by_site.entry(summary.site.clone()).or_default().push(summary);
+        }
+        // The refusal of one site's updates must not drop those of the others.
+        let mut result = Ok(());
+        for (site, changed) in changed_by_site {
+            let sent = self.send_to_router(&site, RouterMessage::UpdateConversations(changed));
+            result = result.and(sent);
+        }
+        Ok(result?)
     }
 }
 
@@ -206,11 +225,10 @@ impl Routing for RoutingService {
         if !self.owned_shards.is_shard_ready(ShardId::of_site(site)) {
             return Err(ApiError::OwnedByOtherNode);
         }
-        Ok(self.send_to_router(RouterMessage::PushFrameToAgent {
-            site: site.clone(),
-            agent,
-            frame,
-        })?)
+        Ok(self.send_to_router(
+            site,
+            RouterMessage::PushFrameToAgent { site: site.clone(), agent, frame },
+        )?)
     }
 
     async fn list_guest_conversations(

@@ -72,13 +72,15 @@ impl SiteMatcher {
     }
 
     /// Returns the sites that need a round now. Changes during the preparation of a round are left
-    /// for the next one. If too many operations are in progress, all sites wait until some end.
+    /// for the next one. A site without room for more operations waits until some end.
     pub(crate) fn take_dirty_sites(&mut self, operations: &OperationRunner) -> Vec<SiteId> {
-        if operations.max_new_offers() < MIN_OFFERS_PER_ROUND {
-            return vec![];
-        }
-        let ready: Vec<SiteId> =
-            self.dirty_sites.difference(&self.sites_in_preparation).cloned().collect();
+        let has_room = |site: &&SiteId| operations.max_new_offers(site) >= MIN_OFFERS_PER_ROUND;
+        let ready: Vec<SiteId> = self
+            .dirty_sites
+            .difference(&self.sites_in_preparation)
+            .filter(has_room)
+            .cloned()
+            .collect();
         for site in &ready {
             self.dirty_sites.remove(site);
             self.sites_in_preparation.insert(site.clone());
@@ -159,7 +161,7 @@ impl SiteMatcher {
         }
         let started_at = Instant::now();
         let candidates = build_agent_candidates(site, agent_views, conversations, operations);
-        let max_offers = MAX_OFFERS_PER_ROUND.min(operations.max_new_offers());
+        let max_offers = MAX_OFFERS_PER_ROUND.min(operations.max_new_offers(site));
         let outcome = matching::run_limited_matching_round(&requests, &candidates, now, max_offers);
         metrics::record_matching_round(
             requests.len(),

@@ -14,6 +14,7 @@ mod commands;
 pub mod convert;
 mod deadline;
 mod direct_deliveries;
+mod fair_channel;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod local_roles;
@@ -32,6 +33,7 @@ pub use cluster::{
 pub use commands::{CommandDispatcherTask, RemoteSessions};
 pub use deadline::with_deadline;
 pub use direct_deliveries::DirectDeliverySender;
+pub use fair_channel::{FairReceiver, FairSender, fair_channel};
 pub use frontdesk_proto::ApiError;
 pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};

@@ -4,15 +4,14 @@
 
 use crate::metrics::SessionsMetrics;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::ConversationObserver;
+use frontdesk_rpc::{ConversationObserver, FairReceiver, FairSender, fair_channel};
 use frontdesk_telemetry::tasks;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tracing::warn;
 
-/// The maximum number of waiting changes: 8 MiB at about 1 KiB each.
+/// The maximum number of waiting changes of one site: 8 MiB at about 1 KiB each.
 const MAX_QUEUED_CHANGES: usize = 8_192;
 /// The maximum number of changes per notification.
 const MAX_CHANGES_PER_NOTIFICATION: usize = 256;
@@ -21,7 +20,7 @@ const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone)]
 pub(crate) struct ChangeNotifier {
-    changes: mpsc::Sender<Arc<ConversationSummary>>,
+    changes: FairSender<Arc<ConversationSummary>>,
 }
 
 impl ChangeNotifier {
@@ -29,7 +28,7 @@ impl ChangeNotifier {
     pub(crate) fn start_notifier(
         observers: Vec<Arc<dyn ConversationObserver>>,
     ) -> (Self, JoinHandle<()>) {
-        let (changes, queued_changes) = mpsc::channel(MAX_QUEUED_CHANGES);
+        let (changes, queued_changes) = fair_channel(MAX_QUEUED_CHANGES);
         (
             Self { changes },
             tasks::spawn("sessions.notifier", notify_observers(queued_changes, observers)),
@@ -45,18 +44,20 @@ impl ChangeNotifier {
             true => summary,
             false => Arc::new(Arc::unwrap_or_clone(summary).without_attributes()),
         };
-        if self.changes.try_send(summary).is_err() {
+        if self.changes.try_send(Some(summary.site.clone()), summary).is_err() {
             metrics.dropped_notifications.increment(1);
         }
     }
 }
 
 async fn notify_observers(
-    mut queued_changes: mpsc::Receiver<Arc<ConversationSummary>>,
+    mut queued_changes: FairReceiver<Arc<ConversationSummary>>,
     observers: Vec<Arc<dyn ConversationObserver>>,
 ) {
     let mut batch = Vec::with_capacity(MAX_CHANGES_PER_NOTIFICATION);
-    while queued_changes.recv_many(&mut batch, MAX_CHANGES_PER_NOTIFICATION).await > 0 {
+    while let Some(first) = queued_changes.recv().await {
+        let waiting = std::iter::from_fn(|| queued_changes.try_recv());
+        batch.extend(std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION));
         for observer in &observers {
             let result = tokio::time::timeout(
                 NOTIFICATION_TIMEOUT,

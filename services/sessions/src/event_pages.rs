@@ -7,9 +7,11 @@ use crate::service::{
 };
 use crate::shard::reader_audience;
 use crate::shard_requests::ShardRequest;
-use frontdesk_core::ids::Seq;
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
+use frontdesk_rpc::{
+    ApiError, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+};
 use frontdesk_store::journal::{Record, RecordPageQuery};
 
 impl SessionsService {
@@ -31,13 +33,13 @@ impl SessionsService {
             max_bytes: MAX_PAGE_BYTES,
             backwards: query.backwards,
         };
-        let mut page = with_journal_timeout(self.journal.read_record_page(read.clone())).await?;
+        let mut page = with_journal_timeout(self.journal.read_record_page(read)).await?;
         if !query.backwards && !page.has_more {
             let last_read = page.records.last().map_or(query.exclusive_start, |record| record.seq);
             if last_read < durable_head {
                 self.post_request(ShardRequest::CheckJournal(query.conversation));
             } else if page.records.is_empty() && last_read > durable_head {
-                self.check_cursor_exists(read).await?;
+                self.check_cursor_exists(query.conversation, audience, last_read).await?;
             }
         }
         if summary.erased {
@@ -47,13 +49,41 @@ impl SessionsService {
         Ok(EventPage { events, has_more: page.has_more })
     }
 
+    /// Attaches a gateway, also if the reader's cursor is in the journal but not yet in memory.
+    pub(crate) async fn attach_with_checked_cursor(
+        &self,
+        request: GatewayAttachRequest,
+    ) -> Result<GatewayAttachReply, ApiError> {
+        let attach = |request| self.ask_shard(|answer| ShardRequest::Attach(request, answer));
+        match attach(request.clone()).await {
+            // The shard checks the cursor only after the reader's access.
+            Err(ApiError::InvalidArgument(_)) => {
+                let audience = reader_audience(Some(&request.principal));
+                self.check_cursor_exists(request.conversation, audience, request.cursor).await?;
+                attach(GatewayAttachRequest { cursor: Seq::ZERO, ..request }).await
+            }
+            result => result,
+        }
+    }
+
     /// Asks the journal, because a reader may have received an event before this owner knew that it
     /// was stored.
-    async fn check_cursor_exists(&self, read: RecordPageQuery) -> Result<(), ApiError> {
-        let last =
-            RecordPageQuery { exclusive_start: Seq::ZERO, limit: 1, backwards: true, ..read };
+    async fn check_cursor_exists(
+        &self,
+        conversation: ConversationId,
+        audience: Audience,
+        cursor: Seq,
+    ) -> Result<(), ApiError> {
+        let last = RecordPageQuery {
+            conversation,
+            audience,
+            exclusive_start: Seq::ZERO,
+            limit: 1,
+            max_bytes: MAX_PAGE_BYTES,
+            backwards: true,
+        };
         let page = with_journal_timeout(self.journal.read_record_page(last)).await?;
-        if page.records.last().is_some_and(|last| last.seq >= read.exclusive_start) {
+        if page.records.last().is_some_and(|last| last.seq >= cursor) {
             return Ok(());
         }
         Err(ApiError::InvalidArgument("the cursor is beyond the last event".into()))

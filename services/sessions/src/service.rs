@@ -95,6 +95,7 @@ impl SessionsService {
                 bus: deps.bus,
                 clock: deps.clock,
                 notifier,
+                load_turns: Arc::default(),
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
             };
@@ -353,7 +354,7 @@ impl ConversationOwner for SessionsService {
         &self,
         request: GatewayAttachRequest,
     ) -> Result<GatewayAttachReply, ApiError> {
-        self.ask_shard(|answer| ShardRequest::Attach(request, answer)).await
+        self.attach_with_checked_cursor(request).await
     }
 
     async fn detach_gateway(&self, gateway: &NodeId, conversation: ConversationId) {

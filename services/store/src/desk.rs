@@ -53,7 +53,7 @@ pub enum AttachmentListQuery {
     InConversation(ConversationId),
     /// Files that were uploaded before this time, oldest first, up to the given number.
     UploadedBefore(Timestamp, u32),
-    /// Like `UploadedBefore`, without the files that were sent.
+    /// Like `UploadedBefore`, without the files that were sent or are being sent.
     UnsentBefore(Timestamp, u32),
 }
 

@@ -60,6 +60,7 @@ pub(crate) fn attachment_state_name(state: AttachmentState) -> &'static str {
     match state {
         AttachmentState::Pending => "pending",
         AttachmentState::Uploaded => "uploaded",
+        AttachmentState::Sending => "sending",
         AttachmentState::Sent => "sent",
         AttachmentState::Discarded => "discarded",
     }
@@ -69,6 +70,7 @@ pub(crate) fn attachment_state_from_name(name: &str) -> AttachmentState {
     match name {
         "pending" => AttachmentState::Pending,
         "uploaded" => AttachmentState::Uploaded,
+        "sending" => AttachmentState::Sending,
         "discarded" => AttachmentState::Discarded,
         _ => AttachmentState::Sent,
     }

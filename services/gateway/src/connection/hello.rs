@@ -19,7 +19,7 @@ use crate::token_lifetimes::TokenTimes;
 use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{ConversationPhase, MAX_TEXT_BYTES};
-use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
+use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
@@ -361,6 +361,6 @@ async fn resume_conversation(
     let id: ConversationId = cursor.conversation_id.parse()?;
     let (shared, reader) = (&client.shared, &client.reader);
     audit::record_access_once_unless_own(client, AuditAction::WATCH, id).await?;
-    let attached = following::follow_conversation(shared, reader, id, Seq::new(cursor.seq)).await?;
+    let attached = following::follow_conversation(shared, reader, id, cursor).await?;
     Ok(client.visible_conversation_state(&attached.summary).await)
 }

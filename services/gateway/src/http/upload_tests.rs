@@ -165,3 +165,32 @@ async fn message_marks_only_complete_files_as_sent() {
     let (states, _) = stored_files(&fixture);
     assert!(states.contains(&AttachmentState::Sent) && states.contains(&AttachmentState::Pending));
 }
+
+#[tokio::test(start_paused = true)]
+async fn refused_message_leaves_only_unsent_files_to_the_sweep() {
+    let fixture = GatewayFixture::start().await;
+    let visitor = UploadingVisitor::start_chat(&fixture);
+    visitor.upload(1, 1).await;
+    tokio::time::resume();
+    let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
+    let (mut client, _) = TestClient::connect_and_sign_in(&fixture, true, token, vec![]).await;
+    let file = fixture.desk.attachments.lock().unwrap().keys().next().unwrap().to_string();
+    let too_long = "x".repeat(frontdesk_core::conversation::MAX_TEXT_BYTES + 1);
+    for (client_msg_id, text, second_file, expected) in [
+        ("a", too_long.as_str(), None, AttachmentState::Uploaded),
+        ("", "", None, AttachmentState::Uploaded),
+        ("b", "", Some(Uuid::now_v7().to_string()), AttachmentState::Uploaded),
+        ("c", "", None, AttachmentState::Sent),
+        ("d", too_long.as_str(), None, AttachmentState::Sent),
+    ] {
+        let message = v1::SendMessage {
+            conversation_id: visitor.conversation.to_string(),
+            client_msg_id: client_msg_id.into(),
+            text: text.into(),
+            attachment_ids: [file.clone()].into_iter().chain(second_file).collect(),
+            ..Default::default()
+        };
+        client.send_and_wait(client_frame::Request::Send(message)).await;
+        assert_eq!(stored_files(&fixture).0, [expected], "message {client_msg_id:?}");
+    }
+}

@@ -1,5 +1,6 @@
 //! Requests that both visitors and agents may send.
 
+use super::message_files::MessageFiles;
 use super::{
     RequestAnswer, RequestExecution, StartedRequest, finished_with_frame, guests,
     submit_and_answer_done, supervisor,
@@ -9,18 +10,19 @@ use crate::connection::ConnectedClient;
 use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::history_budget::read_page_within_budget;
+use crate::reader_cursor::ReaderCursor;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     Attachment, Command, CommandOutcome, ConversationPhase, MAX_ATTACHMENTS,
 };
-use frontdesk_core::ids::{AttachmentId, ClientMsgId, ConversationId, Seq, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
-    ApiError, AttachmentRecord, AttachmentState, CommandEnvelope, CommandReplyFuture,
-    ConversationFilter, EventPage, EventPageEntry, EventPageQuery,
+    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPage, EventPageEntry,
+    EventPageQuery,
 };
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use prost::Message as _;
@@ -44,7 +46,8 @@ pub(super) fn send_message_with_files(
     let client = client.clone();
     // Files are looked up first, and later requests of the client must not overtake the message.
     Ok(RequestExecution::Ordered(Box::pin(async move {
-        let attachments = mark_attachments_as_sent(&client, id, &r.attachment_ids).await;
+        let mut files = MessageFiles::default();
+        let attachments = files.mark_as_sending(&client, id, &r.attachment_ids).await;
         let message = attachments.and_then(|attachments| {
             let after_msg_id =
                 (!r.previous_client_msg_id.is_empty()).then_some(&*r.previous_client_msg_id);
@@ -60,8 +63,20 @@ pub(super) fn send_message_with_files(
             )
         });
         match message {
-            Ok(message) => StartedRequest::AnswerPending(Box::pin(message.wait_for_answer())),
-            Err(error) => StartedRequest::with_answer(Err(error)),
+            Ok(message) => StartedRequest::AnswerPending(Box::pin(async move {
+                let answer = message.wait_for_answer().await;
+                match &answer {
+                    Ok(_) => files.mark_as_sent(&client).await,
+                    // The message may have been stored.
+                    Err(error) if error.is_retryable() => {}
+                    Err(_) => files.mark_as_unsent(&client).await,
+                }
+                answer
+            })),
+            Err(error) => {
+                files.mark_as_unsent(&client).await;
+                StartedRequest::with_answer(Err(error))
+            }
         }
     })))
 }
@@ -182,37 +197,6 @@ impl PendingMessage {
     }
 }
 
-/// Returns the files of a message, which must have been uploaded to the same conversation. They are
-/// marked before the message is stored, so that the sweep never removes a file that it names.
-async fn mark_attachments_as_sent(
-    client: &ConnectedClient,
-    id: ConversationId,
-    attachment_ids: &[String],
-) -> Result<Vec<Attachment>, ApiError> {
-    let mut attachments = Vec::with_capacity(attachment_ids.len());
-    for attachment_id in attachment_ids {
-        let attachment_id: AttachmentId = attachment_id.parse()?;
-        let desk = &client.shared.deps.desk;
-        let call = desk.find_attachment_record(&client.principal().site, attachment_id);
-        let record = with_deadline(CALL_DEADLINE, "desk", call)
-            .await?
-            .filter(|r| r.conversation == id && r.state.is_available())
-            .ok_or_else(|| ApiError::NotFound(format!("attachment {attachment_id}")))?;
-        if record.state == AttachmentState::Uploaded {
-            let sent = AttachmentRecord { state: AttachmentState::Sent, ..record.clone() };
-            let call = desk.advance_attachment_record(sent, record.state);
-            with_deadline(CALL_DEADLINE, "desk", call).await?;
-        }
-        attachments.push(Attachment {
-            id: record.id,
-            name: record.file_name.into(),
-            media_type: record.media_type.into(),
-            size: record.size_bytes,
-        });
-    }
-    Ok(attachments)
-}
-
 pub(super) fn send_typing_hint(
     client: &Arc<ConnectedClient>,
     r: &v1::Typing,
@@ -255,7 +239,7 @@ pub(super) fn subscribe_to_conversation(
     Ok(RequestExecution::Ordered(Box::pin(async move {
         let recorded = audit::record_access_once_unless_own(&client, AuditAction::WATCH, id).await;
         StartedRequest::with_answer(match recorded {
-            Ok(()) => follow_and_return_state(&client, id, Seq::new(cursor.seq)).await,
+            Ok(()) => follow_and_return_state(&client, id, (&cursor).into()).await,
             Err(error) => Err(error),
         })
     })))
@@ -265,7 +249,7 @@ pub(super) fn subscribe_to_conversation(
 pub(super) async fn follow_and_return_state(
     client: &Arc<ConnectedClient>,
     id: ConversationId,
-    cursor: Seq,
+    cursor: ReaderCursor,
 ) -> RequestAnswer {
     let attached =
         following::follow_conversation(&client.shared, &client.reader, id, cursor).await?;
@@ -282,7 +266,7 @@ pub(super) async fn ensure_following_and_return_state(
         let summary = client.load_conversation_summary(id).await?;
         return Ok(Some(Frame::Conversation(client.visible_conversation_state(&summary).await)));
     }
-    follow_and_return_state(client, id, Seq::ZERO).await
+    follow_and_return_state(client, id, Seq::ZERO.into()).await
 }
 
 pub(super) fn unsubscribe_from_conversation(

@@ -10,6 +10,7 @@ pub(crate) mod common;
 mod conversation_opening;
 mod conversation_start;
 mod guests;
+mod message_files;
 mod request_names;
 mod request_tracing;
 mod supervisor;

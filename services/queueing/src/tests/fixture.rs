@@ -114,7 +114,7 @@ impl QueueingFixture {
         self.state.lock().unwrap()
     }
 
-    fn queueing_deps(self: &Arc<Self>) -> QueueingDeps {
+    pub(super) fn queueing_deps(self: &Arc<Self>) -> QueueingDeps {
         QueueingDeps {
             sessions: self.clone(),
             presence: self.clone(),
@@ -140,7 +140,8 @@ impl QueueingFixture {
         let group = SiteGroup::new(broadcast::channel(16).0, &deps);
         let (mailbox, messages) = mpsc::channel(16);
         let stop = CancellationToken::new();
-        tasks::spawn("queueing.site_group", group.run_until_stopped(messages, stop));
+        let no_requests = frontdesk_rpc::fair_channel(1).1;
+        tasks::spawn("queueing.site_group", group.run_until_stopped(messages, no_requests, stop));
         mailbox
     }
 

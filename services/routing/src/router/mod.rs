@@ -19,7 +19,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{PresenceChange, RoutingExplanation};
+use frontdesk_rpc::{FairReceiver, PresenceChange, RoutingExplanation};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
@@ -27,7 +27,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// Messages that may wait for the router. Each takes some microseconds.
+/// Messages of one site that may wait for the router. Each takes some microseconds.
 pub(crate) const MAILBOX_CAPACITY: usize = 1_024;
 /// Pause before repeating work that failed because another role was unavailable.
 const RETRY_PAUSE: Millis = Millis::from_secs(1);
@@ -102,7 +102,8 @@ impl Router {
 
     pub(crate) async fn run_until_stopped(
         mut self,
-        mut mailbox: mpsc::Receiver<RouterMessage>,
+        mut mailbox: FairReceiver<RouterMessage>,
+        mut shard_changes: mpsc::Receiver<RouterMessage>,
         stop: CancellationToken,
     ) {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
@@ -116,6 +117,7 @@ impl Router {
                     Some(message) => self.handle_router_message(message),
                     None => break,
                 },
+                Some(message) = shard_changes.recv() => self.handle_router_message(message),
                 change = agent_changes.recv() => if !self.handle_agent_change(change) { break },
                 change = queue_changes.recv() => if !self.handle_queue_change(change) { break },
                 Some(result) = self.operations.next_result() => self.handle_task_result(result),
@@ -123,12 +125,12 @@ impl Router {
             }
             self.start_matching_rounds();
         }
-        self.wait_for_operations(mailbox).await;
+        drop((mailbox, shard_changes));
+        self.wait_for_operations().await;
     }
 
     /// Waits for running operations. Queued ones are dropped, which refuses them.
-    async fn wait_for_operations(mut self, mailbox: mpsc::Receiver<RouterMessage>) {
-        drop(mailbox);
+    async fn wait_for_operations(mut self) {
         let all_finished = async { while self.operations.next_result().await.is_some() {} };
         if timeout(STOP_TIMEOUT, all_finished).await.is_err() {
             tracing::warn!(

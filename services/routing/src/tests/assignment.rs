@@ -74,7 +74,7 @@ async fn offers_beyond_operation_limit_follow_later() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn site_is_matched_after_too_many_operations_have_ended() {
+async fn only_the_site_with_too_many_operations_waits_for_their_end() {
     let fixture = RoutingFixture::new();
     let mut operations = OperationRunner::new(SagaRunner::new(fixture.routing_deps()));
     let mut matcher = SiteMatcher::default();
@@ -83,7 +83,9 @@ async fn site_is_matched_after_too_many_operations_have_ended() {
         operations.start_or_queue_operation(conversation_id(n), repair).unwrap();
     }
     matcher.mark_site_dirty(&site_id());
-    assert_eq!(matcher.take_dirty_sites(&operations), []);
+    let quiet_site: frontdesk_core::ids::SiteId = "quiet".parse().unwrap();
+    matcher.mark_site_dirty(&quiet_site);
+    assert_eq!(matcher.take_dirty_sites(&operations), [quiet_site]);
     while let Some(result) = operations.next_result().await {
         let RoutingTaskResult::OperationFinished(conversation, _) = result else {
             panic!("a repair failed")

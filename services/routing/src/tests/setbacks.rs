@@ -54,3 +54,17 @@ async fn conversation_is_offered_again_when_the_journal_loses_its_assignment() {
     wait_for_next_offer(&fixture, &first).await;
     assert_eq!(fixture.agent_view(10).used_slots, 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn full_mailbox_of_one_site_does_not_refuse_another_site() {
+    let fixture = RoutingFixture::new();
+    let settings = crate::settings::RoutingSettings::default();
+    let (routing, _running) = crate::service::start_routing(fixture.routing_deps(), &settings);
+    let mut accepted = 0;
+    while routing.push_frame_to_agent(&site_id(), agent_id(1), vec![]).await.is_ok() {
+        accepted += 1;
+    }
+    assert_eq!(accepted, crate::router::MAILBOX_CAPACITY);
+    let answer = routing.list_guest_conversations(&"quiet".parse().unwrap(), agent_id(1)).await;
+    assert_eq!(answer, Ok(vec![]));
+}

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Semaphore;
 use tracing::warn;
 
 /// The format of stored snapshots. Snapshots of other formats are ignored and all events replayed.
@@ -69,6 +70,7 @@ pub(crate) fn encode_snapshot(conversation: &Conversation) -> Option<Snapshot> {
 
 pub(super) async fn load_conversation(
     journal: Arc<dyn Journal>,
+    site_permits: Arc<Semaphore>,
     conversation: ConversationId,
     unsettled_appends: UnsettledAppends,
 ) -> LoadResult {
@@ -77,11 +79,11 @@ pub(super) async fn load_conversation(
         tokio::time::sleep(retry_delay).await;
     }
     let started_at = tokio::time::Instant::now();
-    let loaded = tokio::time::timeout(
-        JOURNAL_TIMEOUT,
-        replay_and_find_unpublished(&*journal, conversation, &appends, last_published),
-    )
-    .await;
+    let loading = async {
+        let _permit = site_permits.acquire().await;
+        replay_and_find_unpublished(&*journal, conversation, &appends, last_published).await
+    };
+    let loaded = tokio::time::timeout(JOURNAL_TIMEOUT, loading).await;
     let subject = ("conversation", conversation);
     MessageStep::ConversationLoad.report_if_slow(started_at.elapsed(), subject);
     let too_slow =

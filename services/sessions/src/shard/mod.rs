@@ -21,6 +21,7 @@ mod visitor_presence;
 
 use crate::actor_map::ActorMap;
 use crate::change_notifier::ChangeNotifier;
+use crate::load_turns::LoadTurns;
 use crate::mailboxes::MailboxReceiver;
 use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
@@ -51,13 +52,12 @@ use visitor_presence::VisitorPresence;
 
 /// The maximum number of requests per turn.
 const MAX_REQUESTS_PER_TURN: usize = 128;
-/// No requests are taken while this many loads are in flight. One batch may exceed the limit, so a
-/// shard has at most 383.
+/// When so many loads are in flight, busy sites must wait.
 const MAX_LOADS_IN_FLIGHT: usize = 256;
-/// When the limit of appends in flight is reached, a site with this fraction of them must wait.
-/// The other sites may add the appends of a few more turns.
+/// When a limit of appends or loads in flight is reached, a site with this fraction of them is busy.
 const BUSY_SITE_SHARES: usize = 8;
-const EXTRA_APPENDS_IN_FLIGHT: usize = 4 * MAX_REQUESTS_PER_TURN;
+/// Beyond such a limit, the other sites may add the appends or loads of a few more turns.
+const EXTRA_CALLS_IN_FLIGHT: usize = 4 * MAX_REQUESTS_PER_TURN;
 /// Optional background writes are skipped while this many are in flight.
 const MAX_BACKGROUND_TASKS: usize = 256;
 /// The number of given-up appends whose late answers are still handled.
@@ -76,6 +76,7 @@ pub(crate) struct ShardDeps {
     pub(crate) bus: Arc<dyn Bus>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) notifier: ChangeNotifier,
+    pub(crate) load_turns: Arc<LoadTurns>,
     pub(crate) metrics: SessionsMetrics,
     pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,
 }
@@ -94,6 +95,8 @@ pub(crate) struct Shard {
     /// Appends that were given up. The journal may still apply them.
     late_appends: FuturesUnordered<AppendInFlight>,
     loads_in_flight: FuturesUnordered<BoxFuture<'static, load::LoadResult>>,
+    /// The site of the client whose request has started a load in flight.
+    sites_of_loads: HashMap<ConversationId, SiteId>,
     /// Background reads and writes that no conversation waits for.
     background_tasks: FuturesUnordered<BoxFuture<'static, ()>>,
     /// Conversations whose events are submitted at the end of this turn.
@@ -152,6 +155,7 @@ impl Shard {
             appends_in_flight: FuturesUnordered::new(),
             late_appends: FuturesUnordered::new(),
             loads_in_flight: FuturesUnordered::new(),
+            sites_of_loads: HashMap::new(),
             background_tasks: FuturesUnordered::new(),
             unsubmitted_conversations: Vec::new(),
             spare_boxes: UncommittedPool::default(),
@@ -231,22 +235,23 @@ impl Shard {
 
     fn can_accept_requests(&self) -> bool {
         let max_appends = self.deps.settings.appends_in_flight.get();
-        self.appends_in_flight.len() < max_appends.saturating_add(EXTRA_APPENDS_IN_FLIGHT)
-            && self.loads_in_flight.len() < MAX_LOADS_IN_FLIGHT
+        self.appends_in_flight.len() < max_appends.saturating_add(EXTRA_CALLS_IN_FLIGHT)
+            && self.loads_in_flight.len() < MAX_LOADS_IN_FLIGHT + EXTRA_CALLS_IN_FLIGHT
     }
 
-    /// The sites whose requests must wait until the journal has answered more of their appends.
+    /// The sites whose requests must wait until the journal has answered more of their calls.
     fn find_busy_sites(&self) -> Vec<SiteId> {
         let max_appends = self.deps.settings.appends_in_flight.get();
-        if self.appends_in_flight.len() < max_appends {
-            return Vec::new();
+        let mut busy_sites = Vec::new();
+        if self.appends_in_flight.len() >= max_appends {
+            let sites = self.appends_in_flight.iter().map(|append| &append.site);
+            busy_sites.extend(sites_with_large_share(sites, max_appends));
         }
-        let mut appends_by_site = BTreeMap::<&SiteId, usize>::new();
-        for append in &self.appends_in_flight {
-            *appends_by_site.entry(&append.site).or_default() += 1;
+        if self.loads_in_flight.len() >= MAX_LOADS_IN_FLIGHT {
+            let sites = self.sites_of_loads.values();
+            busy_sites.extend(sites_with_large_share(sites, MAX_LOADS_IN_FLIGHT));
         }
-        appends_by_site.retain(|_, appends| *appends >= max_appends / BUSY_SITE_SHARES);
-        appends_by_site.into_keys().cloned().collect()
+        busy_sites
     }
 
     fn handle_request_batch(&mut self, batch: &mut Vec<ShardRequest>) {
@@ -311,4 +316,15 @@ impl Shard {
             self.submit_events_and_publish();
         }
     }
+}
+
+/// `sites` has the site of each call in flight.
+fn sites_with_large_share<'a>(
+    sites: impl Iterator<Item = &'a SiteId>,
+    limit: usize,
+) -> Vec<SiteId> {
+    let mut calls_by_site = BTreeMap::<&SiteId, usize>::new();
+    sites.for_each(|site| *calls_by_site.entry(site).or_default() += 1);
+    calls_by_site.retain(|_, calls| *calls >= limit / BUSY_SITE_SHARES);
+    calls_by_site.into_keys().cloned().collect()
 }

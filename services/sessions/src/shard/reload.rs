@@ -7,6 +7,7 @@ use super::active_conversation::{
 use super::load::{self, LoadResult, LoadedConversation, StoredMessagesByKey, UnsettledAppends};
 use super::{JOURNAL_TIMEOUT, MAX_LOADS_IN_FLIGHT, Shard};
 use crate::actor_map::ActorState;
+use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -35,7 +36,11 @@ impl Shard {
         unsettled_appends.last_published =
             unsettled_appends.last_published.into_iter().chain(last_published).min();
         let journal = self.deps.journal.clone();
-        self.loads_in_flight.push(load::load_conversation(journal, id, unsettled_appends).boxed());
+        let site = waiting_requests.front().and_then(|request| request.site().cloned());
+        self.sites_of_loads.extend(site.clone().map(|site| (id, site)));
+        let permits = self.deps.load_turns.permits_of_site(site);
+        let loading = load::load_conversation(journal, permits, id, unsettled_appends);
+        self.loads_in_flight.push(loading.boxed());
         self.actors.begin_load(id, waiting_requests);
         self.deps.metrics.conversations_loaded.increment(1);
     }
@@ -124,6 +129,7 @@ impl Shard {
     pub(super) fn handle_load_result(&mut self, load_result: LoadResult) {
         let LoadResult { conversation: id, unsettled_appends, last_published, result } =
             load_result;
+        self.sites_of_loads.remove(&id);
         if result.is_ok() && std::mem::take(&mut self.load_failure_logged) {
             info!(shard = self.id.get(), "conversations can be loaded again");
         }

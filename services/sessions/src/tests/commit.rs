@@ -188,3 +188,20 @@ async fn busy_site_neither_crowds_out_nor_delays_another_site() {
     assert!(quiet_reply.await.is_ok());
     assert!(futures::future::join_all(busy_replies).await.iter().all(Result::is_ok));
 }
+
+#[tokio::test(start_paused = true)]
+async fn loads_of_a_busy_site_do_not_delay_another_site() {
+    let fixture = SessionsFixture::start().await;
+    let shard = ShardId::of_conversation(conversation_id(0));
+    let mut ids = (0..).map(conversation_id).filter(|id| ShardId::of_conversation(*id) == shard);
+    let mut start_next =
+        |visitor: &Principal| fixture.submit_command(ids.next().unwrap(), visitor, start_command());
+    fixture.journal.lock_state().load_delay = std::time::Duration::from_millis(10);
+    let busy_replies: Vec<_> = (0..1_000).map(|_| start_next(&test_visitor(1))).collect();
+    run_ready_tasks().await;
+    let quiet_visitor = Principal { site: "quiet".parse().unwrap(), ..test_visitor(2) };
+    start_next(&quiet_visitor).await.unwrap();
+    let loads = fixture.journal.lock_state().load_count;
+    assert!(loads <= crate::load_turns::MAX_JOURNAL_LOADS_PER_SITE + 1, "{loads}");
+    assert!(futures::future::join_all(busy_replies).await.iter().all(Result::is_ok));
+}

@@ -222,6 +222,21 @@ async fn late_append_is_published_once() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn cursor_at_late_append_is_accepted_before_the_owner_knows_it() {
+    let (fixture, _) = send_message_with_fault(AppendFault::StoredLate).await;
+    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    while fixture.journal.lock_state().records[&id].len() < 5 {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    assert!(fixture.attach_reader(id, &visitor, 5).await.is_ok());
+    // A record that the journal has stored without an answer.
+    append_foreign_event(&fixture, id);
+    assert!(fixture.attach_reader(id, &visitor, 6).await.is_ok());
+    let beyond = fixture.attach_reader(id, &visitor, 7).await;
+    assert!(matches!(beyond, Err(ApiError::InvalidArgument(_))));
+}
+
+#[tokio::test(start_paused = true)]
 async fn retry_finds_its_own_late_append() {
     let (fixture, reply) = send_message_with_fault(AppendFault::StoredLate).await;
     let (id, visitor) = (conversation_id(1), test_visitor(1));

@@ -225,7 +225,7 @@ CREATE TABLE attachments (
     media_type text NOT NULL,
     size bigint NOT NULL,
     created_at bigint NOT NULL,
-    state text NOT NULL CHECK (state IN ('pending', 'uploaded', 'sent', 'discarded'))
+    state text NOT NULL CHECK (state IN ('pending', 'uploaded', 'sending', 'sent', 'discarded'))
 );
 
 CREATE INDEX attachments_of_conversation ON attachments (conversation);

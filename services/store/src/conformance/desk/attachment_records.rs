@@ -4,7 +4,7 @@ use super::{DeskSubject, HARD_TO_ENCODE_TEXTS, add_sites, sample_attachment_reco
 use crate::desk::{AttachmentListQuery, DeskStoreError};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::site::AttachmentRecord;
-use frontdesk_core::site::AttachmentState::{Discarded, Pending, Sent, Uploaded};
+use frontdesk_core::site::AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 
@@ -128,7 +128,7 @@ pub async fn attachment_lists_depend_on_state(subject: &mut dyn DeskSubject) {
     let desk = subject.desk_store();
     add_sites(&*desk, &["one", "two"]).await;
     let conversation = ConversationId::from_uuid(Uuid::from_u128(7));
-    for (n, state) in (1_u64..).zip([Pending, Sent, Uploaded, Discarded]) {
+    for (n, state) in (1_u64..).zip([Pending, Sent, Uploaded, Discarded, Sending]) {
         let created_at = Timestamp::from_millis(n);
         let sample = sample_attachment_record("one", n.into());
         let record = AttachmentRecord { conversation, created_at, state, ..sample };
@@ -137,7 +137,11 @@ pub async fn attachment_lists_depend_on_state(subject: &mut dyn DeskSubject) {
     let unsent_before =
         |millis, limit| AttachmentListQuery::UnsentBefore(Timestamp::from_millis(millis), limit);
     for (site, query, expected) in [
-        ("one", AttachmentListQuery::InConversation(conversation), vec![Sent, Uploaded, Discarded]),
+        (
+            "one",
+            AttachmentListQuery::InConversation(conversation),
+            vec![Sent, Uploaded, Discarded, Sending],
+        ),
         ("one", unsent_before(9, 9), vec![Pending, Uploaded, Discarded]),
         ("one", unsent_before(4, 9), vec![Pending, Uploaded]),
         ("one", unsent_before(9, 1), vec![Pending]),

@@ -69,7 +69,8 @@ const SELECT_ATTACHMENTS_BEFORE: &str =
     FROM attachments WHERE site = $1 AND created_at < $2 ORDER BY created_at, id LIMIT $3";
 const SELECT_UNSENT_ATTACHMENTS_BEFORE: &str =
     "SELECT id, site, conversation, name, media_type, size, created_at, state
-    FROM attachments WHERE site = $1 AND created_at < $2 AND state <> 'sent'
+    FROM attachments WHERE site = $1 AND created_at < $2
+    AND state <> 'sent' AND state <> 'sending'
     ORDER BY created_at, id LIMIT $3";
 const DELETE_ATTACHMENTS: &str = "DELETE FROM attachments WHERE site = $1 AND id = ANY($2)";
 

@@ -55,7 +55,7 @@ CREATE TABLE attachments (
     media_type TEXT NOT NULL,
     size INTEGER NOT NULL,
     created_at INTEGER NOT NULL,
-    state TEXT NOT NULL CHECK (state IN ('pending', 'uploaded', 'sent', 'discarded')),
+    state TEXT NOT NULL CHECK (state IN ('pending', 'uploaded', 'sending', 'sent', 'discarded')),
     padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
     name TEXT NOT NULL
 );
