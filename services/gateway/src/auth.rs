@@ -130,7 +130,7 @@ pub(crate) async fn sign_in_with_password(
         site: request.site.clone(),
         email: request.email.clone(),
         password: request.password.clone(),
-        is_known_browser: is_known_browser(&shared.token_issuer, request, shared.now()),
+        is_known_browser: is_known_browser(shared, request, shared.now()).await,
         origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
     };
     let call = shared.deps.desk.sign_in_with_password(attempt);
@@ -144,7 +144,7 @@ pub(crate) async fn sign_in_with_password(
     if account.disabled {
         return Err(ApiError::Unauthenticated("site, email or password is wrong".into()));
     }
-    let browser_token = issue_browser_token(&shared.token_issuer, request, shared.now())
+    let browser_token = issue_browser_token(&shared.token_issuer, request, &account, shared.now())
         .map_err(|e| ApiError::Internal(e.to_string()))?;
     Ok(v1::Token { browser_token, ..issue_staff_token(shared, &account)? })
 }
