@@ -4,6 +4,7 @@
 mod announcement;
 mod chat;
 mod cli;
+mod closed_output;
 mod cluster;
 mod ctl;
 mod demo_accounts;
@@ -35,6 +36,15 @@ const EXIT_USAGE: u8 = 2;
 fn main() -> ExitCode {
     let cli = FrontdeskCli::try_parse()
         .unwrap_or_else(|error| secrets::hide_secret_arguments(error).exit());
+    if matches!(
+        cli.command,
+        FrontdeskCommand::Ctl(_)
+            | FrontdeskCommand::Config(_)
+            | FrontdeskCommand::Doctor(_)
+            | FrontdeskCommand::Metrics
+    ) {
+        closed_output::exit_quietly_when_output_is_closed();
+    }
     open_file_limit::raise_open_file_limit();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,

@@ -160,3 +160,15 @@ async fn ctl_errors_are_one_line() {
         assert_eq!(errors.lines().count(), 1, "{errors}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ctl_ends_quietly_when_nobody_reads_its_output() {
+    let server = TestServer::start().await;
+    let (reader, writer) = std::io::pipe().expect("cannot create a pipe");
+    drop(reader);
+    let supervisor = server.supervisor_account();
+    let mut command = build_frontdesk_command(&server, Some(&supervisor), &["ctl", "agents"]);
+    let output = command.stdout(writer).output().expect("cannot run the program");
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+    assert_eq!(output.status.code(), Some(141));
+}
