@@ -12,6 +12,7 @@ mod files_and_pages;
 mod metrics_and_logs;
 mod open_conversation_limit;
 mod operator_questions;
+mod proof_of_work;
 mod reading_and_resuming;
 mod routing_rules;
 mod session_revocation;

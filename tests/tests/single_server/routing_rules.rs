@@ -11,7 +11,7 @@ use std::time::Duration;
 /// An offer stays open for 5 s and is missed once. The rest is tolerance.
 const MISSED_OFFER_TIMEOUT: Duration = Duration::from_secs(40);
 
-fn apply_configuration(server: &TestServer, document: &str) {
+pub(crate) fn apply_configuration(server: &TestServer, document: &str) {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let file = folder.path().join("desk.yaml");
     std::fs::write(&file, document).expect("cannot write the file");

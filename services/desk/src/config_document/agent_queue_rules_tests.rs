@@ -84,6 +84,7 @@ async fn invalid_agent_queue_rules_are_refused_with_line() {
     for (line, word, text) in [
         (2, "away_after_missed 0", "queues: [{ name: a }]\naway_after_missed: 0\n".to_owned()),
         (2, "away_after_missed 101", "queues: [{ name: a }]\naway_after_missed: 101\n".to_owned()),
+        (2, "proof_of_work_bits 25", "queues: [{ name: a }]\nproof_of_work_bits: 25\n".to_owned()),
         (2, "max_per_agent 0", queue("max_per_agent: 0")),
         (2, "max_per_agent 101", queue("max_per_agent: 101")),
         (2, "max_active 0", queue("max_active: 0")),
