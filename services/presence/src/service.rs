@@ -26,7 +26,7 @@ use uuid::Uuid;
 /// The presence role of this process. `shutdown` stops it.
 pub struct PresenceService {
     group: PresenceGroup,
-    /// Expiry, metrics and placement. They must be stopped before the group.
+    /// Expiry, metrics, placement and the watch over the disk. They must be stopped before the group.
     tasks: Mutex<Vec<JoinHandle<()>>>,
 }
 
@@ -89,6 +89,7 @@ impl PresenceService {
                     "presence.metrics",
                     agent_metrics::update_agent_metrics(group.clone()),
                 ),
+                tasks::spawn("presence.disk_watch", group.clone().hand_over_while_disk_fails()),
             ];
             if let Some(ttl) = settings.node_ttl() {
                 tasks.push(tasks::spawn(

@@ -6,9 +6,12 @@
 
 use crate::wait_retry_delay;
 use frontdesk_client::Transport;
+use frontdesk_core::presence::{PresenceAction, RequestId, build_node_id};
+use frontdesk_presence::{FounderSettings, LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{AgentStatus, Error, ErrorCode, SendMessage};
-use frontdesk_tests::deadline::with_step_timeout;
+use frontdesk_rpc::{ApiError, SystemClock, Voter};
+use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message};
@@ -16,7 +19,9 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use tempfile::TempDir;
+use uuid::Uuid;
 
 const DISK_SIZE_OPTION: &str = "size=48m";
 /// After this many messages of 16 KiB the server must have noticed the full disk. The journal
@@ -193,6 +198,62 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     .await;
     acknowledged_texts.push(later_message.text);
     assert_messages_survive_restart(&mut server, &token, &id, &acknowledged_texts).await;
+}
+
+/// Starts one voter on each disk.
+async fn start_voters(disks: &[SmallDisk]) -> Vec<Arc<PresenceService>> {
+    let (router, mut voters) = (Arc::new(LocalRouter::default()), Vec::new());
+    let founder = |id| FounderSettings { id, address: format!("voter-{id}") };
+    for (voter_id, disk) in (1..).zip(disks) {
+        let settings = PresenceSettings {
+            voter_id,
+            founders: (1..).take(disks.len()).map(founder).collect(),
+            ..PresenceSettings::for_single_voter(disk.path())
+        };
+        let (transport, clock) = (router.clone(), Arc::new(SystemClock));
+        let voter = PresenceService::start_without_waiting_for_leader(&settings, transport, clock);
+        let voter = voter.await.expect("cannot start the voter");
+        router.add_voter(voter.presence_group().clone());
+        voters.push(voter);
+    }
+    voters
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_with_full_disk_steps_aside_until_space_is_free() {
+    let disks: Vec<SmallDisk> = match (0..3).map(|_| SmallDisk::mount()).collect() {
+        Ok(disks) => disks,
+        Err(reason) => {
+            println!("skipped: a small disk cannot be mounted here: {reason}");
+            return;
+        }
+    };
+    let voters = start_voters(&disks).await;
+    let groups: Vec<_> = voters.iter().map(|voter| voter.presence_group()).collect();
+    let find_leader = || groups.iter().position(|group| *group.subscribe_leadership().borrow());
+    let full = wait_until("the group has a leader", || async { find_leader() }).await;
+    let node = build_node_id("gateway", 1).expect("invalid name");
+
+    let filler = disks[full].fill_completely();
+    let action = PresenceAction::RemoveNode { node: node.clone() };
+    // The change only makes the leader write. Its answer does not matter.
+    let _ = groups[full].propose_action(RequestId::from_uuid(Uuid::now_v7()), action).await;
+    wait_until("another voter leads", || async { find_leader().filter(|n| *n != full) }).await;
+    wait_until("the full voter refuses calls", || async {
+        let answer = Voter::report_heartbeat(groups[full], &node).await;
+        let refusal = answer.err().filter(|error| matches!(error, ApiError::Unavailable { .. }))?;
+        refusal.to_string().contains("disk").then_some(())
+    })
+    .await;
+
+    fs::remove_file(filler).expect("cannot remove the filler file");
+    wait_until("the voter answers again", || async {
+        Voter::read_cluster_view(groups[full]).await.ok()
+    })
+    .await;
+    for voter in &voters {
+        voter.shutdown().await;
+    }
 }
 
 fn list_file_names(folder: &Path) -> Vec<std::ffi::OsString> {

@@ -15,6 +15,9 @@ pub enum GroupError {
     Timeout(Duration),
     #[error("this voter of the presence group has stopped")]
     Stopped,
+    /// Nothing was done. Another voter can answer.
+    #[error("this voter of the presence group cannot write to its disk")]
+    DiskFails,
     #[error("invalid settings of the presence group: {0}")]
     Settings(String),
     /// The files cannot be opened or are damaged.

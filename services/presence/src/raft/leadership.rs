@@ -1,5 +1,6 @@
 //! Watches whether this voter is the leader, for the metrics and for tasks that run only on the
-//! leader.
+//! leader. A voter that cannot write does not count as the leader: it may not learn that it was
+//! replaced, and would then take all nodes for dead.
 
 use super::metrics;
 use super::node_liveness::NodeLiveness;
@@ -16,20 +17,27 @@ use tokio::time::Instant;
 /// Starts the task. It ends when the group stops, after sending `false`.
 pub(crate) fn watch_leadership(
     mut raft_metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
+    mut can_write: watch::Receiver<bool>,
     liveness: Arc<NodeLiveness>,
 ) -> (watch::Receiver<bool>, JoinHandle<()>) {
     let (is_leader_sender, is_leader) = watch::channel(false);
     // The group owns this task and waits for its end in `shutdown`.
     let task = tasks::spawn("raft.leadership", async move {
         loop {
-            let gauges = read_raft_gauges(&raft_metrics.borrow_watched());
+            let mut gauges = read_raft_gauges(&raft_metrics.borrow_watched());
+            gauges.is_leader &= *can_write.borrow_and_update();
             metrics::set_raft_gauges(&gauges);
             if *is_leader_sender.borrow() != gauges.is_leader {
                 // Must be reset before any task starts to act as the leader.
                 liveness.reset_for_leadership(gauges.is_leader, Instant::now());
                 is_leader_sender.send_replace(gauges.is_leader);
             }
-            if raft_metrics.changed().await.is_err() {
+            let has_stopped = tokio::select! {
+                biased;
+                changed = raft_metrics.changed() => changed.is_err(),
+                Ok(()) = can_write.changed() => false,
+            };
+            if has_stopped {
                 is_leader_sender.send_replace(false);
                 return;
             }

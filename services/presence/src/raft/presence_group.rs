@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// How long `shutdown` waits until proposed entries are written.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -81,8 +81,9 @@ impl PresenceGroup {
                 initialize_group(&raft, founders).await?;
             }
             let liveness = Arc::new(NodeLiveness::default());
+            let can_write = storage.writer.subscribe_can_write();
             let (is_leader, leadership_task) =
-                leadership::watch_leadership(raft.metrics(), liveness.clone());
+                leadership::watch_leadership(raft.metrics(), can_write, liveness.clone());
             let proposal_permits = Semaphore::new(settings.max_concurrent_proposals);
             let voter = LocalVoter {
                 id,
@@ -124,6 +125,22 @@ impl PresenceGroup {
     /// Whether the voter works. `false` after `shutdown` or a permanent disk error.
     pub fn is_running(&self) -> bool {
         self.inner.voter.raft.metrics().borrow_watched().running_state.is_ok()
+    }
+
+    /// Fails while this voter cannot write to its disk. Its state may then be outdated.
+    pub(super) fn check_disk_works(&self) -> Result<(), GroupError> {
+        if self.inner.voter.writer.can_write() { Ok(()) } else { Err(GroupError::DiskFails) }
+    }
+
+    /// Passes the leadership on whenever this voter cannot write. Runs until the task is aborted.
+    pub(crate) async fn hand_over_while_disk_fails(self) {
+        let mut can_write = self.inner.voter.writer.subscribe_can_write();
+        while can_write.wait_for(|can_write| !*can_write).await.is_ok() {
+            if let Err(error) = self.hand_over_leadership().await {
+                tracing::debug!(%error, "failed to pass the leadership on, retrying");
+            }
+            sleep(self.inner.voter.settings.max_election_timeout).await;
+        }
     }
 
     /// Sends an action to the leader, and waits until it is durable and applied there. The leader

@@ -96,6 +96,7 @@ async fn send_cluster_updates(
     let mut update = Some(group.read_local_state(build_full_update));
     let mut leader_seen_at = Instant::now();
     loop {
+        group.check_disk_works()?;
         let message = update.unwrap_or_else(|| group.read_local_state(build_full_update));
         if updates.send(Ok(message)).await.is_err() {
             return Ok(());

@@ -1,4 +1,5 @@
-//! Answers the calls of other processes to this voter.
+//! Answers the calls of other processes to this voter. A voter that cannot write refuses them, so
+//! that the callers turn to another one.
 
 use super::grpc_service::new_raft_service;
 use super::update_stream::stream_cluster_updates;
@@ -31,10 +32,12 @@ impl Voter for PresenceGroup {
         request: RequestId,
         action: PresenceAction,
     ) -> Result<PresenceReply, ApiError> {
+        self.check_disk_works()?;
         Ok(Self::propose_action(self, request, action).await?)
     }
 
     async fn find_agent_view(&self, key: &AgentKey) -> Result<Option<AgentView>, ApiError> {
+        self.check_disk_works()?;
         let agent = self.read_latest_state(|state| state.find_agent(key).cloned()).await?;
         Ok(agent.map(Arc::unwrap_or_clone))
     }
@@ -43,15 +46,18 @@ impl Voter for PresenceGroup {
         &self,
         site: Option<SiteId>,
     ) -> Result<Vec<Arc<AgentView>>, ApiError> {
+        self.check_disk_works()?;
         let wanted = |a: &&Arc<AgentView>| site.as_ref().is_none_or(|site| a.site == *site);
         Ok(self.read_latest_state(|state| state.agents().filter(wanted).cloned().collect()).await?)
     }
 
     async fn report_heartbeat(&self, node: &NodeId) -> Result<bool, ApiError> {
+        self.check_disk_works()?;
         Ok(Self::report_heartbeat(self, node).await?)
     }
 
     async fn read_cluster_view(&self) -> Result<ClusterView, ApiError> {
+        self.check_disk_works()?;
         let view = self.read_latest_state(|state| {
             let placement = state.all_placements().map(|(role_shard, p)| (role_shard, p.clone()));
             ClusterView::new(state.all_nodes().cloned().collect(), placement.collect())
@@ -60,6 +66,7 @@ impl Voter for PresenceGroup {
     }
 
     async fn read_group_status(&self) -> Result<PresenceGroupStatus, ApiError> {
+        self.check_disk_works()?;
         Ok(Self::read_group_status(self))
     }
 
@@ -68,6 +75,7 @@ impl Voter for PresenceGroup {
     }
 
     async fn change_voters(&self, change: MembershipChange) -> Result<VoterId, ApiError> {
+        self.check_disk_works()?;
         Ok(Self::change_voters(self, change).await?)
     }
 }
@@ -77,9 +85,10 @@ impl From<GroupError> for ApiError {
     fn from(error: GroupError) -> Self {
         match error {
             GroupError::Refused(reason) => Self::InvalidState(reason),
-            GroupError::Overloaded | GroupError::Timeout(_) | GroupError::Stopped => {
-                Self::unavailable(error.to_string())
-            }
+            GroupError::Overloaded
+            | GroupError::Timeout(_)
+            | GroupError::Stopped
+            | GroupError::DiskFails => Self::unavailable(error.to_string()),
             GroupError::Settings(_) | GroupError::Storage(_) | GroupError::Malformed(_) => {
                 Self::Internal(error.to_string())
             }

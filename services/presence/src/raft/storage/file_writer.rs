@@ -3,7 +3,7 @@
 //! the calls.
 //!
 //! If the disk is full, the thread waits. The voter then pauses and recovers by itself instead of
-//! stopping.
+//! stopping. Meanwhile its Raft state may stand still, so nobody must rely on it.
 
 use super::SnapshotBytes;
 use super::sqlite_file::{RaftFile, StorageChange, is_temporary_error};
@@ -17,7 +17,7 @@ use std::io;
 #[cfg(feature = "simulation")]
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 
 /// Jobs that may wait. The consensus library submits a few at a time and then waits.
 const MAX_QUEUED_JOBS: usize = 256;
@@ -56,6 +56,8 @@ enum StorageJob {
 #[derive(Clone)]
 pub(crate) struct RaftFileWriter {
     executor: JobExecutor,
+    /// `false` while a failed write is being repeated.
+    can_write: watch::Sender<bool>,
 }
 
 /// Where jobs are carried out.
@@ -70,17 +72,31 @@ enum JobExecutor {
 impl RaftFileWriter {
     pub(super) fn start_thread(file: RaftFile) -> io::Result<Self> {
         let (jobs, queue) = mpsc::channel(MAX_QUEUED_JOBS);
+        let can_write = watch::Sender::new(true);
+        let thread = RaftWriterThread {
+            file,
+            queue,
+            lazy_changes: Vec::new(),
+            can_write: can_write.clone(),
+        };
         // Owned by its handles: the thread ends with the last of them, or at `stop`.
-        std::thread::Builder::new()
-            .name("raft-storage".into())
-            .spawn(move || RaftWriterThread { file, queue, lazy_changes: Vec::new() }.run_jobs())?;
-        Ok(Self { executor: JobExecutor::WriterThread(jobs) })
+        std::thread::Builder::new().name("raft-storage".into()).spawn(move || thread.run_jobs())?;
+        Ok(Self { executor: JobExecutor::WriterThread(jobs), can_write })
     }
 
     /// Works without a thread: each call carries out its own job.
     #[cfg(feature = "simulation")]
     pub(super) fn without_thread(file: Arc<Mutex<RaftFile>>) -> Self {
-        Self { executor: JobExecutor::CallingTask(file) }
+        Self { executor: JobExecutor::CallingTask(file), can_write: watch::Sender::new(true) }
+    }
+
+    /// Whether the disk accepts writes.
+    pub(crate) fn can_write(&self) -> bool {
+        *self.can_write.borrow()
+    }
+
+    pub(crate) fn subscribe_can_write(&self) -> watch::Receiver<bool> {
+        self.can_write.subscribe()
     }
 
     /// Queues entries. `flushed` is called when they are on stable storage.
@@ -181,6 +197,7 @@ struct RaftWriterThread {
     queue: mpsc::Receiver<StorageJob>,
     /// Changes to write together with the next durable one: the latest of each kind.
     lazy_changes: Vec<StorageChange>,
+    can_write: watch::Sender<bool>,
 }
 
 impl RaftWriterThread {
@@ -232,26 +249,25 @@ impl RaftWriterThread {
             return;
         }
         let started = Instant::now();
-        let mut is_reported = false;
         let result = loop {
             let changes = batch.iter().map(|(change, _)| change).chain(&self.lazy_changes);
             match self.file.commit_changes(changes) {
                 Err(e) if is_temporary_error(&e) && !self.queue.is_closed() => {
                     metrics::count_failed_disk_commit();
-                    if !is_reported {
+                    if self.can_write.send_replace(false) {
                         tracing::error!(
                             event = "presence.log_write_failed",
                             error = %e,
                             "cannot write the Raft log, not voting until the disk works again"
                         );
-                        is_reported = true;
                     }
                     std::thread::sleep(WRITE_RETRY_DELAY);
                 }
                 other => break other,
             }
         };
-        if is_reported && result.is_ok() {
+        if result.is_ok() && !*self.can_write.borrow() {
+            self.can_write.send_replace(true);
             tracing::info!(waited = ?started.elapsed(), "the Raft log can be written again");
         }
         self.lazy_changes.clear();
