@@ -30,6 +30,7 @@ const WARNINGS_DURING_RESTARTS: &[AllowedWarning] = &[
     ("presence.leadership_transfer_failed", "the last voter has no other voter to transfer it to"),
     ("gateway.drain_timed_out", "the clients of a test may stay connected until the end"),
     ("routing.stop_timed_out", "chats continue meanwhile; the next start finishes the steps"),
+    ("due to statement timeout", "on a busy machine a commit may take over 3 s; clients retry"),
     ("placement.acquire_failed", "the presence group has no leader for a moment"),
     (
         "event=\"cluster.handshake_failed\" error=timed out",
@@ -50,6 +51,7 @@ const WARNINGS_DURING_FAULTS: &[AllowedWarning] = &[
     ("bus.subscriber_disconnected", "Redis is unavailable; events go directly to the gateways"),
     ("bus.probe_timed_out", "Redis is frozen; events go directly to the gateways"),
     // PostgreSQL is unavailable.
+    ("journal.commit_failed", "PostgreSQL is unavailable; nothing is acknowledged meanwhile"),
     ("journal.append_timed_out", "PostgreSQL is unavailable; nothing is acknowledged meanwhile"),
     ("sessions.load_failed", "PostgreSQL is unavailable; clients retry"),
     ("sessions.snapshot_save_failed", "PostgreSQL is unavailable; the next load reads more events"),

@@ -1,7 +1,9 @@
 //! Tests a cluster whose surroundings mislead it: wrong clocks, a forger on Redis, and a database
-//! that is slow or loses events. The checks share one cluster, because its start takes longest.
+//! that is slow, full or loses events. The checks share one cluster, because its start takes
+//! longest.
 
 use frontdesk_client::{GatewayAddress, TokenClient, Transport};
+use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, ErrorCode};
 use frontdesk_tests::cluster::TestCluster;
@@ -10,7 +12,7 @@ use frontdesk_tests::fake_clock::FakeClock;
 use frontdesk_tests::http_client::TestHttpClient;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::program_paths;
-use frontdesk_tests::test_connection::TestConnection;
+use frontdesk_tests::test_connection::{TestConnection, new_message};
 use std::process::Command;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -63,6 +65,7 @@ async fn chats_survive_forgeries_lost_events_and_wrong_clocks() {
     check_forged_message_is_dropped(&cluster, &mut chat).await;
     check_readers_start_again_after_a_loss(&cluster, &mut chat).await;
     check_slow_commit_is_logged(&cluster, &mut chat).await;
+    check_full_database_is_logged(&cluster, &mut chat).await;
     check_offers_with_wrong_clocks(&cluster).await;
 }
 
@@ -114,6 +117,21 @@ async fn check_slow_commit_is_logged(cluster: &TestCluster, chat: &mut OpenChat)
     chat.send_to_visitor("slow").await;
     wait_for_log_line(cluster, "sessions-1", "step=\"journal_commit\"").await;
     wait_for_log_line(cluster, "gateway-1", "step=\"acknowledgement\"").await;
+}
+
+async fn check_full_database_is_logged(cluster: &TestCluster, chat: &mut OpenChat) {
+    let run_sql =
+        |sql| run_program(Command::new("psql").args([&read_setting(cluster, "url"), "-c", sql]));
+    run_sql(
+        "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql
+             AS 'BEGIN RAISE disk_full USING MESSAGE = ''no space left''; END';
+         CREATE TRIGGER refuse BEFORE INSERT ON events EXECUTE FUNCTION refuse()",
+    );
+    let refusal = chat.agent.request_reply(Request::Send(new_message(&chat.id, "full"))).await;
+    assert!(refusal.is_err_and(|error| error.retryable));
+    wait_for_log_line(cluster, "sessions-1", "no space left").await;
+    run_sql("DROP FUNCTION refuse CASCADE");
+    chat.send_to_visitor("there is room again").await;
 }
 
 /// Hands all shards of two roles to processes whose clocks are four hours apart.

@@ -9,6 +9,7 @@ use crate::sql_common::phase_code;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_telemetry::LogLimit;
 use uuid::Uuid;
 
 const APPEND_GROUP: &str = "SELECT batch, kind, detail FROM append_group(
@@ -21,6 +22,9 @@ const SELECT_HEAD: &str = "SELECT coalesce((SELECT seq FROM events
 const FENCED_CODE: i16 = 1;
 const SEQ_CONFLICT_CODE: i16 = 2;
 const DUPLICATE_CODE: i16 = 3;
+
+/// Shared by all workers, because they usually fail together.
+static FAILURE_LOG_LIMIT: LogLimit = LogLimit::new();
 
 /// Appends of one conversation, one after the other.
 pub(super) struct ConversationBatch<'a> {
@@ -60,6 +64,20 @@ pub(super) struct RefusedBatch {
     pub(super) outcome: Option<AppendOutcome>,
 }
 
+/// Logs failures of the database itself. A refused row concerns only its own append.
+fn log_database_failure(error: &StatementError) {
+    if matches!(error, StatementError::NotApplied(_) | StatementError::OutcomeUnknown(_))
+        && let Some(skipped_lines) = FAILURE_LOG_LIMIT.admit_line()
+    {
+        tracing::error!(
+            event = "journal.commit_failed",
+            %error,
+            skipped_lines,
+            "cannot write to journal, refusing messages until it can: check PostgreSQL"
+        );
+    }
+}
+
 /// Runs the statement on a connection of its own.
 pub(super) struct BatchAppender {
     pool: PostgresPool,
@@ -80,7 +98,7 @@ impl BatchAppender {
         let is_single = matches!(&batches[..], [batch] if batch.append_count == 1);
         let ids: Vec<ConversationId> =
             batches.iter().map(|batch| batch.first_append.conversation).collect();
-        match self.execute_append(batches).await {
+        match self.execute_append(batches).await.inspect_err(log_database_failure) {
             Ok(refused) => Ok(refused),
             // Another process appends at the same time. Only reading shows the present head.
             Err(StatementError::AlreadyExists(_)) if is_single => {
