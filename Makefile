@@ -8,10 +8,10 @@ PAGES := $(WEB)/node_modules/.pages
 PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts proto/frontdesk/v1 -type f 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(WEB)/*.yaml $(WEB)/*.ts $(WEB)/*.js $(WEB)/*.mjs)
 
-.PHONY: help run build pages deny verify fix test fuzz soak shift attack bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test fuzz soak shift attack bad-day bench rivals rivals-needs clean
 
 help: ## List the targets.
-	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z]+):.*## /  \1\t/' | expand -t 12
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
 
 run: pages ## Build without optimisation and start a whole Frontdesk on this machine.
 	cargo build --profile quick --locked -p frontdesk-node
@@ -62,6 +62,10 @@ shift: pages ## Sign in 2,000 agents while 20,000 conversations wait, and kill t
 attack: pages ## Attack a local server, a minute each: make attack ARGS="--seconds 10 --cluster bombs"
 	cargo build --release --locked -p frontdesk-node
 	ulimit -n $$(ulimit -Hn) && cargo run --release --locked -p frontdesk-tests --example attack -- $(ARGS)
+
+bad-day: pages ## Fill disks, fail over, move clocks, all under load: make bad-day ARGS=failover
+	cargo build --release --locked -p frontdesk-node -p frontdesk-loadtest
+	python3 -B tests/bad_day $(ARGS)
 
 bench: pages ## Measure the CPU time per message, the latency and the memory per connection.
 	loadtest/bench.sh
