@@ -5,7 +5,7 @@ use super::worker_context::{TargetSystem, WorkerContext};
 use crate::scenario::TransportMix;
 use crate::test_accounts::StaffLogin;
 use frontdesk_client::{
-    ClientSession, ClientSessionSettings, RequestError, SessionUpdate, TokenClient,
+    ClientSession, ClientSessionSettings, Login, RequestError, SessionUpdate, TokenClient,
 };
 use frontdesk_proto::v1::Welcome;
 use std::ops::ControlFlow;
@@ -43,6 +43,8 @@ impl VirtualUserId {
 pub(super) struct SessionFactory {
     /// One for each target system.
     token_clients: Vec<TokenClient>,
+    /// One for each target system, shared by its visitors.
+    visitor_logins: Vec<Login>,
 }
 
 impl SessionFactory {
@@ -50,7 +52,11 @@ impl SessionFactory {
         let tokens = target_systems
             .iter()
             .map(|target_system| TokenClient::new(&target_system.gateway_addresses[0]));
-        Ok(Self { token_clients: tokens.collect::<Result<_, _>>()? })
+        let logins = target_systems.iter().map(|system| Login::visitor(&system.accounts.site_key));
+        Ok(Self {
+            token_clients: tokens.collect::<Result<_, _>>()?,
+            visitor_logins: logins.collect(),
+        })
     }
 
     fn target_system_index(&self, user_id: VirtualUserId) -> usize {
@@ -67,7 +73,8 @@ impl SessionFactory {
         let token = self.token_clients[system_index]
             .issue_visitor_token(&context.target_systems[system_index].accounts.site_key)
             .await?;
-        Ok(ClientSession::new(self.build_session_settings(context, user_id, token.token)))
+        let login = self.visitor_logins[system_index].clone();
+        Ok(ClientSession::new(self.build_session_settings(context, user_id, token.token, login)))
     }
 
     /// Connects an agent or supervisor and waits for the Welcome.
@@ -81,8 +88,9 @@ impl SessionFactory {
         let site = &context.target_systems[system_index].accounts.site;
         let token =
             self.token_clients[system_index].sign_in(site, &login.email, &login.password).await?;
+        let login = Login::password(site, &login.email, &login.password);
         let mut session =
-            ClientSession::new(self.build_session_settings(context, user_id, token.token));
+            ClientSession::new(self.build_session_settings(context, user_id, token.token, login));
         let welcome = session.wait_for_update(|incoming| match incoming {
             SessionUpdate::Connected(welcome) => ControlFlow::Break(welcome),
             other => ControlFlow::Continue(other),
@@ -99,6 +107,7 @@ impl SessionFactory {
         context: &WorkerContext,
         user_id: VirtualUserId,
         token: String,
+        login: Login,
     ) -> ClientSessionSettings {
         let user_number = user_id.user_number();
         let system_count = context.target_systems.len();
@@ -115,6 +124,7 @@ impl SessionFactory {
         let transport = user_id.transport_mix(context).transport_of_connection(user_number);
         let mut settings = ClientSessionSettings::new(addresses[0].clone(), transport, token);
         settings.addresses = addresses;
+        settings.login = Some(login);
         settings.client_program =
             concat!("frontdesk-loadtest/", env!("CARGO_PKG_VERSION")).to_owned();
         settings

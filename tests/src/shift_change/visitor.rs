@@ -1,12 +1,12 @@
 //! A visitor of a shift. It opens several conversations, waits, and reads them at the end.
 
 use super::assignment_record::ConversationEventCounts;
-use frontdesk_client::{GatewayAddress, TokenClient, Transport, VisitorClient};
+use frontdesk_client::{ClientSession, ClientSessionSettings, GatewayAddress, Login, Transport};
 use frontdesk_proto::v1::event::Body;
 use tokio::sync::watch;
 
 pub(super) struct WaitingVisitor {
-    visitor: VisitorClient,
+    visitor: ClientSession,
     conversation_ids: Vec<String>,
 }
 
@@ -16,10 +16,9 @@ pub(super) async fn open_waiting_conversations(
     site_key: String,
     conversation_count: usize,
 ) -> WaitingVisitor {
-    let tokens = TokenClient::new(&address).expect("cannot create the token client");
-    let transport = Transport::WebSocketProtobuf;
-    let visitor = VisitorClient::new(&address, transport, &tokens, &site_key).await;
-    let mut visitor = visitor.expect("cannot connect the visitor");
+    let (transport, login) = (Transport::WebSocketProtobuf, Login::visitor(site_key));
+    let settings = ClientSessionSettings::sign_in(address, transport, login, "").await;
+    let mut visitor = ClientSession::new(settings.expect("cannot get a visitor's token"));
     let mut conversation_ids = Vec::new();
     for _ in 0..conversation_count {
         let state = visitor.start_conversation("").await.expect("cannot start a conversation");
@@ -41,12 +40,12 @@ impl WaitingVisitor {
         loop {
             tokio::select! {
                 _ = end_receiver.wait_for(|has_ended| *has_ended) => break,
-                incoming = self.visitor.session.next_update() => if incoming.is_err() { break },
+                incoming = self.visitor.next_update() => if incoming.is_err() { break },
             }
         }
         let mut counts_by_conversation = Vec::new();
         for conversation_id in std::mem::take(&mut self.conversation_ids) {
-            if let Ok(page) = self.visitor.session.read_events_after(&conversation_id, 0).await {
+            if let Ok(page) = self.visitor.read_events_after(&conversation_id, 0).await {
                 let events: Vec<_> = page
                     .events
                     .into_iter()

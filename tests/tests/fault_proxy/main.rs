@@ -3,8 +3,7 @@
 mod fault_injection;
 
 use frontdesk_client::{
-    AgentClient, ClientSession, EventOrderViolation, SessionUpdate, TokenClient, Transport,
-    VisitorClient,
+    ClientSession, ClientSessionSettings, EventOrderViolation, Login, SessionUpdate, Transport,
 };
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{AgentStatus, ParticipantKind};
@@ -17,8 +16,8 @@ use tokio::time::Instant;
 
 /// A visitor and an agent in a conversation. Both are connected through the proxy.
 struct ProxiedChat {
-    visitor: VisitorClient,
-    agent: AgentClient,
+    visitor: ClientSession,
+    agent: ClientSession,
     conversation: String,
     proxy: FaultProxy,
     _server: TestServer,
@@ -33,15 +32,15 @@ impl ProxiedChat {
         )
         .await;
         let (address, ready) = (proxy.client_address(), server.ready_message());
-        let tokens = TokenClient::new(&address).expect("cannot create the token client");
+        let open_session = async |login| {
+            let settings = ClientSessionSettings::sign_in(address.clone(), transport, login, "");
+            ClientSession::new(settings.await.expect("cannot sign in"))
+        };
         let account = server.agent_account(0);
         let password = account.password.as_deref().unwrap_or_default();
-        let agent = (ready.site.as_str(), account.email.as_str(), password);
-        let mut agent =
-            AgentClient::new(&address, transport, &tokens, agent).await.expect("cannot sign in");
+        let mut agent = open_session(Login::password(&ready.site, &account.email, password)).await;
         agent.set_status(AgentStatus::Online).await.expect("the agent cannot go online");
-        let visitor = VisitorClient::new(&address, transport, &tokens, &ready.site_key).await;
-        let mut visitor = visitor.expect("cannot get a token");
+        let mut visitor = open_session(Login::visitor(&ready.site_key)).await;
         let conversation = visitor
             .start_conversation("")
             .await
@@ -54,7 +53,7 @@ impl ProxiedChat {
 
     /// Sends a message as the visitor.
     async fn send_as_visitor(&mut self, text: &str) {
-        let result = self.visitor.session.send_message(&self.conversation, &new_uuid(), text).await;
+        let result = self.visitor.send_message(&self.conversation, &new_uuid(), text).await;
         result.expect("the message was not acknowledged");
     }
 
@@ -63,7 +62,7 @@ impl ProxiedChat {
         &mut self,
         last_text: &str,
     ) -> (Vec<String>, Vec<EventOrderViolation>) {
-        with_step_timeout(last_text, receive_until(&mut self.agent.session, last_text)).await
+        with_step_timeout(last_text, receive_until(&mut self.agent, last_text)).await
     }
 }
 
@@ -144,7 +143,6 @@ async fn falsely_acknowledged_message_is_not_stored() {
     assert_eq!((texts.as_slice(), violations.len()), (&["one", "three"].map(str::to_owned)[..], 0));
     let page = chat
         .agent
-        .session
         .read_events_before(&chat.conversation, 0)
         .await
         .expect("cannot read the history page");

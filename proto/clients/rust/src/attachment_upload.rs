@@ -1,12 +1,10 @@
 //! Files, over HTTP.
 
 use crate::gateway_address::GatewayAddress;
-use crate::tls::AlpnProtocol;
+use crate::http_post;
 use bytes::Bytes;
 use frontdesk_schema::v1::Attachment;
-use http::{Method, Request, StatusCode, header};
-use http_body_util::{BodyExt as _, Full, Limited};
-use hyper_util::rt::TokioIo;
+use http::StatusCode;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::time::Duration;
 
@@ -14,8 +12,6 @@ use std::time::Duration;
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest time that one upload waits because of limits.
 const MAX_TOTAL_RETRY_WAIT: Duration = Duration::from_secs(10);
-/// The longest answer that is read.
-const MAX_ANSWER_BYTES: usize = 64 * 1_024;
 const FILE_NAME_HEADER: &str = "x-file-name";
 
 /// Why a file was not taken.
@@ -24,9 +20,6 @@ pub enum UploadError {
     /// The network is broken.
     #[error("cannot connect: {0}")]
     Connect(#[from] std::io::Error),
-    /// What was said was not HTTP, or was cut off.
-    #[error(transparent)]
-    Http(#[from] hyper::Error),
     /// The server refuses.
     #[error("refused with {0}")]
     Refused(StatusCode),
@@ -70,37 +63,16 @@ async fn post_attachment(
     file_name: &str,
     content: &[u8],
 ) -> Result<Attachment, UploadError> {
-    let io = TokioIo::new(address.open_tcp_or_tls_stream(AlpnProtocol::Http1).await?);
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(io).await?;
-    let request = Request::builder()
-        .method(Method::POST)
-        .uri(format!("/v1/conversations/{conversation_id}/attachments"))
-        .header(header::HOST, address.requested_authority())
-        .header(header::AUTHORIZATION, format!("Bearer {token}"))
-        .header(FILE_NAME_HEADER, utf8_percent_encode(file_name, NON_ALPHANUMERIC).to_string())
-        .body(Full::new(Bytes::copy_from_slice(content)))
-        .map_err(|e| UploadError::Unexpected(e.to_string()))?;
-    let answering = async {
-        let response = sender.send_request(request).await?;
-        let status = response.status();
-        if !status.is_success() {
-            let retry_after = response.headers().get(header::RETRY_AFTER);
-            let seconds = retry_after.and_then(|value| value.to_str().ok()?.parse::<u32>().ok());
-            return Err(seconds.map_or(UploadError::Refused(status), |seconds| {
-                UploadError::TryLater(status, Duration::from_secs(seconds.max(1).into()))
-            }));
-        }
-        let answer = Limited::new(response.into_body(), MAX_ANSWER_BYTES).collect().await;
-        let answer = answer.map_err(|e| UploadError::Unexpected(e.to_string()))?.to_bytes();
-        serde_json::from_slice(&answer).map_err(|e| UploadError::Unexpected(e.to_string()))
-    };
-    tokio::pin!(answering);
-    // The connection is driven here: no task of its own.
-    tokio::select! {
-        answered = &mut answering => answered,
-        ended = connection => {
-            ended?;
-            answering.await
-        }
+    let path = format!("/v1/conversations/{conversation_id}/attachments");
+    let bearer = format!("Bearer {token}");
+    let file_name = utf8_percent_encode(file_name, NON_ALPHANUMERIC).to_string();
+    let headers = [("authorization", bearer.as_str()), (FILE_NAME_HEADER, file_name.as_str())];
+    let response =
+        http_post::post(address, &path, &headers, Bytes::copy_from_slice(content)).await?;
+    let status = response.status();
+    if !status.is_success() {
+        return Err(http_post::retry_after(&response)
+            .map_or(UploadError::Refused(status), |wait| UploadError::TryLater(status, wait)));
     }
+    serde_json::from_slice(response.body()).map_err(|e| UploadError::Unexpected(e.to_string()))
 }

@@ -1,5 +1,8 @@
 //! How connections end, and whether to come back.
 
+const TOKEN_REFUSED: u32 = 4200;
+const TOKEN_EXPIRED: u32 = 4201;
+
 /// How a connection ended.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DisconnectReason {
@@ -27,16 +30,25 @@ pub enum ReconnectAdvice {
     Soon,
     /// After at least five seconds, and growing.
     Later,
-    /// Not with the same token and program.
+    /// Within about a second, but with a new token.
+    WithNewToken,
+    /// Not with the same program.
     Never,
 }
 
 impl DisconnectReason {
+    pub(crate) fn is_token_expiry(&self) -> bool {
+        matches!(self, Self::ClosedByServer { code: TOKEN_EXPIRED, .. })
+    }
+
     /// What the protocol says about coming back.
     pub fn reconnect_advice(&self) -> ReconnectAdvice {
         match self {
             Self::ClosedByServer { code: 4100..=4199, .. } => ReconnectAdvice::Later,
-            Self::ClosedByServer { code: 4200..=4299, .. } | Self::ProtocolError(_) => {
+            Self::ClosedByServer { code: TOKEN_REFUSED | TOKEN_EXPIRED, .. } => {
+                ReconnectAdvice::WithNewToken
+            }
+            Self::ClosedByServer { code: 4202..=4299, .. } | Self::ProtocolError(_) => {
                 ReconnectAdvice::Never
             }
             Self::ClosedByServer { .. } | Self::ConnectionLost(_) => ReconnectAdvice::Soon,

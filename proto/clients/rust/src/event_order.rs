@@ -2,6 +2,7 @@
 //! gap. A pure state machine: it decides what is handed out, what was wrong, and
 //! when to subscribe again; it never lets an event pass twice.
 
+use frontdesk_schema::protobuf_time::ProtoTimestamp;
 use std::fmt;
 
 /// How a server broke the order of events.
@@ -81,6 +82,8 @@ pub(super) struct EventOrderCheckResult {
 #[derive(Debug, Default)]
 pub(super) struct EventOrderTracker {
     last_seen_seq: u32,
+    /// The time of that event, if known. With it the server notices that it has lost events.
+    last_event_time: Option<ProtoTimestamp>,
     /// Repeats up to here were asked for.
     repeats_allowed_until: u32,
     /// A subscription is under way.
@@ -98,6 +101,14 @@ struct PendingResubscription {
 impl EventOrderTracker {
     pub(super) fn last_seen_seq(&self) -> u32 {
         self.last_seen_seq
+    }
+
+    pub(super) fn last_event_time(&self) -> Option<ProtoTimestamp> {
+        self.last_event_time
+    }
+
+    pub(super) fn set_last_event_time(&mut self, time: Option<ProtoTimestamp>) {
+        self.last_event_time = time;
     }
 
     /// A subscription from `cursor` is asked for.

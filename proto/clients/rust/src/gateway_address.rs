@@ -15,7 +15,8 @@ use tokio_util::either::Either;
 use tonic::transport::{Channel, Endpoint};
 use tower::service_fn;
 
-/// Base address of a gateway: `http://HOST:PORT`, or `https://`.
+/// Base address of a gateway: `http://HOST:PORT`, or `https://`. It may have a path, such as
+/// `https://shop.example/chat`, except for gRPC.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GatewayAddress {
     /// `HOST:PORT`.
@@ -23,6 +24,8 @@ pub struct GatewayAddress {
     host: String,
     port: u16,
     uses_tls: bool,
+    /// Empty, or with `/` at its start and not at its end.
+    base_path: Box<str>,
     /// What its certificate is for and what it is called by, when that is not the host.
     tls_name: Option<TlsServerName>,
     /// Address of this machine to connect from.
@@ -65,6 +68,9 @@ pub enum GatewayAddressError {
     /// The address is not repeated, because it may contain a password.
     #[error("a gateway's address must not contain a login or a query")]
     LoginOrQuery,
+    /// gRPC has fixed paths.
+    #[error("{0} has a path, but gRPC needs the gateway at the root of its address")]
+    GrpcBelowPath(String),
     /// Nothing that a certificate could be for.
     #[error("{0:?} is not a name such as chat.example")]
     InvalidTlsServerName(String),
@@ -82,10 +88,9 @@ impl FromStr for GatewayAddress {
         }
         let error = || GatewayAddressError::InvalidAddress(text.to_owned());
         let uri: http::Uri = text.parse().map_err(|_| error())?;
-        let bare = matches!(uri.path(), "" | "/");
         let uses_tls = match uri.scheme_str() {
-            Some("http") if bare => false,
-            Some("https") if bare => true,
+            Some("http") => false,
+            Some("https") => true,
             _ => return Err(error()),
         };
         let host = uri.host().filter(|h| !h.is_empty()).ok_or_else(error)?;
@@ -95,6 +100,7 @@ impl FromStr for GatewayAddress {
             host: host.trim_matches(['[', ']']).to_owned(),
             port,
             uses_tls,
+            base_path: uri.path().trim_end_matches('/').into(),
             tls_name: None,
             source_ip: None,
             connector: None,
@@ -104,7 +110,7 @@ impl FromStr for GatewayAddress {
 
 impl fmt::Display for GatewayAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}://{}", self.url_scheme(), self.authority)
+        write!(f, "{}://{}{}", self.url_scheme(), self.authority, self.base_path)
     }
 }
 
@@ -134,6 +140,10 @@ impl GatewayAddress {
             Some(name) => format!("{name}:{}", self.port),
             None => self.authority.clone(),
         }
+    }
+
+    pub(super) fn base_path(&self) -> &str {
+        &self.base_path
     }
 
     fn url_scheme(&self) -> &'static str {
@@ -229,9 +239,12 @@ impl GatewayAddress {
 
     /// For gRPC, with the settings that all channels share.
     fn grpc_endpoint(&self) -> Result<Endpoint, GatewayAddressError> {
+        if !self.base_path.is_empty() {
+            return Err(GatewayAddressError::GrpcBelowPath(self.to_string()));
+        }
         let error = || GatewayAddressError::InvalidAddress(self.to_string());
         let origin = format!("{}://{}", self.url_scheme(), self.requested_authority());
-        // TLS is this client's own matter: tonic would read all authorities anew for
+        // TLS is this client's own matter: tonic would read all authorities again for
         // each channel.
         let endpoint = Endpoint::from_shared(format!("http://{}", self.authority))
             .map_err(|_| error())?
@@ -265,7 +278,10 @@ mod tests {
         assert_eq!(address.to_string(), "http://127.0.0.1:8080");
         let secure: GatewayAddress = "https://chat.example".parse().unwrap();
         assert_eq!(secure.to_string(), "https://chat.example:443");
-        for bad in ["127.0.0.1:8080", "ftp://127.0.0.1", "http://a/b", "http://a?b", "", "x"] {
+        let below_path: GatewayAddress = "https://shop.example/chat/".parse().unwrap();
+        assert_eq!(below_path.to_string(), "https://shop.example:443/chat");
+        assert!(matches!(below_path.grpc_endpoint(), Err(GatewayAddressError::GrpcBelowPath(_))));
+        for bad in ["127.0.0.1:8080", "ftp://127.0.0.1", "http://a?b", "", "x"] {
             assert!(bad.parse::<GatewayAddress>().is_err(), "{bad}");
         }
     }

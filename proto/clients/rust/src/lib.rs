@@ -1,22 +1,29 @@
-//! The client of Frontdesk's public protocol over its three transports. It is lean: one
-//! process holds thousands of connections, with one task for each.
+//! The client of Frontdesk, a self-hosted live chat, for bots, apps and back ends.
 //!
-//! [`GatewayConnection`] sends and receives batches. [`ClientSession`] uses it: it reconnects,
-//! resumes and repeats. [`VisitorClient`] and [`AgentClient`] have a method for each user action.
-//! [`TokenClient`] signs in, and [`connect_admin_client`] calls the admin service. The client never
-//! hides what the server did wrong: every breach of the order of events is handed out.
+//! Start with [`Client`] and [`Login`]. A [`Chat`] hands out each event once and in order, and
+//! stores each message once, however often the connection breaks. [`v1`] has the protocol's types.
+//!
+//! The lower layers are for programs with thousands of connections, and for tests of the server:
+//!
+//! - [`ClientSession`] reconnects, resumes and repeats. It has no task of its own, and reports
+//!   every breach of the order of events.
+//! - [`GatewayConnection`] sends and receives batches over any [`Transport`].
+//! - [`TokenClient`] signs in, and [`connect_admin_client`] calls the admin service.
 
 #![warn(missing_docs)]
 
 mod admin_client;
 mod attachment_upload;
-mod chat_clients;
+mod client;
 mod codec;
 mod connection;
 mod disconnect;
 mod event_order;
 mod gateway_address;
 mod grpc;
+mod http_post;
+mod login;
+mod proof_of_work;
 mod reconnect_backoff;
 mod session;
 mod source_address;
@@ -27,12 +34,17 @@ mod websocket;
 
 pub use admin_client::{AdminClient, BearerTokenInterceptor, connect_admin_client};
 pub use attachment_upload::{UploadError, upload_attachment};
-pub use chat_clients::{AgentClient, VisitorClient};
+pub use client::{
+    AssignedChats, Chat, Client, ClientError, ClientNotice, ClientNotices, MessageBuilder,
+    QueuedMessage, StartBuilder,
+};
 pub use codec::{FrameEncodeError, Transport};
 pub use connection::{BatchReceiver, BatchSender, ConnectError, GatewayConnection};
 pub use disconnect::{DisconnectReason, ReconnectAdvice};
 pub use event_order::EventOrderViolation;
+pub use frontdesk_schema::{protobuf_time, v1};
 pub use gateway_address::{GatewayAddress, GatewayAddressError, GrpcConnector};
+pub use login::Login;
 pub use session::{
     ClientSession, ClientSessionError, ClientSessionSettings, RequestError, SessionUpdate,
     TooManyRequestsError,
@@ -41,7 +53,6 @@ pub use tls::TlsServerName;
 pub use token_client::{TokenClient, TokenError, build_request_with_timeout};
 pub use typed_request::TypedRequest;
 
-use frontdesk_schema::protobuf_time;
 use std::time::Duration;
 
 /// A length of time from the wire; absent or negative ones are none.
@@ -50,4 +61,10 @@ fn duration_from_proto(duration: Option<&protobuf_time::ProtoDuration>) -> Durat
         let nanos = u32::try_from(d.nanos).unwrap_or(0).min(999_999_999);
         Duration::new(u64::try_from(d.seconds).unwrap_or(0), nanos)
     })
+}
+
+/// A time from the wire, since the Unix epoch; earlier ones are the epoch.
+fn timestamp_from_proto(time: protobuf_time::ProtoTimestamp) -> Duration {
+    let protobuf_time::ProtoTimestamp { seconds, nanos } = time;
+    duration_from_proto(Some(&protobuf_time::ProtoDuration { seconds, nanos }))
 }

@@ -30,7 +30,9 @@ impl ReconnectBackoff {
         random_fraction: f64,
     ) -> Option<Duration> {
         let (min_pause, first_limit) = match advice {
-            ReconnectAdvice::Soon => (Duration::ZERO, FIRST_PAUSE_LIMIT),
+            ReconnectAdvice::Soon | ReconnectAdvice::WithNewToken => {
+                (Duration::ZERO, FIRST_PAUSE_LIMIT)
+            }
             ReconnectAdvice::Later => (OVERLOAD_PAUSE, OVERLOAD_PAUSE),
             ReconnectAdvice::Never => return None,
         };

@@ -3,7 +3,6 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::os::fd::AsRawFd as _;
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
 
 /// Connects to `HOST:PORT`, from `source_ip` if given.
@@ -18,6 +17,7 @@ pub(crate) async fn connect_from_source_ip(
         io::Error::new(io::ErrorKind::AddrNotAvailable, reason)
     })?;
     let socket = if source.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    #[cfg(target_os = "linux")]
     defer_port_choice(&socket)?;
     socket.bind(SocketAddr::new(source, 0))?;
     socket.connect(target).await
@@ -25,7 +25,9 @@ pub(crate) async fn connect_from_source_ip(
 
 /// Leaves the choice of the port to `connect_from_source_ip`, which knows the target: else
 /// `bind` would take a port that no other connection from this address may have.
+#[cfg(target_os = "linux")]
 fn defer_port_choice(socket: &TcpSocket) -> io::Result<()> {
+    use std::os::fd::AsRawFd as _;
     let on: libc::c_int = 1;
     // SAFETY: the descriptor is open while `socket` lives, and the option's value
     // is a c_int whose address and size are given.

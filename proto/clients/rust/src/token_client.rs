@@ -1,13 +1,20 @@
-//! Tokens for visitors and agents, over gRPC.
+//! Gets tokens for visitors and staff, over gRPC or HTTP.
 
-use super::connection::ConnectError;
-use super::gateway_address::{GatewayAddress, GatewayAddressError};
-use frontdesk_schema::grpc_retry::grpc_retry_delay;
-use frontdesk_schema::v1::auth_service_client::AuthServiceClient;
-use frontdesk_schema::v1::{IssueVisitorTokenRequest, SignInRequest, Token};
+use crate::connection::ConnectError;
+use crate::gateway_address::{GatewayAddress, GatewayAddressError};
+use crate::{http_post, proof_of_work};
+use bytes::Bytes;
+use frontdesk_schema::grpc_retry::{RETRY_DELAY_METADATA, grpc_retry_delay};
+use frontdesk_schema::v1::{
+    Error, ErrorCode, IssueVisitorChallengeRequest, IssueVisitorTokenRequest, ProofOfWork,
+    SignInRequest, Token, VisitorChallenge,
+};
+use http::uri::PathAndQuery;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::time::Duration;
 use tonic::transport::Channel;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Request, Status};
 
 /// The longest one call may take; hashing passwords takes its time.
 const CALL_DEADLINE: Duration = Duration::from_secs(15);
@@ -18,44 +25,83 @@ const FIRST_RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// A call fails when the server asks for a longer pause, so that the caller can tell the person.
 const MAX_REQUESTED_PAUSE: Duration = Duration::from_secs(10);
 
+/// The paths of one call of `AuthService`.
+#[derive(Clone, Copy)]
+struct AuthCallPaths {
+    grpc: &'static str,
+    http: &'static str,
+}
+
+const VISITOR_TOKEN: AuthCallPaths = AuthCallPaths {
+    grpc: "/frontdesk.v1.AuthService/IssueVisitorToken",
+    http: "/v1/visitor/token",
+};
+const VISITOR_CHALLENGE: AuthCallPaths = AuthCallPaths {
+    grpc: "/frontdesk.v1.AuthService/IssueVisitorChallenge",
+    http: "/v1/visitor/challenge",
+};
+const SIGN_IN: AuthCallPaths =
+    AuthCallPaths { grpc: "/frontdesk.v1.AuthService/SignIn", http: "/v1/agent/sign-in" };
+
 /// Why there is no token.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum TokenError {
     /// The target is no address.
     #[error(transparent)]
     Address(#[from] GatewayAddressError),
-    /// The server refuses, or was away for too long.
+    /// The server refuses, or was away for too long. Errors over HTTP have the same codes.
     #[error("cannot sign in: {} ({:?})", .0.message(), .0.code())]
     Refused(#[from] Status),
+    /// The function of [`Login::customer`](crate::Login::customer) has failed with this text.
+    #[error("cannot get the customer's JWT: {0}")]
+    Identity(String),
 }
 
-/// Gets tokens. Clones share one connection.
+impl TokenError {
+    /// Whether the same credentials will always fail.
+    pub fn is_final(&self) -> bool {
+        match self {
+            Self::Address(_) => true,
+            Self::Identity(_) => false,
+            Self::Refused(status) => matches!(
+                status.code(),
+                Code::Unauthenticated | Code::PermissionDenied | Code::InvalidArgument
+            ),
+        }
+    }
+}
+
+/// Gets tokens. A call is tried up to six times while the server is away or busy.
 #[derive(Debug, Clone)]
-pub struct TokenClient {
-    client: AuthServiceClient<Channel>,
+pub struct TokenClient(TokenTransport);
+
+#[derive(Debug, Clone)]
+enum TokenTransport {
+    Grpc(Channel),
+    Http(GatewayAddress),
 }
 
 impl TokenClient {
-    /// Connects when it is first used, inside a runtime.
+    /// Uses gRPC, and connects when it is first used. Clones share one connection.
     pub fn new(address: &GatewayAddress) -> Result<Self, TokenError> {
-        let channel = address.create_lazy_grpc_channel()?;
-        Ok(Self { client: AuthServiceClient::new(channel) })
+        Ok(Self(TokenTransport::Grpc(address.create_lazy_grpc_channel()?)))
     }
 
-    /// Connects at once: a server that cannot be reached is an error here.
+    /// Uses gRPC, and connects at once: a server that cannot be reached is an error here.
     pub async fn connect(address: &GatewayAddress) -> Result<Self, ConnectError> {
-        Ok(Self { client: AuthServiceClient::new(address.connect_grpc_channel().await?) })
+        Ok(Self(TokenTransport::Grpc(address.connect_grpc_channel().await?)))
+    }
+
+    /// Uses HTTP/1 with one connection per call. This works below a path and behind any proxy.
+    pub fn over_http(address: &GatewayAddress) -> Self {
+        Self(TokenTransport::Http(address.clone()))
     }
 
     /// For a new anonymous visitor of the site with this public key.
     pub async fn issue_visitor_token(&self, site_key: &str) -> Result<Token, TokenError> {
-        let message =
-            IssueVisitorTokenRequest { site_key: site_key.to_owned(), ..Default::default() };
-        self.call_with_retries(|mut client| {
-            let request = build_request_with_timeout(message.clone());
-            async move { client.issue_visitor_token(request).await }
-        })
-        .await
+        let site_key = site_key.to_owned();
+        self.request_visitor_token(IssueVisitorTokenRequest { site_key, ..Default::default() })
+            .await
     }
 
     /// For an agent or supervisor.
@@ -65,47 +111,127 @@ impl TokenClient {
         email: &str,
         password: &str,
     ) -> Result<Token, TokenError> {
-        let message = SignInRequest {
-            site: site.to_owned(),
-            email: email.to_owned(),
-            password: password.to_owned(),
-            ..SignInRequest::default()
-        };
-        self.call_with_retries(|mut client| {
-            let request = build_request_with_timeout(message.clone());
-            async move { client.sign_in(request).await }
-        })
-        .await
+        let (site, email, password) = (site.to_owned(), email.to_owned(), password.to_owned());
+        self.request_staff_token(&SignInRequest { site, email, password, ..Default::default() })
+            .await
     }
 
-    async fn call_with_retries<CallFuture>(
+    pub(crate) async fn request_staff_token(
         &self,
-        call: impl Fn(AuthServiceClient<Channel>) -> CallFuture,
-    ) -> Result<Token, TokenError>
+        request: &SignInRequest,
+    ) -> Result<Token, TokenError> {
+        Ok(self.call_with_retries(SIGN_IN, request).await?)
+    }
+
+    /// Adds a proof of work if the site asks for one.
+    pub(crate) async fn request_visitor_token(
+        &self,
+        mut request: IssueVisitorTokenRequest,
+    ) -> Result<Token, TokenError> {
+        match self.call_with_retries(VISITOR_TOKEN, &request).await {
+            Err(status) if status.code() == Code::FailedPrecondition => {}
+            answer => return Ok(answer?),
+        }
+        request.proof = Some(self.solve_challenge(request.site_key.clone()).await?);
+        Ok(self.call_with_retries(VISITOR_TOKEN, &request).await?)
+    }
+
+    async fn solve_challenge(&self, site_key: String) -> Result<ProofOfWork, Status> {
+        let request = IssueVisitorChallengeRequest { site_key };
+        let VisitorChallenge { challenge, seed, difficulty_bits, .. } =
+            self.call_with_retries(VISITOR_CHALLENGE, &request).await?;
+        let search = move || proof_of_work::find_nonce(&seed, difficulty_bits);
+        let nonce = tokio::task::spawn_blocking(search).await.ok().flatten();
+        let nonce =
+            nonce.ok_or_else(|| Status::out_of_range("cannot compute the proof of work"))?;
+        Ok(ProofOfWork { challenge, nonce })
+    }
+
+    async fn call_with_retries<Q, A>(&self, paths: AuthCallPaths, request: &Q) -> Result<A, Status>
     where
-        CallFuture: Future<Output = Result<Response<Token>, Status>>,
+        Q: prost::Message + Serialize + Clone + 'static,
+        A: prost::Message + DeserializeOwned + Default + 'static,
     {
         let mut pause = FIRST_RETRY_PAUSE;
         let mut attempts = 0;
         loop {
             attempts += 1;
-            match call(self.client.clone()).await {
-                Ok(token) => return Ok(token.into_inner()),
-                Err(status)
-                    if attempts < MAX_CALL_ATTEMPTS && is_temporary_failure(status.code()) =>
-                {
-                    let requested = grpc_retry_delay(&status).unwrap_or_default();
-                    if requested > MAX_REQUESTED_PAUSE {
-                        return Err(status.into());
-                    }
-                    let jitter = pause.mul_f64(0.5 + rand::random::<f64>());
-                    tokio::time::sleep(requested + jitter).await;
-                    pause *= 2;
+            // Boxed, so that a task that signs in once does not keep this memory.
+            let answer = match &self.0 {
+                TokenTransport::Grpc(channel) => {
+                    Box::pin(call_over_grpc(channel.clone(), paths.grpc, request.clone())).await
                 }
-                Err(status) => return Err(status.into()),
+                TokenTransport::Http(address) => {
+                    Box::pin(call_over_http(address, paths.http, request)).await
+                }
+            };
+            let status = match answer {
+                Err(status) if attempts < MAX_CALL_ATTEMPTS && is_temporary(status.code()) => {
+                    status
+                }
+                answer => return answer,
+            };
+            let requested = grpc_retry_delay(&status).unwrap_or_default();
+            if requested > MAX_REQUESTED_PAUSE {
+                return Err(status);
             }
+            let jitter = pause.mul_f64(0.5 + rand::random::<f64>());
+            tokio::time::sleep(requested + jitter).await;
+            pause *= 2;
         }
     }
+}
+
+async fn call_over_grpc<Q, A>(channel: Channel, path: &'static str, request: Q) -> Result<A, Status>
+where
+    Q: prost::Message + 'static,
+    A: prost::Message + Default + 'static,
+{
+    let mut grpc = tonic::client::Grpc::new(channel);
+    grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
+    let (path, codec) = (PathAndQuery::from_static(path), tonic_prost::ProstCodec::default());
+    Ok(grpc.unary(build_request_with_timeout(request), path, codec).await?.into_inner())
+}
+
+async fn call_over_http<A: DeserializeOwned>(
+    address: &GatewayAddress,
+    path: &str,
+    request: &impl Serialize,
+) -> Result<A, Status> {
+    let body = serde_json::to_vec(request).map_err(|e| Status::invalid_argument(e.to_string()))?;
+    let headers = [("content-type", "application/json")];
+    let response =
+        tokio::time::timeout(CALL_DEADLINE, http_post::post(address, path, &headers, body.into()))
+            .await
+            .map_err(|_| Status::deadline_exceeded("the server did not answer in time"))?
+            .map_err(|error| Status::unavailable(format!("cannot reach {address}: {error}")))?;
+    if !response.status().is_success() {
+        return Err(http_refusal_to_status(&response));
+    }
+    serde_json::from_slice(response.body())
+        .map_err(|error| Status::unknown(format!("{address} is not a Frontdesk: {error}")))
+}
+
+/// The answer may also come from a proxy, without the body of the protocol.
+fn http_refusal_to_status(response: &http::Response<Bytes>) -> Status {
+    let mut error: Error = serde_json::from_slice(response.body()).unwrap_or_default();
+    let code = match error.code() {
+        ErrorCode::InvalidArgument => Code::InvalidArgument,
+        ErrorCode::Unauthenticated => Code::Unauthenticated,
+        ErrorCode::PermissionDenied => Code::PermissionDenied,
+        ErrorCode::FailedPrecondition => Code::FailedPrecondition,
+        _ if response.status() == http::StatusCode::TOO_MANY_REQUESTS => Code::ResourceExhausted,
+        _ if response.status().is_server_error() => Code::Unavailable,
+        _ => Code::Unknown,
+    };
+    if error.message.is_empty() {
+        error.message = format!("the server answered {}", response.status());
+    }
+    let mut status = Status::new(code, error.message);
+    if let Some(wait) = http_post::retry_after(response) {
+        status.metadata_mut().insert(RETRY_DELAY_METADATA, (wait.as_secs() * 1_000).into());
+    }
+    status
 }
 
 /// A call that ends after 15 s.
@@ -115,6 +241,6 @@ pub fn build_request_with_timeout<T>(message: T) -> Request<T> {
     request
 }
 
-fn is_temporary_failure(code: Code) -> bool {
+fn is_temporary(code: Code) -> bool {
     matches!(code, Code::Unavailable | Code::ResourceExhausted | Code::DeadlineExceeded)
 }

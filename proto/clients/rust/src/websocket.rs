@@ -35,7 +35,7 @@ pub(super) async fn open_websocket(
     let to_refused_error = |e: &dyn std::fmt::Display| ConnectError::Refused(e.to_string());
     let (socket, response) = ClientBuilder::new()
         // The stream is made already; the scheme says nothing here.
-        .uri(&format!("ws://{}/v1/ws", address.requested_authority()))
+        .uri(&format!("ws://{}{}/v1/ws", address.requested_authority(), address.base_path()))
         .map_err(|e| to_refused_error(&e))?
         .add_header(
             HeaderName::from_static("sec-websocket-protocol"),

@@ -5,16 +5,15 @@ mod fake_gateway;
 
 use fake_gateway::{FakeGateway, message_event_frame, with_test_timeout};
 use frontdesk_client::{
-    AgentClient, ClientSession, ClientSessionError, ClientSessionSettings, DisconnectReason,
-    EventOrderViolation, GatewayConnection, RequestError, SessionUpdate, TokenClient, TokenError,
-    Transport, VisitorClient,
+    ClientSession, ClientSessionError, ClientSessionSettings, DisconnectReason,
+    EventOrderViolation, GatewayConnection, RequestError, SessionUpdate, Transport,
 };
 use frontdesk_schema::protobuf_time;
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
-    ConversationState, Cursor, Done, Error, ErrorCode, Hello, MarkRead, Ping, Reconnect,
-    SendMessage, Sent, Typing,
+    ConversationState, Cursor, Done, Error, ErrorCode, Hello, MarkRead, Ping, SendMessage, Sent,
+    Typing,
 };
 
 fn new_session(fake: &FakeGateway) -> ClientSession {
@@ -297,33 +296,6 @@ async fn conversations_beyond_hello_limit_are_subscribed() {
 }
 
 #[tokio::test]
-async fn move_reconnects_to_the_next_gateway() {
-    let transport = Transport::WebSocketProtobuf;
-    let (mut old, mut new) =
-        (FakeGateway::start(transport).await, FakeGateway::start(transport).await);
-    let mut settings = ClientSessionSettings::new(old.address.clone(), transport, "token".into());
-    settings.addresses.push(new.address.clone());
-    let mut client = ClientSession::new(settings);
-    let serve = async {
-        let (peer, _) = old.accept_with_welcome().await;
-        let delay = Some(protobuf_time::ProtoDuration { seconds: 0, nanos: 10_000_000 });
-        peer.send_push(message_event_frame("c", 1, 0, "")).await;
-        peer.send_push(Frame::Reconnect(Reconnect { reason: "drain".into(), delay })).await;
-        peer.send_push(message_event_frame("c", 2, 1, "")).await;
-        let (next, hello) = new.accept_with_welcome().await;
-        assert_eq!(hello.resume_cursors[0].seq, 2, "the old connection was read to its end");
-        next.send_push(message_event_frame("c", 3, 2, "")).await;
-        (peer, next)
-    };
-    let talk = async {
-        for seq in 1..=3 {
-            assert_eq!(next_event_with_violations(&mut client).await, (seq, vec![]));
-        }
-    };
-    tokio::join!(serve, talk);
-}
-
-#[tokio::test]
 async fn late_events_of_unfollowed_conversation_are_dropped() {
     let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
     let mut client = new_session(&fake);
@@ -404,39 +376,4 @@ async fn connection_sends_arbitrary_bytes() {
     sender.send_batch_bytes(bytes::Bytes::new()).await.unwrap();
     sender.close().await.unwrap();
     assert_eq!(peer.next_request().await, None);
-}
-
-#[tokio::test]
-async fn agent_and_visitor_sign_in_and_chat() {
-    let mut fake = FakeGateway::start(Transport::Grpc).await;
-    let tokens = TokenClient::new(&fake.address).unwrap();
-    let account = |password| ("demo", "ann@demo.example", password);
-    let wrong = AgentClient::new(&fake.address, Transport::Grpc, &tokens, account("wrong")).await;
-    assert!(matches!(wrong, Err(TokenError::Refused(_))));
-    let mut agent =
-        AgentClient::new(&fake.address, Transport::Grpc, &tokens, account("right")).await.unwrap();
-    assert_eq!(agent.session.token(), "agent ann@demo.example");
-    let mut visitor =
-        VisitorClient::new(&fake.address, Transport::Grpc, &tokens, "pk_1").await.unwrap();
-    let serve = async {
-        let (mut peer, hello) = fake.accept_with_welcome().await;
-        assert_eq!(hello.token, "visitor of pk_1");
-        let Some((id, Request::Start(start))) = peer.next_request().await else { panic!() };
-        let conversation_id = start.conversation_id;
-        peer.send_answer(
-            id,
-            Frame::Conversation(ConversationState { conversation_id, ..Default::default() }),
-        )
-        .await;
-        let (mut other, _) = fake.accept_with_welcome().await;
-        other.send_push(Frame::Offer(Default::default())).await;
-        let Some((id, Request::AcceptOffer(_))) = other.next_request().await else { panic!() };
-        other.send_answer(id, Frame::Conversation(ConversationState::default())).await;
-    };
-    let talk = async {
-        assert_eq!(visitor.start_conversation("").await.unwrap().conversation_id.len(), 36);
-        let offer = agent.next_offer().await.unwrap();
-        agent.accept_offer(&offer).await.unwrap();
-    };
-    tokio::join!(serve, talk);
 }

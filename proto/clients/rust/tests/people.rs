@@ -4,16 +4,15 @@
 mod fake_gateway;
 
 use fake_gateway::{FakeGateway, FakeGatewayConnection, message_event_frame};
-use frontdesk_client::{AgentClient, RequestError, TokenClient, Transport};
+use frontdesk_client::{ClientSession, ClientSessionSettings, Login, RequestError, Transport};
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
-use frontdesk_schema::v1::transfer_conversation::Target;
 use frontdesk_schema::v1::{ConversationState, Done, History, ListTeam, Sent, Team};
 
-async fn signed_in_agent(fake: &FakeGateway) -> AgentClient {
-    let tokens = TokenClient::new(&fake.address).unwrap();
-    let account = ("demo", "ann@demo.example", "right");
-    AgentClient::new(&fake.address, fake.transport, &tokens, account).await.unwrap()
+async fn signed_in_agent(fake: &FakeGateway) -> ClientSession {
+    let login = Login::password("demo", "ann@demo.example", "right");
+    let settings = ClientSessionSettings::sign_in(fake.address.clone(), fake.transport, login, "");
+    ClientSession::new(settings.await.unwrap())
 }
 
 async fn answer_next_request(peer: &mut FakeGatewayConnection, answer: Frame) -> Request {
@@ -23,7 +22,7 @@ async fn answer_next_request(peer: &mut FakeGatewayConnection, answer: Frame) ->
 }
 
 #[tokio::test]
-async fn agent_adds_note_reads_history_and_transfers() {
+async fn agent_adds_note_and_reads_history() {
     let mut fake = FakeGateway::start(Transport::Grpc).await;
     let mut agent = signed_in_agent(&fake).await;
     let serve = async {
@@ -34,15 +33,11 @@ async fn agent_adds_note_reads_history_and_transfers() {
         let page = answer_next_request(&mut peer, Frame::History(History::default())).await;
         let Request::GetHistory(page) = page else { panic!("{page:?}") };
         assert_eq!((page.after_seq, page.backwards), (9, true));
-        let transfer = answer_next_request(&mut peer, Frame::Done(Done {})).await;
-        let Request::Transfer(transfer) = transfer else { panic!("{transfer:?}") };
-        assert_eq!(transfer.target, Some(Target::Queue("sales".into())));
         peer
     };
     let talk = async {
         assert_eq!(agent.add_note("c", "n1", "careful").await.unwrap().seq, 4);
-        agent.session.read_events_before("c", 9).await.unwrap();
-        agent.transfer_conversation("c", Target::Queue("sales".into()), "yours").await.unwrap();
+        agent.read_events_before("c", 9).await.unwrap();
     };
     tokio::join!(serve, talk);
 }
@@ -64,9 +59,9 @@ async fn following_continues_after_last_seen_event() {
     };
     let talk = async {
         for _ in 1..=3 {
-            agent.session.next_event().await.unwrap();
+            agent.next_event().await.unwrap();
         }
-        agent.session.follow_conversation("c").await.unwrap();
+        agent.follow_conversation("c").await.unwrap();
     };
     tokio::join!(serve, talk);
 }
@@ -83,9 +78,9 @@ async fn unexpected_answer_type_is_an_error() {
         peer
     };
     let talk = async {
-        let wrong = agent.session.send_typed_request(ListTeam {}).await;
+        let wrong = agent.send_typed_request(ListTeam {}).await;
         assert!(matches!(wrong, Err(RequestError::UnexpectedAnswer(_))), "{wrong:?}");
-        assert_eq!(agent.session.send_typed_request(ListTeam {}).await.unwrap().queues, ["sales"]);
+        assert_eq!(agent.send_typed_request(ListTeam {}).await.unwrap().queues, ["sales"]);
     };
     tokio::join!(serve, talk);
 }

@@ -9,7 +9,7 @@ use crate::cli::{ChatArgs, ChatRole};
 use crate::sign_in::{SignInError, create_visitor_token, fetch_staff_token};
 use frontdesk_client::{
     ClientSession, ClientSessionError, ClientSessionSettings, GatewayAddress, GatewayAddressError,
-    SessionUpdate, TooManyRequestsError, Transport,
+    Login, SessionUpdate, TooManyRequestsError, Transport,
 };
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -44,11 +44,14 @@ pub(crate) async fn run_chat(args: ChatArgs) -> Result<(), ChatError> {
     match args.role {
         ChatRole::Visitor => {
             let token = create_visitor_token(&args.target, args.site_key.as_deref()).await?;
-            run_chat_session(address, token, visitor::VisitorChatHandler::new(&args)).await
+            let login = args.site_key.as_deref().map(Login::visitor);
+            run_chat_session(address, token, login, visitor::VisitorChatHandler::new(&args)).await
         }
         ChatRole::Agent | ChatRole::Supervisor => {
             let token = fetch_staff_token(&args.target).await?;
-            run_chat_session(address, token, agent::AgentChatHandler::new(args.auto_accept)).await
+            // The password is not kept: a staff session ends at its greatest age.
+            run_chat_session(address, token, None, agent::AgentChatHandler::new(args.auto_accept))
+                .await
         }
     }
 }
@@ -79,10 +82,12 @@ trait ChatHandler {
 async fn run_chat_session(
     address: GatewayAddress,
     token: String,
+    login: Option<Login>,
     mut handler: impl ChatHandler,
 ) -> Result<(), ChatError> {
     let mut settings = ClientSessionSettings::new(address, Transport::Grpc, token);
     settings.client_program = concat!("frontdesk-chat/", env!("CARGO_PKG_VERSION")).to_owned();
+    settings.login = login;
     let mut session = ClientSession::new(settings);
     let mut lines: Lines<BufReader<Stdin>> = BufReader::new(tokio::io::stdin()).lines();
     let mut input_ended_at: Option<Instant> = None;

@@ -1,7 +1,7 @@
 //! Gives the test access to a cluster as its visitors, agents and supervisors have it.
 
 use frontdesk_client::{
-    AgentClient, ClientSession, ClientSessionSettings, GatewayAddress, TokenClient, Transport,
+    ClientSession, ClientSessionSettings, GatewayAddress, TokenClient, Transport,
 };
 use frontdesk_proto::v1::AgentStatus;
 use frontdesk_tests::cluster::TestCluster;
@@ -62,9 +62,8 @@ impl<'a> ClusterAccess<'a> {
             .token
     }
 
-    pub(super) async fn connect_online_agent(&self) -> AgentClient {
-        let mut agent =
-            AgentClient { session: self.open_session(&self.sign_in_staff("agent").await) };
+    pub(super) async fn connect_online_agent(&self) -> ClientSession {
+        let mut agent = self.open_session(&self.sign_in_staff("agent").await);
         agent.set_status(AgentStatus::Online).await.expect("the agent cannot go online");
         agent
     }

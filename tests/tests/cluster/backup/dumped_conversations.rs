@@ -2,7 +2,7 @@
 
 use super::cluster_access::ClusterAccess;
 use super::erased_data::ERASED_DATA_MARK;
-use frontdesk_client::{AgentClient, VisitorClient};
+use frontdesk_client::ClientSession;
 use frontdesk_proto::v1::{RateConversation, SendMessage, SetTags, StartConversation};
 use frontdesk_tests::deadline::with_step_timeout;
 use std::collections::BTreeMap;
@@ -44,11 +44,10 @@ fn start_request(marker: &str) -> StartConversation {
 pub(super) async fn create_closed_conversation(
     access: &ClusterAccess<'_>,
     token: &str,
-    agent: &mut AgentClient,
+    agent: &mut ClientSession,
 ) -> String {
-    let mut visitor = VisitorClient { session: access.open_session(token) };
+    let mut visitor = access.open_session(token);
     let id = visitor
-        .session
         .send_typed_request(start_request(ERASED_DATA_MARK))
         .await
         .expect("cannot start a conversation")
@@ -73,24 +72,20 @@ pub(super) async fn create_closed_conversation(
         attachment_ids: vec![file.expect("cannot upload the file").id],
         ..SendMessage::default()
     };
-    visitor.session.send_typed_request(message).await.expect("the visitor cannot send the message");
+    visitor.send_typed_request(message).await.expect("the visitor cannot send the message");
     agent.add_note(&id, "note", ERASED_DATA_MARK).await.expect("the agent cannot add a note");
     let tags = SetTags { conversation_id: id.clone(), tags: vec![ERASED_DATA_MARK.to_lowercase()] };
-    agent.session.send_typed_request(tags).await.expect("the agent cannot set tags");
-    agent.session.close_conversation(&id).await.expect("the agent cannot close the conversation");
+    agent.send_typed_request(tags).await.expect("the agent cannot set tags");
+    agent.close_conversation(&id).await.expect("the agent cannot close the conversation");
     let (conversation_id, comment) = (id.clone(), ERASED_DATA_MARK.to_owned());
     let rating = RateConversation { conversation_id, score: 5, comment };
-    visitor
-        .session
-        .send_typed_request(rating)
-        .await
-        .expect("the visitor cannot rate the conversation");
+    visitor.send_typed_request(rating).await.expect("the visitor cannot rate the conversation");
     id
 }
 
 /// Sends messages until `is_over` is set.
 pub(super) async fn send_messages_until_over(
-    mut visitor: VisitorClient,
+    mut visitor: ClientSession,
     id: String,
     acknowledged: AcknowledgedMessages,
     is_over: watch::Receiver<bool>,
@@ -101,7 +96,6 @@ pub(super) async fn send_messages_until_over(
         }
         let text = format!("message {n} of {id}");
         let acknowledgement = visitor
-            .session
             .send_message(&id, &format!("m{n}"), &text)
             .await
             .expect("the message was not acknowledged");

@@ -12,7 +12,6 @@ use dumped_conversations::{
     AcknowledgedMessages, create_closed_conversation, send_messages_until_over,
 };
 use erased_data::check_erased_visitor_is_nowhere;
-use frontdesk_client::VisitorClient;
 use frontdesk_proto::v1::{AgentStatus, event::Body};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
@@ -66,7 +65,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
     let (mut tokens, mut talking_visitors) = (BTreeMap::new(), Vec::new());
     for _ in 0..TALKING_VISITORS {
         let token = old_access.request_visitor_token().await;
-        let mut visitor = VisitorClient { session: old_access.open_session(&token) };
+        let mut visitor = old_access.open_session(&token);
         let id = visitor
             .start_conversation("")
             .await
@@ -240,27 +239,24 @@ async fn check_conversation_continues(
         .expect("the agent received no offer");
     let id = offer.conversation_id.clone();
     agent.accept_offer(&offer).await.expect("cannot accept the offer");
-    let mut visitor = VisitorClient { session: access.open_session(&tokens[&id]) };
+    let mut visitor = access.open_session(&tokens[&id]);
     visitor
-        .session
         .follow_conversation(&id)
         .await
         .expect("the visitor cannot follow the restored conversation");
     let acknowledgement = visitor
-        .session
         .send_message(&id, "on", "on it goes")
         .await
         .expect("the message was not acknowledged");
     // The same message id must give the same answer.
     let repeated = visitor
-        .session
         .send_message(&id, "on", "on it goes")
         .await
         .expect("the message was not acknowledged");
     assert_eq!(acknowledgement.seq, repeated.seq);
     with_step_timeout("the agent receives the visitor's message", async {
         loop {
-            let push = agent.session.next_event().await.expect("the agent's session ended");
+            let push = agent.next_event().await.expect("the agent's session ended");
             let body = push.event.and_then(|event| event.body);
             if matches!(body, Some(Body::Message(message)) if message.text == "on it goes") {
                 break;

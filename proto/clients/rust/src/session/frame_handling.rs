@@ -1,20 +1,23 @@
 //! What a session makes of the frames it receives.
 
+use super::next_connection::SessionTokenState;
 use super::pending_requests::{PendingRequest, RequestErrorOutcome, RequestInitiator};
 use super::{ClientSession, SessionUpdate};
 use crate::codec::BatchLimits;
 use crate::disconnect::DisconnectReason;
-use crate::duration_from_proto;
 use crate::event_order::EventOrderViolation;
+use crate::{duration_from_proto, timestamp_from_proto};
 use frontdesk_schema::protobuf_time::ProtoTimestamp;
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
-    ClientFrame, Cursor, Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame,
-    TokenRefreshed, Welcome,
+    Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame, TokenRefreshed, Welcome,
 };
 use std::time::Duration;
 use tokio::time::Instant;
+
+/// Keeps a token that cannot be extended from being refreshed in a tight loop.
+const MIN_TOKEN_REFRESH_DELAY: Duration = Duration::from_millis(500);
 
 impl ClientSession {
     pub(super) fn handle_server_batch(&mut self, batch: ServerBatch) {
@@ -35,8 +38,7 @@ impl ClientSession {
             Frame::Event(push) => self.check_and_queue_event(push),
             Frame::Ping(_) => self.queue_best_effort_request(Request::Pong(Pong {})),
             Frame::Reconnect(order) => {
-                self.gateway_change_at =
-                    Some(Instant::now() + duration_from_proto(order.delay.as_ref()));
+                self.plan_connection_change(duration_from_proto(order.delay.as_ref()));
                 self.updates.push_back(SessionUpdate::Push(Box::new(Frame::Reconnect(order))));
             }
             Frame::ConnectionClosing(closing) => {
@@ -62,21 +64,21 @@ impl ClientSession {
             self.ping_interval =
                 duration_from_proto(Some(interval)).max(Duration::from_millis(100));
         }
+        self.silence_check_at = self.silence_deadline();
         self.server_time_at_welcome =
-            welcome_frame.server_time.map(|time| (time.seconds, Instant::now()));
+            welcome_frame.server_time.map(|time| (timestamp_from_proto(time), Instant::now()));
         self.schedule_token_refresh(welcome_frame.token_expires_at);
-        self.resume_after_welcome();
         self.updates.push_back(SessionUpdate::Connected(welcome_frame));
     }
 
-    /// A token is refreshed when four fifths of its remaining life are over.
+    /// A token is refreshed when three quarters of its remaining life are over. Only the server's
+    /// clock counts, because this machine's may be wrong.
     fn schedule_token_refresh(&mut self, expires: Option<ProtoTimestamp>) {
         self.token_refresh_at = self.server_time_at_welcome.zip(expires).and_then(
-            |((server_seconds, welcomed_at), expires)| {
-                let lifetime =
-                    Duration::from_secs(u64::try_from(expires.seconds - server_seconds).ok()?);
-                let remaining = lifetime.checked_sub(welcomed_at.elapsed())?;
-                Some(Instant::now() + remaining.mul_f64(0.8))
+            |((server_time, welcomed_at), expires)| {
+                let now = server_time + welcomed_at.elapsed();
+                let remaining = timestamp_from_proto(expires).checked_sub(now)?;
+                Instant::now().checked_add((remaining / 4 * 3).max(MIN_TOKEN_REFRESH_DELAY))
             },
         );
     }
@@ -93,17 +95,15 @@ impl ClientSession {
         }
         let Some(tracker) = self.event_trackers.get_mut(conversation) else { return };
         let check = tracker.check_event(event.seq, push.previous_seq);
-        let last_seen_seq = tracker.last_seen_seq();
+        if check.should_deliver {
+            tracker.set_last_event_time(event.at);
+        }
         if let Some(violation) = check.violation {
             let conversation = conversation.clone();
             self.updates.push_back(SessionUpdate::OrderViolation { conversation, violation });
         }
         if check.should_resubscribe {
-            self.resubscribe(Cursor {
-                conversation_id: conversation.clone(),
-                seq: last_seen_seq,
-                event_at: None,
-            });
+            self.resubscribe(conversation);
         }
         if check.should_deliver {
             self.updates.push_back(SessionUpdate::Event(Box::new(push)));
@@ -116,8 +116,11 @@ impl ClientSession {
         if let Frame::TokenRefreshed(refreshed) = &frame {
             self.store_refreshed_token(refreshed);
         }
-        if pending.initiator == RequestInitiator::User {
-            self.updates.push_back(SessionUpdate::Answer { id, frame: Box::new(frame) });
+        let frame = Box::new(frame);
+        match pending.initiator {
+            RequestInitiator::User => self.updates.push_back(SessionUpdate::Answer { id, frame }),
+            RequestInitiator::TokenRefresh => self.updates.push_back(SessionUpdate::Push(frame)),
+            RequestInitiator::Resubscription => {}
         }
     }
 
@@ -147,7 +150,7 @@ impl ClientSession {
         let conversation = self
             .pending_requests
             .find_request(id)
-            .and_then(|p| subscribed_conversation_id(&p.frame));
+            .and_then(PendingRequest::subscribed_conversation);
         match self.pending_requests.handle_request_error(
             id,
             &server_error,
@@ -166,7 +169,13 @@ impl ClientSession {
             RequestErrorOutcome::Final(RequestInitiator::Resubscription) => {
                 self.handle_refused_subscription(conversation.unwrap_or_default(), server_error);
             }
-            RequestErrorOutcome::Final(RequestInitiator::TokenRefresh) => {}
+            // The server extends neither a customer's token nor a staff session that is too old.
+            RequestErrorOutcome::Final(RequestInitiator::TokenRefresh) => {
+                if self.settings.login.is_some() {
+                    self.token_state = SessionTokenState::Stale;
+                    self.plan_connection_change(Duration::ZERO);
+                }
+            }
             RequestErrorOutcome::UnknownRequest
                 if self.event_trackers.contains_key(&server_error.conversation_id) =>
             {
@@ -185,8 +194,7 @@ impl ClientSession {
             return self.handle_refused_subscription(conversation_id, error);
         }
         // Asked like a request that was refused for the moment.
-        let seq = self.last_seen_seq(&conversation_id);
-        self.resubscribe(Cursor { conversation_id, seq, event_at: None });
+        self.resubscribe(&conversation_id);
         self.updates.push_back(SessionUpdate::RetryScheduled { id: 0, error });
     }
 
@@ -195,18 +203,12 @@ impl ClientSession {
             self.event_trackers.remove(&conversation).map_or(0, |reading| reading.last_seen_seq());
         if error.code() == ErrorCode::InvalidArgument && last_seen_seq > 0 {
             let violation = EventOrderViolation::LostByServer { last_seen_seq };
-            let cursor = Cursor { conversation_id: conversation.clone(), seq: 0, event_at: None };
             self.event_trackers.insert(conversation.clone(), Default::default());
-            self.updates.push_back(SessionUpdate::OrderViolation { conversation, violation });
-            return self.resubscribe(cursor);
+            let update =
+                SessionUpdate::OrderViolation { conversation: conversation.clone(), violation };
+            self.updates.push_back(update);
+            return self.resubscribe(&conversation);
         }
         self.updates.push_back(SessionUpdate::SubscriptionRefused { conversation, error });
-    }
-}
-
-fn subscribed_conversation_id(frame: &ClientFrame) -> Option<String> {
-    match frame.request.as_ref()? {
-        Request::Subscribe(subscribe) => Some(subscribe.cursor.as_ref()?.conversation_id.clone()),
-        _ => None,
     }
 }

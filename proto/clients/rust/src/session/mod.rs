@@ -1,7 +1,6 @@
-//! A connection that heals itself. It reconnects with full-jitter back-off as
-//! the close codes say, resumes every conversation from the last event seen,
-//! repeats unanswered requests in order under the same ids, repeats what was
-//! refused for the moment, and follows Reconnect.
+//! A connection that heals itself. It reconnects with full-jitter back-off as the close codes say,
+//! resumes every conversation from the last event seen, repeats unanswered requests in order under
+//! the same ids, repeats what was refused for the moment, renews its token, and follows Reconnect.
 //!
 //! A session is a value driven by its owner through [`ClientSession::next_update`]: no task
 //! and no channel of its own. Events come out once and in order; a breach of
@@ -10,17 +9,22 @@
 
 mod connection;
 mod frame_handling;
+mod next_connection;
 mod pending_requests;
+mod requests;
 
 use super::codec::{BatchLimits, Transport};
 use super::disconnect::DisconnectReason;
 use super::event_order::{EventOrderTracker, EventOrderViolation};
 use super::gateway_address::GatewayAddress;
+use super::login::Login;
 use super::reconnect_backoff::ReconnectBackoff;
-use connection::{OutgoingItem, SessionConnectionState};
+use super::token_client::TokenError;
+use connection::{OpenConnection, OutgoingItem};
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
-use frontdesk_schema::v1::{Error, EventPush, Welcome};
+use frontdesk_schema::v1::{Cursor, Error, EventPush, Welcome};
+use next_connection::{NextConnection, SessionTokenState};
 use pending_requests::{PendingRequests, RequestInitiator};
 use std::collections::{HashMap, VecDeque};
 use std::future::poll_fn;
@@ -46,6 +50,9 @@ pub struct ClientSessionSettings {
     pub transport: Transport,
     /// The token; refreshed in band before it ends.
     pub token: String,
+    /// Gets a new token when the server refuses this one or cannot extend it. Without a login, the
+    /// session gives up then.
+    pub login: Option<Login>,
     /// Name and version of the program, at most 100 bytes.
     pub client_program: String,
     /// Requests that may be under way.
@@ -59,9 +66,23 @@ impl ClientSessionSettings {
             addresses: vec![address],
             transport,
             token,
+            login: None,
             client_program: concat!("frontdesk-client/", env!("CARGO_PKG_VERSION")).to_owned(),
             max_pending_requests: 16_384,
         }
+    }
+
+    /// Signs in, and keeps the login for later tokens. An anonymous visitor stays the same person
+    /// with `previous_token`; it is empty for everybody else.
+    pub async fn sign_in(
+        address: GatewayAddress,
+        transport: Transport,
+        login: Login,
+        previous_token: &str,
+    ) -> Result<Self, TokenError> {
+        let token =
+            next_connection::fetch_token(&address, transport, &login, previous_token).await?;
+        Ok(Self { login: Some(login), ..Self::new(address, transport, token.token) })
     }
 }
 
@@ -100,7 +121,7 @@ pub enum SessionUpdate {
         /// Why.
         error: Error,
     },
-    /// Any other push.
+    /// Any other push, or the answer to the session's own refresh of its token.
     Push(Box<Frame>),
     /// The connection is gone or could not be opened; another try follows.
     Disconnected(String),
@@ -112,6 +133,9 @@ pub enum ClientSessionError {
     /// The server ended it with a code that forbids coming back.
     #[error(transparent)]
     Disconnected(#[from] DisconnectReason),
+    /// The token has ended, and the server refuses the login for good.
+    #[error("{0}")]
+    SignIn(String),
     /// A request cannot be written in the transport's format.
     #[error(transparent)]
     Encode(#[from] super::codec::FrameEncodeError),
@@ -123,7 +147,7 @@ pub enum ClientSessionError {
 pub struct TooManyRequestsError;
 
 /// Why a request has no good answer.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum RequestError {
     /// The session has given up.
     #[error(transparent)]
@@ -148,7 +172,10 @@ pub enum RequestError {
 /// One person's client.
 pub struct ClientSession {
     settings: ClientSessionSettings,
-    connection: SessionConnectionState,
+    connection: Option<Box<OpenConnection>>,
+    next_connection: NextConnection,
+    failure: Option<Box<ClientSessionError>>,
+    token_state: SessionTokenState,
     timer: Pin<Box<Sleep>>,
     /// When the timer fires.
     timer_fires_at: Instant,
@@ -165,13 +192,10 @@ pub struct ClientSession {
     last_received_at: Instant,
     /// When to look whether the server is silent.
     silence_check_at: Instant,
-    /// The server's clock at the Welcome, in seconds.
-    server_time_at_welcome: Option<(i64, Instant)>,
-    /// Conversations for which the present Hello had no room.
-    conversations_beyond_hello: Vec<String>,
+    /// The server's clock at the Welcome, since the Unix epoch.
+    server_time_at_welcome: Option<(Duration, Instant)>,
     token_refresh_at: Option<Instant>,
-    gateway_change_at: Option<Instant>,
-    connect_attempts: usize,
+    next_address_index: usize,
     welcome_count: u32,
 }
 
@@ -185,7 +209,10 @@ impl ClientSession {
         assert!(!settings.addresses.is_empty(), "a session needs a gateway");
         let now = Instant::now();
         Self {
-            connection: SessionConnectionState::Waiting { reconnect_at: now },
+            connection: None,
+            next_connection: NextConnection::DueAt(now),
+            failure: None,
+            token_state: SessionTokenState::Usable,
             timer: Box::pin(tokio::time::sleep_until(now)),
             timer_fires_at: now,
             backoff: ReconnectBackoff::default(),
@@ -200,10 +227,8 @@ impl ClientSession {
             last_received_at: now,
             silence_check_at: now,
             server_time_at_welcome: None,
-            conversations_beyond_hello: Vec::new(),
             token_refresh_at: None,
-            gateway_change_at: None,
-            connect_attempts: 0,
+            next_address_index: 0,
             welcome_count: 0,
             settings,
         }
@@ -234,6 +259,16 @@ impl ClientSession {
         self.event_trackers.get(conversation).map_or(0, EventOrderTracker::last_seen_seq)
     }
 
+    /// The position from which a conversation is resumed.
+    pub fn cursor_after_last_event(&self, conversation: &str) -> Cursor {
+        let tracker = self.event_trackers.get(conversation);
+        Cursor {
+            conversation_id: conversation.to_owned(),
+            seq: tracker.map_or(0, EventOrderTracker::last_seen_seq),
+            event_at: tracker.and_then(EventOrderTracker::last_event_time),
+        }
+    }
+
     /// Queues a request; [`ClientSession::next_update`] sends it and repeats it until there
     /// is an answer, handed out under the id given here.
     pub fn queue_request(&mut self, request: Request) -> Result<u32, TooManyRequestsError> {
@@ -246,10 +281,9 @@ impl ClientSession {
             .add_request(request, RequestInitiator::User)
             .ok_or(TooManyRequestsError)?;
         if let Some(cursor) = subscribe {
-            self.event_trackers
-                .entry(cursor.conversation_id)
-                .or_default()
-                .start_resubscription(cursor.seq);
+            let tracker = self.event_trackers.entry(cursor.conversation_id).or_default();
+            tracker.start_resubscription(cursor.seq);
+            tracker.set_last_event_time(cursor.event_at);
         }
         self.queue_item_if_connected(OutgoingItem::Request(id));
         Ok(id)
@@ -264,7 +298,7 @@ impl ClientSession {
     }
 
     /// Follows no longer; a conversation that is over should not be resumed.
-    /// What still comes of it is dropped, until it begins anew.
+    /// What still comes of it is dropped, until it begins again.
     pub fn unfollow_conversation(&mut self, conversation: &str) {
         if self.event_trackers.remove(conversation).is_some() {
             if self.unfollowed_conversations.len() == MAX_UNFOLLOWED_CONVERSATIONS {
@@ -277,10 +311,8 @@ impl ClientSession {
     /// Loses the connection as if the network had broken, and comes back as
     /// after any other loss. Without a connection nothing happens.
     pub fn drop_connection_and_reconnect(&mut self) {
-        if matches!(
-            self.connection,
-            SessionConnectionState::Open(_) | SessionConnectionState::Connecting(_)
-        ) {
+        if self.connection.is_some() || matches!(self.next_connection, NextConnection::Opening(_)) {
+            self.next_connection = NextConnection::NotNeeded;
             self.handle_disconnect(&DisconnectReason::ConnectionLost("on purpose".into()));
         }
     }

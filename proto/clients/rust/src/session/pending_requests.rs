@@ -29,6 +29,14 @@ pub(super) struct PendingRequest {
     refusal_count: u32,
 }
 
+impl PendingRequest {
+    /// The conversation of a Subscribe; `None` for other requests.
+    pub(super) fn subscribed_conversation(&self) -> Option<String> {
+        let Some(Request::Subscribe(subscribe)) = &self.frame.request else { return None };
+        Some(subscribe.cursor.as_ref()?.conversation_id.clone())
+    }
+}
+
 /// What an error means for a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RequestErrorOutcome {
@@ -132,6 +140,11 @@ impl PendingRequests {
             }
         }
         Some(pending)
+    }
+
+    /// The conversations for which a Subscribe is under way.
+    pub(super) fn subscribed_conversations(&self) -> Vec<String> {
+        self.requests.values().filter_map(PendingRequest::subscribed_conversation).collect()
     }
 
     pub(super) fn len(&self) -> usize {

@@ -1,0 +1,171 @@
+//! One conversation as a program uses it: its events, and the actions on it.
+
+use super::chat_readers::{ChatEventReceiver, ChatReader};
+use super::task::{AnswerReceiver, ClientCommand};
+use super::{Client, ClientError, MessageBuilder};
+use crate::upload_attachment;
+use crate::v1::client_frame::Request;
+use crate::v1::event::Body;
+use crate::v1::transfer_conversation::Target;
+use crate::v1::{
+    Attachment, CloseConversation, ConversationPhase, ConversationState, Event, MarkRead,
+    RateConversation, Subscribe, TransferConversation, Typing,
+};
+use std::sync::{Arc, Weak};
+use tokio::sync::oneshot;
+
+/// A conversation that the client follows. Dropping it does not close the conversation.
+#[derive(Debug)]
+pub struct Chat {
+    client: Client,
+    state: ConversationState,
+    events: ChatEventReceiver,
+    /// The last event that was handed out.
+    last_seq: u32,
+    /// The last event that the chat hands out, once its end is known.
+    final_seq: Option<u32>,
+    /// Events up to here were stored before the chat was followed, so they cannot end it.
+    history_end_seq: u32,
+    /// `None` after the last event.
+    usage_marker: Option<Arc<()>>,
+}
+
+impl Chat {
+    pub(super) async fn follow(client: Client, id: &str, seq: u32) -> Result<Self, ClientError> {
+        let (events, answer) = subscribe(&client, id, seq).await?;
+        let state = client.receive_answer::<Subscribe>(answer).await?;
+        Ok(Self {
+            client,
+            events,
+            last_seq: seq,
+            final_seq: (state.phase() == ConversationPhase::Closed).then_some(state.head_seq),
+            history_end_seq: state.head_seq,
+            usage_marker: Some(Arc::new(())),
+            state,
+        })
+    }
+
+    pub(super) fn usage_marker(&self) -> Weak<()> {
+        self.usage_marker.as_ref().map_or_else(Weak::new, Arc::downgrade)
+    }
+
+    /// The conversation's UUID, for [`Client::chat`].
+    pub fn id(&self) -> &str {
+        &self.state.conversation_id
+    }
+
+    /// The queue, visitor and attributes at the time when the client began to follow the chat.
+    /// Events up to its `head_seq` are history.
+    pub fn initial_state(&self) -> &ConversationState {
+        &self.state
+    }
+
+    /// Waits for the next event. Each comes once and in order, also across reconnects, and includes
+    /// the client's own messages. An event of a kind that this version does not know has no `body`.
+    ///
+    /// Returns `None` after the chat was closed, or was taken from this agent. Safe to cancel.
+    ///
+    /// # Errors
+    ///
+    /// Fails with [`ClientError::EventsLost`] if the server has lost events, and is refused if this
+    /// person may no longer read the chat.
+    pub async fn next(&mut self) -> Result<Option<Event>, ClientError> {
+        while self.final_seq.is_none_or(|final_seq| self.last_seq < final_seq) {
+            match self.events.recv().await {
+                Some(Ok(event)) => {
+                    self.record_event(&event);
+                    return Ok(Some(*event));
+                }
+                Some(Err(ClientError::EventsLost)) => {
+                    (self.last_seq, self.final_seq, self.history_end_seq) = (0, None, 0);
+                    return Err(ClientError::EventsLost);
+                }
+                Some(Err(error)) => return Err(error),
+                // The task has dropped this reader, because it fell too far behind.
+                None => self.events = subscribe(&self.client, self.id(), self.last_seq).await?.0,
+            }
+        }
+        self.usage_marker = None;
+        Ok(None)
+    }
+
+    fn record_event(&mut self, event: &Event) {
+        self.last_seq = event.seq;
+        let is_end = match &event.body {
+            Some(Body::Closed(_)) => true,
+            Some(Body::Released(released)) => {
+                self.client.is_own_participant(released.agent.as_ref())
+            }
+            _ => false,
+        };
+        if is_end && event.seq > self.history_end_seq {
+            self.final_seq = Some(event.seq);
+        }
+    }
+
+    /// Prepares a message of at most 32 KiB. Await it to send it and to get the acknowledgement.
+    pub fn send(&self, text: impl Into<String>) -> MessageBuilder {
+        MessageBuilder::new(self.client.clone(), self.id(), text.into())
+    }
+
+    /// Uploads a file. Add it to a message with [`MessageBuilder::attachment`].
+    pub async fn upload(&self, file_name: &str, content: &[u8]) -> Result<Attachment, ClientError> {
+        let (address, token) = (&self.client.0.address, self.client.token());
+        let uploaded = upload_attachment(address, &token, self.id(), file_name, content).await;
+        uploaded.map_err(|error| ClientError::Upload(Arc::new(error)))
+    }
+
+    /// Shows or hides the typing hint. It ends by itself after 6 s, and may be lost.
+    pub fn set_typing(&self, typing: bool) {
+        let hint = Request::Typing(Typing { conversation_id: self.id().to_owned(), typing });
+        let _ = self.client.0.commands.try_send(ClientCommand::Hint(Box::new(hint)));
+    }
+
+    /// Marks all events that [`Chat::next`] has handed out as read.
+    pub async fn mark_read(&self) -> Result<(), ClientError> {
+        let request = MarkRead { conversation_id: self.id().to_owned(), seq: self.last_seq };
+        self.client.request(request).await.map(drop)
+    }
+
+    /// For bots and agents: transfers the chat to a queue, with a note of at most 4 KiB.
+    pub async fn hand_over(&self, queue: &str, note: &str) -> Result<(), ClientError> {
+        let request = TransferConversation {
+            conversation_id: self.id().to_owned(),
+            target: Some(Target::Queue(queue.to_owned())),
+            note: note.to_owned(),
+            warm: false,
+        };
+        self.client.request(request).await.map(drop)
+    }
+
+    /// For visitors: rates the chat from 1 (bad) to 5 (good). The comment may be empty.
+    pub async fn rate(&self, score: u32, comment: &str) -> Result<(), ClientError> {
+        let (conversation_id, comment) = (self.id().to_owned(), comment.to_owned());
+        self.client.request(RateConversation { conversation_id, score, comment }).await.map(drop)
+    }
+
+    /// Closes the conversation for everybody.
+    pub async fn close(&self) -> Result<(), ClientError> {
+        let request = CloseConversation { conversation_id: self.id().to_owned() };
+        self.client.request(request).await.map(drop)
+    }
+}
+
+impl Drop for Chat {
+    fn drop(&mut self) {
+        self.events.close();
+        // If the queue is full, the task finds this reader when it next looks for dropped ones.
+        let _ = self.client.0.commands.try_send(ClientCommand::RemoveDroppedChats);
+    }
+}
+
+async fn subscribe(
+    client: &Client,
+    conversation_id: &str,
+    after_seq: u32,
+) -> Result<(ChatEventReceiver, AnswerReceiver), ClientError> {
+    let (reader, events) = ChatReader::new(after_seq);
+    let (reply, answer) = oneshot::channel();
+    client.send_command(ClientCommand::Follow(conversation_id.to_owned(), reader, reply)).await?;
+    Ok((events, answer))
+}

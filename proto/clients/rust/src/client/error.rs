@@ -1,0 +1,66 @@
+//! The one error type of [`Client`](super::Client) and its chats.
+
+use crate::v1::Error;
+use crate::{ClientSessionError, GatewayAddressError, RequestError, TokenError, UploadError};
+use std::io;
+use std::sync::Arc;
+
+/// Why a call has failed. The client handles temporary failures itself and does not report them.
+#[derive(Debug, Clone, thiserror::Error)]
+#[non_exhaustive]
+pub enum ClientError {
+    /// The URL is invalid.
+    #[error(transparent)]
+    Address(#[from] GatewayAddressError),
+    /// The first sign-in has failed.
+    #[error(transparent)]
+    SignIn(#[from] TokenError),
+    /// This request has failed, and the client goes on. See also [`ClientError::refusal`].
+    #[error(transparent)]
+    Request(Box<RequestError>),
+    /// The request has this many bytes, which is more than the server accepts. It was not sent.
+    #[error("the request has {0} bytes, which is more than the server accepts")]
+    TooLarge(usize),
+    /// The server has lost events that the chat has handed out, for example after a restore. Drop
+    /// them: [`Chat::next`](super::Chat::next) begins with the first event again.
+    #[error("the server has lost events of this chat")]
+    EventsLost,
+    /// The file was not stored.
+    #[error("cannot upload the file: {0}")]
+    Upload(Arc<UploadError>),
+    /// The storage folder cannot be used. A message with this error was not sent.
+    #[error("cannot use the storage folder: {0}")]
+    Storage(Arc<io::Error>),
+    /// The client has given up for good, for example because its key was revoked.
+    #[error(transparent)]
+    Ended(#[from] ClientSessionError),
+    /// The Tokio runtime in which the client was opened has stopped.
+    #[error("the client's runtime has stopped")]
+    RuntimeStopped,
+}
+
+impl ClientError {
+    /// The server's error, if it has refused the request for good.
+    pub fn refusal(&self) -> Option<&Error> {
+        let Self::Request(error) = self else { return None };
+        match &**error {
+            RequestError::Refused(refusal) => Some(refusal),
+            _ => None,
+        }
+    }
+}
+
+impl From<RequestError> for ClientError {
+    fn from(error: RequestError) -> Self {
+        match error {
+            RequestError::Session(error) => Self::Ended(error),
+            error => Self::Request(Box::new(error)),
+        }
+    }
+}
+
+impl From<io::Error> for ClientError {
+    fn from(error: io::Error) -> Self {
+        Self::Storage(Arc::new(error))
+    }
+}

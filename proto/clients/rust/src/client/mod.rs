@@ -1,0 +1,206 @@
+//! The API for bots and apps. One task drives a session; [`Client`] and [`Chat`] are handles that
+//! send commands to it.
+
+mod assigned_chats;
+mod builders;
+mod chat;
+mod chat_readers;
+mod error;
+mod notices;
+mod storage;
+mod task;
+
+pub use assigned_chats::AssignedChats;
+pub use builders::{MessageBuilder, QueuedMessage, StartBuilder};
+pub use chat::Chat;
+pub use error::ClientError;
+pub use notices::{ClientNotice, ClientNotices};
+
+use crate::v1::{ConversationState, ListConversations, Participant, Welcome};
+use crate::{
+    ClientSession, ClientSessionSettings, GatewayAddress, Login, RequestError, SessionUpdate,
+    Transport, TypedRequest,
+};
+use std::fmt;
+use std::ops::ControlFlow;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use storage::ClientStorage;
+use task::{ClientCommand, ClientStatus, ClientTask};
+use tokio::sync::{broadcast, mpsc, oneshot, watch};
+use tokio::task::JoinSet;
+
+/// Commands that may wait for the task. Further callers wait for room.
+const MAX_WAITING_COMMANDS: usize = 32;
+/// Notices that a slow reader may fall behind.
+const MAX_UNREAD_NOTICES: usize = 256;
+/// The most that the protocol lists at once.
+const MAX_LISTED_CHATS: u32 = 100;
+
+/// The connection of one visitor, agent or bot to a Frontdesk.
+///
+/// The client reconnects, renews its token and repeats requests by itself. Its calls therefore wait
+/// for as long as the server is away; wrap them in [`tokio::time::timeout`] to limit that. A call
+/// that is dropped may still be carried out.
+///
+/// Clones share the connection. It closes when the last clone and the last [`Chat`] are dropped.
+#[derive(Clone)]
+pub struct Client(Arc<SharedClient>);
+
+struct SharedClient {
+    address: GatewayAddress,
+    commands: mpsc::Sender<ClientCommand>,
+    status: watch::Receiver<ClientStatus>,
+    /// Holds the notices since the client was opened, until somebody asks for notices.
+    first_notices: Mutex<Option<broadcast::Receiver<ClientNotice>>>,
+    /// Never read. Later readers subscribe through it.
+    notices: broadcast::Receiver<ClientNotice>,
+    _task: JoinSet<()>,
+}
+
+impl Client {
+    /// Signs in and connects. `url` is the base address, such as `https://shop.example/chat`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the address is invalid, the login is refused, or the server cannot be reached.
+    pub async fn open(url: &str, login: Login) -> Result<Self, ClientError> {
+        Self::connect(url.parse()?, login, None).await
+    }
+
+    /// Like [`Client::open`], but keeps unacknowledged messages and a visitor's token in `folder`.
+    ///
+    /// After a crash, a client with the same folder is the same visitor, and sends the remaining
+    /// messages in their order. The files survive a killed process, but not always a power cut.
+    /// Use one folder per person.
+    ///
+    /// # Errors
+    ///
+    /// Also fails if the folder cannot be written, or if another client uses it.
+    pub async fn open_with_storage(
+        url: &str,
+        login: Login,
+        folder: impl AsRef<Path>,
+    ) -> Result<Self, ClientError> {
+        let address = url.parse()?;
+        let storage = ClientStorage::open(folder.as_ref(), &login).await?;
+        Self::connect(address, login, Some(storage)).await
+    }
+
+    async fn connect(
+        address: GatewayAddress,
+        login: Login,
+        storage: Option<ClientStorage>,
+    ) -> Result<Self, ClientError> {
+        let previous_token = storage.as_ref().map_or("", ClientStorage::stored_token);
+        let transport = Transport::WebSocketProtobuf;
+        let settings =
+            ClientSessionSettings::sign_in(address.clone(), transport, login, previous_token);
+        let mut session = ClientSession::new(settings.await?);
+        let welcome = session.wait_for_update(|update| match update {
+            SessionUpdate::Connected(welcome) => ControlFlow::Break(welcome),
+            other => ControlFlow::Continue(other),
+        });
+        let first_status = ClientStatus::new(welcome.await?, session.token());
+        let (status_sender, status) = watch::channel(first_status);
+        let (notice_sender, notices) = broadcast::channel(MAX_UNREAD_NOTICES);
+        let (commands, command_receiver) = mpsc::channel(MAX_WAITING_COMMANDS);
+        let first_notices = Mutex::new(Some(notices.resubscribe()));
+        let mut task = ClientTask::new(session, storage, status_sender, notice_sender);
+        task.restore_from_storage().await?;
+        let mut tasks = JoinSet::new();
+        tasks.spawn(task.run(command_receiver));
+        let shared =
+            SharedClient { address, commands, status, first_notices, notices, _task: tasks };
+        Ok(Self(Arc::new(shared)))
+    }
+
+    /// The server's latest Welcome: the signed-in person, the limits, and the text for consent.
+    pub fn welcome(&self) -> Arc<Welcome> {
+        self.0.status.borrow().welcome.clone()
+    }
+
+    /// The current token, for the HTTP routes and for
+    /// [`connect_admin_client`](crate::connect_admin_client).
+    pub fn token(&self) -> String {
+        self.0.status.borrow().token.clone()
+    }
+
+    /// Prepares a new chat. Only visitors may start one.
+    pub fn start(&self) -> StartBuilder<'_> {
+        StartBuilder::new(self)
+    }
+
+    /// Follows an existing chat from its first event.
+    ///
+    /// # Errors
+    ///
+    /// Refused with `NotFound` if the chat does not exist or this person may not read it.
+    pub async fn chat(&self, conversation_id: &str) -> Result<Chat, ClientError> {
+        self.chat_after(conversation_id, 0).await
+    }
+
+    /// Like [`Client::chat`], but begins after the event with this `seq`.
+    pub async fn chat_after(&self, conversation_id: &str, seq: u32) -> Result<Chat, ClientError> {
+        Chat::follow(self.clone(), conversation_id, seq).await
+    }
+
+    /// The open chats of this visitor or agent, the newest first; at most 100.
+    pub async fn list_chats(&self) -> Result<Vec<ConversationState>, ClientError> {
+        let request = ListConversations { limit: MAX_LISTED_CHATS, include_closed: false };
+        Ok(self.request(request).await?.conversations)
+    }
+
+    /// For bots and agents: goes online, accepts every offer, and hands out the chats.
+    pub fn assigned_chats(&self) -> AssignedChats {
+        AssignedChats::new(self.clone())
+    }
+
+    /// Everything besides events: offers, typing, queue positions and the state of the connection.
+    /// The first call gets the notices since the client was opened, and later calls get new ones.
+    pub fn notices(&self) -> ClientNotices {
+        let first = self.0.first_notices.lock().unwrap_or_else(PoisonError::into_inner).take();
+        ClientNotices::new(self.clone(), first.unwrap_or_else(|| self.0.notices.resubscribe()))
+    }
+
+    /// Sends any request of the protocol, such as [`SetTags`](crate::v1::SetTags), and returns its
+    /// answer. The request is repeated after a lost connection and after a temporary refusal.
+    ///
+    /// # Errors
+    ///
+    /// [`ClientError::refusal`] has the server's final refusal.
+    pub async fn request<R: TypedRequest>(&self, request: R) -> Result<R::Answer, ClientError> {
+        let (reply, answer) = oneshot::channel();
+        self.send_command(ClientCommand::Request(Box::new(request.into_request()), reply)).await?;
+        self.receive_answer::<R>(answer).await
+    }
+
+    /// Whether this participant, such as the `by` of an event, is the signed-in person.
+    pub fn is_own_participant(&self, participant: Option<&Participant>) -> bool {
+        let welcome = self.welcome();
+        welcome.participant.as_ref().zip(participant).is_some_and(|(own, other)| own.id == other.id)
+    }
+
+    async fn send_command(&self, command: ClientCommand) -> Result<(), ClientError> {
+        self.0.commands.send(command).await.map_err(|_| self.end_reason())
+    }
+
+    async fn receive_answer<R: TypedRequest>(
+        &self,
+        answer: task::AnswerReceiver,
+    ) -> Result<R::Answer, ClientError> {
+        let frame = answer.await.map_err(|_| self.end_reason())??;
+        R::parse_answer(*frame).map_err(|frame| RequestError::unexpected_answer(&frame).into())
+    }
+
+    /// Why the task has ended.
+    fn end_reason(&self) -> ClientError {
+        self.0.status.borrow().end_reason.clone().unwrap_or(ClientError::RuntimeStopped)
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Client({})", self.0.address)
+    }
+}

@@ -1,0 +1,269 @@
+//! The task behind a client. It drives the session, and never waits for a handle.
+
+use super::chat_readers::{ChatReader, ChatReaders};
+use super::storage::{ClientStorage, OutboxPosition};
+use super::{ClientError, ClientNotice};
+use crate::v1::client_frame::Request;
+use crate::v1::server_frame::Frame;
+use crate::v1::{Cursor, SendMessage, Subscribe, Unsubscribe, Welcome};
+use crate::{
+    ClientSession, EventOrderViolation, RequestError, SessionUpdate, timestamp_from_proto,
+};
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{broadcast, mpsc, oneshot, watch};
+use tokio::time::Instant;
+
+/// Room in a batch for the frame around a request, and for the id of the previous message.
+const FRAME_OVERHEAD_BYTES: usize = 128;
+
+type AnswerSender = oneshot::Sender<Result<Box<Frame>, ClientError>>;
+pub(super) type AnswerReceiver = oneshot::Receiver<Result<Box<Frame>, ClientError>>;
+
+pub(super) enum ClientCommand {
+    Request(Box<Request>, AnswerSender),
+    /// A request that may be lost.
+    Hint(Box<Request>),
+    /// The reply comes when the message is in the outbox.
+    Send(Box<SendMessage>, oneshot::Sender<Result<AnswerReceiver, ClientError>>),
+    Follow(String, ChatReader, AnswerSender),
+    RemoveDroppedChats,
+}
+
+/// The facts that handles read without a command.
+pub(super) struct ClientStatus {
+    pub(super) welcome: Arc<Welcome>,
+    welcomed_at: Instant,
+    pub(super) token: String,
+    pub(super) end_reason: Option<ClientError>,
+}
+
+impl ClientStatus {
+    pub(super) fn new(welcome: Box<Welcome>, token: &str) -> Self {
+        let (welcome, token) = (welcome.into(), token.to_owned());
+        Self { welcome, welcomed_at: Instant::now(), token, end_reason: None }
+    }
+
+    /// Since the Unix epoch.
+    pub(super) fn server_time(&self) -> Duration {
+        let at_welcome = self.welcome.server_time.map(timestamp_from_proto).unwrap_or_default();
+        at_welcome + self.welcomed_at.elapsed()
+    }
+}
+
+/// The work that follows the answer to a request.
+enum AnswerHandling {
+    Reply(AnswerSender),
+    Message(AnswerSender, Option<OutboxPosition>),
+    /// The process that has sent this message is gone.
+    RestoredMessage(Box<SendMessage>, OutboxPosition),
+    Subscription(AnswerSender, String),
+}
+
+pub(super) struct ClientTask {
+    session: ClientSession,
+    storage: Option<ClientStorage>,
+    readers: ChatReaders,
+    /// By request id. The session limits their number.
+    unanswered: HashMap<u32, AnswerHandling>,
+    status: watch::Sender<ClientStatus>,
+    notices: broadcast::Sender<ClientNotice>,
+}
+
+impl ClientTask {
+    pub(super) fn new(
+        session: ClientSession,
+        storage: Option<ClientStorage>,
+        status: watch::Sender<ClientStatus>,
+        notices: broadcast::Sender<ClientNotice>,
+    ) -> Self {
+        let (readers, unanswered) = (ChatReaders::default(), HashMap::new());
+        Self { session, storage, readers, unanswered, status, notices }
+    }
+
+    /// Stores the first token, and queues the messages of earlier processes.
+    pub(super) async fn restore_from_storage(&mut self) -> Result<(), ClientError> {
+        let Some(storage) = &mut self.storage else { return Ok(()) };
+        storage.save_token(self.session.token()).await?;
+        for (position, message) in storage.load_outbox().await? {
+            let id = self.queue_request(Request::Send(message.clone()))?;
+            self.unanswered.insert(id, AnswerHandling::RestoredMessage(message.into(), position));
+        }
+        Ok(())
+    }
+
+    /// Ends when the session gives up. Every waiting handle then finds the reason in the status.
+    pub(super) async fn run(mut self, mut commands: mpsc::Receiver<ClientCommand>) {
+        let error = loop {
+            tokio::select! {
+                Some(command) = commands.recv() => self.handle_command(command).await,
+                update = self.session.next_update() => match update {
+                    Ok(update) => self.handle_update(update).await,
+                    Err(error) => break error,
+                },
+            }
+        };
+        self.status.send_modify(|status| status.end_reason = Some(error.into()));
+    }
+
+    /// A failed reply means that the caller no longer waits, here and below.
+    async fn handle_command(&mut self, command: ClientCommand) {
+        match command {
+            ClientCommand::Request(request, reply) => match self.queue_request(*request) {
+                Ok(id) => _ = self.unanswered.insert(id, AnswerHandling::Reply(reply)),
+                Err(error) => _ = reply.send(Err(error)),
+            },
+            ClientCommand::Hint(request) => self.session.queue_best_effort_request(*request),
+            ClientCommand::Send(message, reply) => {
+                _ = reply.send(self.queue_message(*message).await)
+            }
+            ClientCommand::Follow(conversation, reader, reply) => {
+                self.follow_conversation(conversation, reader, reply);
+            }
+            ClientCommand::RemoveDroppedChats => self.remove_dropped_chats(),
+        }
+    }
+
+    fn queue_request(&mut self, request: Request) -> Result<u32, ClientError> {
+        self.check_request_size(request.encoded_len())?;
+        Ok(self.session.queue_request(request).map_err(RequestError::from)?)
+    }
+
+    /// The server answers a batch that is too large by ending the client for good.
+    fn check_request_size(&self, bytes: usize) -> Result<(), ClientError> {
+        let max_bytes = self.status.borrow().welcome.max_batch_bytes as usize;
+        if bytes + FRAME_OVERHEAD_BYTES > max_bytes {
+            return Err(ClientError::TooLarge(bytes));
+        }
+        Ok(())
+    }
+
+    async fn queue_message(&mut self, message: SendMessage) -> Result<AnswerReceiver, ClientError> {
+        // Checked before it is stored, because every later process would fail on it, too.
+        self.check_request_size(Request::Send(message.clone()).encoded_len())?;
+        let position = match &mut self.storage {
+            Some(storage) => Some(storage.add_message(&message).await?),
+            None => None,
+        };
+        match self.queue_request(Request::Send(message)) {
+            Ok(id) => {
+                let (reply, answer) = oneshot::channel();
+                self.unanswered.insert(id, AnswerHandling::Message(reply, position));
+                Ok(answer)
+            }
+            Err(error) => {
+                self.remove_stored_message(position).await;
+                Err(error)
+            }
+        }
+    }
+
+    async fn remove_stored_message(&mut self, position: Option<OutboxPosition>) {
+        if let Some((storage, position)) = self.storage.as_ref().zip(position) {
+            storage.remove_message(position).await;
+        }
+    }
+
+    fn follow_conversation(&mut self, id: String, reader: ChatReader, reply: AnswerSender) {
+        let seq = self.readers.add(&id, reader);
+        let cursor = Cursor { conversation_id: id.clone(), seq, event_at: None };
+        match self.queue_request(Request::Subscribe(Subscribe { cursor: Some(cursor) })) {
+            Ok(request) => {
+                _ = self.unanswered.insert(request, AnswerHandling::Subscription(reply, id))
+            }
+            Err(error) => {
+                self.refuse_conversation(&id, &error);
+                let _ = reply.send(Err(error));
+            }
+        }
+    }
+
+    fn refuse_conversation(&mut self, conversation: &str, error: &ClientError) {
+        self.readers.refuse(conversation, error);
+        self.session.unfollow_conversation(conversation);
+    }
+
+    fn remove_dropped_chats(&mut self) {
+        for conversation_id in self.readers.remove_dropped() {
+            self.session.unfollow_conversation(&conversation_id);
+            let request = Request::Unsubscribe(Unsubscribe { conversation_id });
+            self.session.queue_best_effort_request(request);
+        }
+    }
+
+    async fn handle_update(&mut self, update: SessionUpdate) {
+        match update {
+            SessionUpdate::Event(push) => {
+                // The server also subscribes a connection to chats that the program has not opened.
+                if !self.readers.pass_event(&push)
+                    && let Some(event) = &push.event
+                {
+                    self.session.unfollow_conversation(&event.conversation_id);
+                }
+            }
+            SessionUpdate::Answer { id, frame } => self.handle_answer(id, frame).await,
+            SessionUpdate::Connected(welcome) => {
+                self.status.send_replace(ClientStatus::new(welcome, self.session.token()));
+                self.save_token().await;
+                self.remove_dropped_chats();
+                let welcome = self.status.borrow().welcome.clone();
+                self.notify(ClientNotice::Connected(welcome));
+            }
+            SessionUpdate::Push(frame) if matches!(*frame, Frame::TokenRefreshed(_)) => {
+                self.status.send_modify(|status| status.token = self.session.token().to_owned());
+                self.save_token().await;
+            }
+            SessionUpdate::Push(frame) => self.notify(ClientNotice::Push(frame)),
+            SessionUpdate::Disconnected(reason) => self.notify(ClientNotice::Disconnected(reason)),
+            SessionUpdate::SubscriptionRefused { conversation, error } => {
+                self.refuse_conversation(&conversation, &RequestError::Refused(error).into());
+            }
+            SessionUpdate::OrderViolation {
+                conversation,
+                violation: EventOrderViolation::LostByServer { .. },
+            } => self.readers.restart(&conversation),
+            // The session heals these.
+            SessionUpdate::OrderViolation { .. } | SessionUpdate::RetryScheduled { .. } => {}
+        }
+    }
+
+    async fn handle_answer(&mut self, id: u32, frame: Box<Frame>) {
+        let Some(handling) = self.unanswered.remove(&id) else { return };
+        let answer = match *frame {
+            Frame::Error(error) => Err(ClientError::from(RequestError::Refused(error))),
+            _ => Ok(frame),
+        };
+        match handling {
+            AnswerHandling::Reply(reply) => _ = reply.send(answer),
+            AnswerHandling::Message(reply, position) => {
+                self.remove_stored_message(position).await;
+                let _ = reply.send(answer);
+            }
+            AnswerHandling::RestoredMessage(message, position) => {
+                self.remove_stored_message(Some(position)).await;
+                if let Err(error) = answer {
+                    self.notify(ClientNotice::StoredMessageRefused(message, error));
+                }
+            }
+            AnswerHandling::Subscription(reply, conversation) => {
+                if let Err(error) = &answer {
+                    self.refuse_conversation(&conversation, error);
+                }
+                let _ = reply.send(answer);
+            }
+        }
+    }
+
+    /// After a failure the previous token stays. It identifies the visitor for 30 days.
+    async fn save_token(&mut self) {
+        if let Some(storage) = &mut self.storage {
+            let _ = storage.save_token(self.session.token()).await;
+        }
+    }
+
+    fn notify(&self, notice: ClientNotice) {
+        // The client always keeps one receiver.
+        let _ = self.notices.send(notice);
+    }
+}

@@ -1,0 +1,165 @@
+//! The most used requests as methods of a session. Each waits for its answer, and the session
+//! repeats it until there is one.
+
+use super::{ClientSession, RequestError, SessionUpdate};
+use crate::typed_request::TypedRequest;
+use frontdesk_schema::v1::server_frame::Frame;
+use frontdesk_schema::v1::{
+    AcceptOffer, AddNote, AgentState, AgentStatus, CloseConversation, ConversationState, EventPush,
+    GetHistory, History, OfferPush, SendMessage, Sent, SetStatus, StartConversation, Subscribe,
+};
+use std::ops::ControlFlow;
+use uuid::Uuid;
+
+/// Events of one page of history.
+const HISTORY_PAGE_EVENTS: u32 = 200;
+
+impl RequestError {
+    pub(crate) fn unexpected_answer(frame: &Frame) -> Self {
+        Self::UnexpectedAnswer(format!("{frame:?}").chars().take(200).collect())
+    }
+}
+
+impl ClientSession {
+    /// Has a request carried out, as [`ClientSession::send_request`] does; gives its answer.
+    pub async fn send_typed_request<R: TypedRequest>(
+        &mut self,
+        request: R,
+    ) -> Result<R::Answer, RequestError> {
+        R::parse_answer(self.send_request(request.into_request()).await?)
+            .map_err(|frame| RequestError::unexpected_answer(&frame))
+    }
+
+    /// Sends a message; a repeat under the same `client_msg_id` is appended once.
+    pub async fn send_message(
+        &mut self,
+        conversation: &str,
+        client_msg_id: &str,
+        text: &str,
+    ) -> Result<Sent, RequestError> {
+        self.send_typed_request(SendMessage {
+            conversation_id: conversation.to_owned(),
+            client_msg_id: client_msg_id.to_owned(),
+            text: text.to_owned(),
+            attachment_ids: Vec::new(),
+            previous_client_msg_id: String::new(),
+        })
+        .await
+    }
+
+    /// Ends a conversation.
+    pub async fn close_conversation(&mut self, conversation: &str) -> Result<(), RequestError> {
+        let conversation_id = conversation.to_owned();
+        self.send_typed_request(CloseConversation { conversation_id }).await.map(drop)
+    }
+
+    /// Follows a conversation from the last event seen.
+    pub async fn follow_conversation(
+        &mut self,
+        conversation: &str,
+    ) -> Result<ConversationState, RequestError> {
+        let cursor = self.cursor_after_last_event(conversation);
+        self.send_typed_request(Subscribe { cursor: Some(cursor) }).await
+    }
+
+    /// One page of events after a seq.
+    pub async fn read_events_after(
+        &mut self,
+        conversation: &str,
+        after_seq: u32,
+    ) -> Result<History, RequestError> {
+        self.read_event_page(conversation, after_seq, false).await
+    }
+
+    /// The page of events before a seq, or the last one (0); in rising order too.
+    pub async fn read_events_before(
+        &mut self,
+        conversation: &str,
+        before_seq: u32,
+    ) -> Result<History, RequestError> {
+        self.read_event_page(conversation, before_seq, true).await
+    }
+
+    async fn read_event_page(
+        &mut self,
+        conversation: &str,
+        from_seq: u32,
+        backwards: bool,
+    ) -> Result<History, RequestError> {
+        let conversation_id = conversation.to_owned();
+        self.send_typed_request(GetHistory {
+            conversation_id,
+            after_seq: from_seq,
+            limit: HISTORY_PAGE_EVENTS,
+            backwards,
+        })
+        .await
+    }
+
+    /// Waits for the next event; what else comes in stays for later.
+    pub async fn next_event(&mut self) -> Result<EventPush, RequestError> {
+        self.wait_for_update(|incoming| match incoming {
+            SessionUpdate::Event(push) => ControlFlow::Break(*push),
+            other => ControlFlow::Continue(other),
+        })
+        .await
+    }
+
+    /// Opens a conversation under an id of its own, so that repeats open one.
+    pub async fn start_conversation(
+        &mut self,
+        queue: &str,
+    ) -> Result<ConversationState, RequestError> {
+        self.send_typed_request(StartConversation {
+            conversation_id: Uuid::now_v7().to_string(),
+            queue: queue.to_owned(),
+            ..StartConversation::default()
+        })
+        .await
+    }
+
+    /// Sets the status.
+    pub async fn set_status(&mut self, status: AgentStatus) -> Result<AgentState, RequestError> {
+        self.send_typed_request(SetStatus { status: status.into(), reason: String::new() }).await
+    }
+
+    /// Waits for an offer; what else comes in stays for later.
+    pub async fn next_offer(&mut self) -> Result<OfferPush, RequestError> {
+        self.wait_for_update(|incoming| match incoming {
+            SessionUpdate::Push(frame) => match *frame {
+                Frame::Offer(offer) => ControlFlow::Break(offer),
+                other => ControlFlow::Continue(SessionUpdate::Push(Box::new(other))),
+            },
+            other => ControlFlow::Continue(other),
+        })
+        .await
+    }
+
+    /// Takes an offered conversation.
+    pub async fn accept_offer(
+        &mut self,
+        offer: &OfferPush,
+    ) -> Result<ConversationState, RequestError> {
+        let accept = AcceptOffer {
+            conversation_id: offer.conversation_id.clone(),
+            offer_id: offer.offer_id.clone(),
+        };
+        self.send_typed_request(accept).await
+    }
+
+    /// Adds a private note; a repeat under the same `client_msg_id` adds it once.
+    pub async fn add_note(
+        &mut self,
+        conversation: &str,
+        client_msg_id: &str,
+        text: &str,
+    ) -> Result<Sent, RequestError> {
+        self.send_typed_request(AddNote {
+            conversation_id: conversation.to_owned(),
+            client_msg_id: client_msg_id.to_owned(),
+            text: text.to_owned(),
+            ..AddNote::default()
+        })
+        .await
+    }
+}
