@@ -86,7 +86,7 @@ class Metrics(unittest.TestCase):
         embedded = [line for line in rows if line.endswith("SQLite only. |")]
         self.assertEqual(len(objects), len(rows) - len(embedded) + len(SCRAPER_METRICS))
         self.assertGreater(len(objects), 80)
-        transports = {"ws_protobuf", "ws_json", "grpc"}
+        transports = {"ws_protobuf", "ws_json", "grpc", "http"}
         self.assertEqual(objects["frontdesk_gateway_connections"], ("gauge", {"transport": transports}))
         self.assertEqual(set(objects["frontdesk_queueing_unserved_total"][1]), {"reason", "action"})
 

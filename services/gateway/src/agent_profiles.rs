@@ -38,7 +38,7 @@ async fn update_changed_profile_in_presence(
     shared: &GatewayState,
     connection: &AgentConnection,
 ) -> Result<(), ApiError> {
-    let AgentConnection { reader, profile, needs_registration } = connection;
+    let AgentConnection { reader, profile, needs_registration, .. } = connection;
     let Some(agent) = reader.principal.agent_id() else { return Ok(()) };
     let call = shared.deps.desk.find_agent_account(&reader.principal.site, agent);
     match with_deadline(CALL_DEADLINE, "desk", call).await? {

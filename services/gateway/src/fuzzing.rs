@@ -3,8 +3,8 @@
 //! `fuzzing`; the server never calls it.
 
 pub use crate::http::fuzzing::{
-    fuzz_cookies, fuzz_file_name, fuzz_file_type, fuzz_forwarded_for, fuzz_sign_in_body,
-    fuzz_visitor_token_body, fuzz_websocket_handshake,
+    fuzz_cookies, fuzz_file_name, fuzz_file_type, fuzz_forwarded_for, fuzz_frames_query,
+    fuzz_sign_in_body, fuzz_visitor_token_body, fuzz_websocket_handshake,
 };
 pub use crate::oidc::fuzzing::{
     fuzz_discovery_document, fuzz_id_token, fuzz_id_token_claims, fuzz_pending_sign_in,

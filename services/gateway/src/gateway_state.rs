@@ -8,6 +8,7 @@ use crate::metrics::{GatewayMetrics, TransportKind};
 use crate::oidc::OidcClient;
 use crate::outbox::Outbox;
 use crate::page_origins::RefusedPages;
+use crate::pollers::PollerTable;
 use crate::registry::ReaderRegistry;
 use crate::settings::GatewaySettings;
 use crate::supervisor_board::BoardWatchers;
@@ -46,6 +47,7 @@ pub(crate) struct GatewayState {
     draining: AtomicBool,
     pub(crate) connection_table: ConnectionTable,
     pub(crate) refused_pages: RefusedPages,
+    pub(crate) pollers: PollerTable,
 }
 
 impl GatewayState {
@@ -70,6 +72,7 @@ impl GatewayState {
             draining: AtomicBool::new(false),
             connection_table: ConnectionTable::default(),
             refused_pages: RefusedPages::default(),
+            pollers: PollerTable::default(),
         })
     }
 

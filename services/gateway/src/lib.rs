@@ -46,6 +46,7 @@ mod open_requests;
 mod outbox;
 mod page_origins;
 mod peer_address;
+mod pollers;
 mod proof_of_work;
 mod reader_cursor;
 mod recorded_arrivals;

@@ -10,16 +10,19 @@ pub(crate) enum TransportKind {
     WebSocketProtobuf,
     WebSocketJson,
     Grpc,
+    Http,
 }
 
 impl TransportKind {
-    pub(crate) const ALL: [Self; 3] = [Self::WebSocketProtobuf, Self::WebSocketJson, Self::Grpc];
+    pub(crate) const ALL: [Self; 4] =
+        [Self::WebSocketProtobuf, Self::WebSocketJson, Self::Grpc, Self::Http];
 
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::WebSocketProtobuf => "ws_protobuf",
             Self::WebSocketJson => "ws_json",
             Self::Grpc => "grpc",
+            Self::Http => "http",
         }
     }
 }
@@ -36,7 +39,7 @@ pub(crate) struct TransportMetrics {
 
 /// Handles of metrics that are updated often.
 pub(crate) struct GatewayMetrics {
-    transports: [TransportMetrics; 3],
+    transports: [TransportMetrics; 4],
     /// Events and hints that were put into outboxes.
     pub(crate) delivered_frames: Counter,
     /// Hints that were dropped because a reader was slow.

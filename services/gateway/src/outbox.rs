@@ -40,11 +40,14 @@ const HAS_SIGNALS: u8 = 2;
 const NO_ROOM: u8 = 4;
 const NO_ROOM_FOR_HISTORY: u8 = 8;
 const HAS_FRAMES: u8 = 16;
+const HAS_NEWS: u8 = 32;
 
 /// Whether a frame may be dropped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FrameDurability {
     Durable,
+    /// Durable, but sent to every new connection, so it is no news for a poll.
+    Reminder,
     Hint,
 }
 
@@ -81,6 +84,7 @@ struct OutboxState {
     /// Spans of waiting frames whose traces are recorded. Usually empty.
     spans: Vec<WaitingFrameSpan>,
     close_code: Option<CloseCode>,
+    has_news: bool,
 }
 
 impl OutboxState {
@@ -114,6 +118,7 @@ impl OutboxState {
             | bit(!self.has_room(), NO_ROOM)
             | bit(self.waiting_bytes() >= HISTORY_LIMIT_BYTES, NO_ROOM_FOR_HISTORY)
             | bit(!self.frames.is_empty(), HAS_FRAMES)
+            | bit(self.has_news, HAS_NEWS)
     }
 }
 
@@ -184,6 +189,7 @@ impl Outbox {
             return PushOutcome::Dropped;
         }
         state.receiving_queue().push(write);
+        state.has_news |= durability != FrameDurability::Reminder;
         let exceeds_limit =
             state.waiting_bytes() > HARD_LIMIT_BYTES || state.frame_count() > HARD_LIMIT_FRAMES;
         if exceeds_limit {
@@ -247,6 +253,11 @@ impl Outbox {
     /// Wakes this task at the next frame, signal or close.
     pub(crate) fn register_waker(&self, waker: &Waker) {
         self.task_waker.register(waker);
+    }
+
+    /// Whether any frame was ever added, besides the Welcome and reminders.
+    pub(crate) fn has_news(&self) -> bool {
+        self.has_flag(HAS_NEWS)
     }
 
     pub(crate) fn has_signals(&self) -> bool {

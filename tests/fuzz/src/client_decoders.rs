@@ -102,6 +102,11 @@ fn header_targets() -> Vec<FuzzTarget> {
             gateway::fuzz_cookies,
         ),
         new_fuzz_target(
+            "frames-query",
+            ["wait=25", "wait=1&known_offers=0192f0c0-0000-7000-8000-000000000001%2C"],
+            gateway::fuzz_frames_query,
+        ),
+        new_fuzz_target(
             "file-name",
             ["a.png", "..%2Fgr%C3%BC%C3%9Fe.txt"],
             gateway::fuzz_file_name,

@@ -122,7 +122,7 @@ pub(crate) async fn record_access_once_unless_own(
     id: ConversationId,
 ) -> Result<(), ApiError> {
     if client.principal().role != UserRole::Supervisor
-        || client.recorded_accesses.has_recorded_access(&act, id)
+        || client.recorded_accesses().has_recorded_access(&act, id)
     {
         return Ok(());
     }
@@ -130,7 +130,7 @@ pub(crate) async fn record_access_once_unless_own(
     if !is_own_conversation(client.principal(), &summary) {
         record_action_if_supervisor(client, act.clone(), id, conversation_audit_details(&summary))
             .await?;
-        client.recorded_accesses.insert_recorded_access(act, id);
+        client.recorded_accesses().insert_recorded_access(act, id);
     }
     Ok(())
 }

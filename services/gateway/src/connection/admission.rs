@@ -4,11 +4,10 @@
 //! A batch draws once on each budget, however many requests it has. A client whose batch is refused
 //! is not read for a while, so a flood costs the gateway little.
 
-use super::{ClientConnection, ConnectionStage};
+use super::{ClientConnection, ConnectionOrigin, ConnectionStage};
 use crate::codec::MAX_BATCH_BYTES;
 use crate::gateway_state::GatewayState;
 use crate::limiter::LimitPermit;
-use crate::peer_address::PeerAddress;
 use crate::transports::ClientTransport;
 use frontdesk_core::limits::{Counting, LimitExceeded, Resource};
 use frontdesk_proto::client_errors::CloseCode;
@@ -29,12 +28,15 @@ const FREE_UNFINISHED_BYTES: usize = 2 * 1024;
 /// Counts a new connection for its network and this process, until the permit is dropped.
 pub(super) fn admit_connection(
     shared: &GatewayState,
-    peer: PeerAddress,
+    origin: &ConnectionOrigin,
 ) -> Result<LimitPermit, LimitExceeded> {
-    let requester = peer.anonymous_requester();
+    let requester = origin.peer.anonymous_requester();
     // The held budget comes first: a network without a free place must not spend the shared rate.
     let permit = shared.limiter.hold(Resource::Connections, &requester, 1)?;
-    shared.limiter.spend(Resource::NewConnections, &requester, 1)?;
+    // A short request draws on the budgets for HTTP requests and for its person's requests instead.
+    if !origin.is_short_lived() {
+        shared.limiter.spend(Resource::NewConnections, &requester, 1)?;
+    }
     Ok(permit)
 }
 

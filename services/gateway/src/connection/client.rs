@@ -7,6 +7,7 @@ use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
+use crate::pollers::AgentStandIn;
 use crate::registry::ReaderConnection;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
@@ -20,7 +21,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, NewAgentConnection};
 use frontdesk_telemetry::tasks;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// The caller of requests. Dropping the last reference signs the connection off everywhere.
 pub(crate) struct ConnectedClient {
@@ -30,8 +31,10 @@ pub(crate) struct ConnectedClient {
     /// Names the budgets that this client draws on.
     pub(crate) requester: Requester,
     /// Conversations that this supervisor has read, as recorded in the audit log.
-    pub(crate) recorded_accesses: RecordedAccesses,
-    /// The agent's profile from `desk`; `None` for a visitor.
+    recorded_accesses: RecordedAccesses,
+    /// Set for the poll of an agent.
+    pub(crate) stand_in: OnceLock<Arc<AgentStandIn>>,
+    /// The agent's profile from `desk`; `None` if presence must not know this connection.
     agent_profile: Option<AgentProfile>,
     /// Attributes of the visitor that the token confirms.
     pub(crate) signed_attributes: BTreeMap<String, String>,
@@ -57,6 +60,7 @@ impl ConnectedClient {
             reader,
             peer,
             recorded_accesses,
+            stand_in: OnceLock::new(),
             agent_profile,
             signed_attributes,
             _person: person,
@@ -65,6 +69,10 @@ impl ConnectedClient {
 
     pub(crate) fn principal(&self) -> &Principal {
         &self.reader.principal
+    }
+
+    pub(crate) fn recorded_accesses(&self) -> &RecordedAccesses {
+        self.stand_in.get().map_or(&self.recorded_accesses, |stand_in| &stand_in.recorded_accesses)
     }
 
     /// Returns the caller if it is a visitor, otherwise an error.
@@ -163,7 +171,7 @@ impl Drop for ConnectedClient {
         }
         self.shared.registry.agent_connections.remove_agent_connection(&self.reader);
         self.shared.supervisor_boards.remove_watcher(&self.reader);
-        let Some(agent) = self.reader.principal.agent_id() else {
+        let (Some(agent), Some(_)) = (self.reader.principal.agent_id(), &self.agent_profile) else {
             return;
         };
         let (shared, reader) = (self.shared.clone(), self.reader.clone());

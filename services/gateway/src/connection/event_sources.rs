@@ -40,7 +40,8 @@ impl<C: ClientTransport> ClientConnection<C> {
                     let event = self.poll_event_sources(cx);
                     return match event {
                         Poll::Pending if self.is_half_closed_and_answered() => {
-                            Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::AllAnswered))
+                            let end = self.end_after_last_answer().map(ConnectionEvent::Ended);
+                            end.map_or(Poll::Pending, Poll::Ready)
                         }
                         event => event,
                     };
@@ -115,5 +116,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             && self.running_requests.is_empty()
             && self.backlog.is_empty()
             && self.catch_up_queue.is_idle()
+            // A frame may have arrived since the last write. Its waker has been called.
+            && self.outbox.depth() == 0
     }
 }

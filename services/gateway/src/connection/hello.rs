@@ -3,6 +3,7 @@
 use super::admission::refusal_close_code;
 use super::client::ConnectedClient;
 use super::requests::{RequestReply, token_expiry_instant};
+use super::{ConnectionOrigin, HttpMode, agent_poll};
 use crate::audit;
 use crate::auth;
 use crate::codec::{self, build_push_frame};
@@ -13,12 +14,11 @@ use crate::limiter::LimitPermit;
 use crate::open_requests;
 use crate::outbox::{FrameDurability, Outbox};
 use crate::page_origins::{CallingPage, check_page_origin};
-use crate::peer_address::PeerAddress;
 use crate::registry::ReaderConnection;
 use crate::token_lifetimes::TokenTimes;
 use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::{ConversationPhase, MAX_TEXT_BYTES};
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
 use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
@@ -41,6 +41,8 @@ const MAX_RESUMED_CONVERSATIONS: usize = 100;
 /// A Hello counts as at most so many requests of its person, so that the tabs of an agent can
 /// reconnect together. Further cursors count only for the network.
 const MAX_REQUESTS_FOR_HELLO: usize = 10;
+/// The same for a poll, which a client repeats several times a second.
+const MAX_REQUESTS_FOR_POLL: usize = 3;
 /// Conversations that are resumed at the same time.
 const MAX_CONCURRENT_RESUMES: usize = 16;
 /// Maximum length of `Hello.client_program` in bytes.
@@ -67,6 +69,8 @@ pub(super) struct AuthenticatedConnection {
     pub(super) resume_errors: Vec<(String, ApiError)>,
     /// Work that continues after the connection is open.
     pub(super) startup_tasks: Vec<BoxFuture<'static, RequestReply>>,
+    /// Whether the connection is an HTTP request that waits for news.
+    pub(super) is_polling: bool,
 }
 
 type HelloError = (CloseCode, ApiError);
@@ -76,11 +80,12 @@ pub(super) async fn open_connection(
     shared: Arc<GatewayState>,
     outbox: Arc<Outbox>,
     connection: ConnectionId,
-    (peer, page): (PeerAddress, Option<CallingPage>),
+    origin: ConnectionOrigin,
     hello: v1::Hello,
     hello_id: u32,
 ) -> Result<Box<AuthenticatedConnection>, HelloError> {
     check_hello_limits(&hello)?;
+    let (peer, page, http_mode) = (origin.peer, &origin.page, origin.http_mode.as_deref());
     let verified = shared
         .token_issuer
         .verify(&hello.token, shared.now())
@@ -89,7 +94,7 @@ pub(super) async fn open_connection(
         verified;
     check_connection_origin(&shared, &principal, page.as_ref()).await?;
     let profile = check_account_and_load_profile(&shared, &mut principal, generation).await?;
-    let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello)
+    let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
         .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
     let token_expires_at = token_expiry_instant(expires_at, shared.now());
     shared.connection_table.set_credentials(
@@ -98,9 +103,19 @@ pub(super) async fn open_connection(
         &shared.token_issuer,
     );
     let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
+    let (profile, short_lived_profile) =
+        if origin.is_short_lived() { (None, profile) } else { (profile, None) };
     let client = ConnectedClient::new(shared.clone(), reader, peer, profile, attributes, person);
     let mut startup_tasks = Vec::new();
-    let agent_view = register_agent_with_presence(&client, &mut startup_tasks).await;
+    let agent_view = match (http_mode, short_lived_profile) {
+        (Some(HttpMode::Poll { known_offers, .. }), Some(profile)) => {
+            startup_tasks.push(agent_poll::send_missed_work(client.clone(), known_offers.clone()));
+            startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
+            agent_poll::join_stand_in(&client, &profile).await
+        }
+        (_, Some(_)) => None,
+        (_, None) => register_agent_with_presence(&client, &mut startup_tasks).await,
+    };
     let (resumed_conversations, resume_errors) =
         resume_conversations(&client, hello.resume_cursors).await;
 
@@ -131,6 +146,7 @@ pub(super) async fn open_connection(
         welcome,
         resume_errors,
         startup_tasks,
+        is_polling: http_mode.is_some_and(|mode| !matches!(mode, HttpMode::Plain)),
     }))
 }
 
@@ -139,9 +155,12 @@ fn admit_person(
     shared: &GatewayState,
     requester: &Requester,
     hello: &v1::Hello,
+    origin: &ConnectionOrigin,
 ) -> Result<LimitPermit, LimitExceeded> {
     let permit = shared.limiter.hold(Resource::SignedInConnections, requester, 1)?;
-    let requests = hello.resume_cursors.len().clamp(1, MAX_REQUESTS_FOR_HELLO);
+    let max_requests =
+        if origin.is_short_lived() { MAX_REQUESTS_FOR_POLL } else { MAX_REQUESTS_FOR_HELLO };
+    let requests = hello.resume_cursors.len().clamp(1, max_requests);
     shared.limiter.spend(Resource::Requests, requester, requests as u64)?;
     if let Some(further @ 1..) = hello.resume_cursors.len().checked_sub(requests) {
         let network = Requester::from_address(requester.address());
@@ -270,33 +289,36 @@ fn retry_presence_registration(client: Arc<ConnectedClient>) -> BoxFuture<'stati
             }
         };
         if let Ok(Some(frame)) = &answer {
-            push_to_client(&client, frame.clone());
+            push_to_client(&client, frame.clone(), FrameDurability::Durable);
         }
         RequestReply { id: 0, answer: answer.map(|_| None), conversation: None, is_traced: false }
     })
 }
 
+/// The open conversations that an agent has or is offered.
+pub(super) async fn list_agent_conversations(
+    client: &ConnectedClient,
+) -> Result<Vec<ConversationSummary>, ApiError> {
+    let Some(agent) = client.principal().agent_id() else { return Ok(Vec::new()) };
+    let filter = ConversationFilter::OfAgent { agent, include_closed: false };
+    let (sessions, site) = (&client.shared.deps.sessions, Some(client.principal().site.clone()));
+    let call = sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS);
+    with_deadline(CALL_DEADLINE, "sessions", call).await
+}
+
 /// Sends an agent the offers that were open before the connection.
 fn send_open_offers(client: Arc<ConnectedClient>) -> BoxFuture<'static, RequestReply> {
     Box::pin(async move {
-        let answer = match client.principal().agent_id() {
-            Some(agent) => {
-                let filter = ConversationFilter::OfAgent { agent, include_closed: false };
-                let site = Some(client.principal().site.clone());
-                let call = client.shared.deps.sessions.list_conversation_summaries(
-                    site,
-                    filter,
-                    MAX_AGENT_CONVERSATIONS,
-                );
-                with_deadline(CALL_DEADLINE, "sessions", call).await
-            }
-            None => Ok(Vec::new()),
-        };
+        let answer = list_agent_conversations(&client).await;
         for summary in answer.iter().flatten() {
             if let ConversationPhase::Offered(offer) = &summary.phase
                 && offer.agent.id == client.principal().id
             {
-                push_to_client(&client, Frame::Offer(build_offer_push(summary, offer)));
+                push_to_client(
+                    &client,
+                    Frame::Offer(build_offer_push(summary, offer)),
+                    FrameDurability::Durable,
+                );
             }
         }
         RequestReply { id: 0, answer: answer.map(|_| None), conversation: None, is_traced: false }
@@ -316,19 +338,16 @@ fn send_open_invitations_and_mentions(
             )
             .await
             {
-                push_to_client(&client, frame);
+                push_to_client(&client, frame, FrameDurability::Reminder);
             }
         }
         RequestReply { id: 0, answer: Ok(None), conversation: None, is_traced: false }
     })
 }
 
-fn push_to_client(client: &ConnectedClient, frame: Frame) {
+pub(super) fn push_to_client(client: &ConnectedClient, frame: Frame, durability: FrameDurability) {
     let outbox = &client.reader.outbox;
-    outbox.push_frame(
-        &codec::encode_frame(outbox.format(), &build_push_frame(frame)),
-        FrameDurability::Durable,
-    );
+    outbox.push_frame(&codec::encode_frame(outbox.format(), &build_push_frame(frame)), durability);
 }
 
 /// Resumes the conversations that the client names.

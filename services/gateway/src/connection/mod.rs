@@ -6,10 +6,12 @@
 //! the outbox.
 
 mod admission;
+mod agent_poll;
 mod catch_up;
 mod client;
 mod event_sources;
 mod hello;
+mod http_mode;
 #[cfg(test)]
 mod limit_tests;
 mod replies;
@@ -21,6 +23,7 @@ mod staff_tests;
 mod tests;
 
 pub(crate) use client::ConnectedClient;
+pub(crate) use http_mode::HttpMode;
 pub(crate) use requests::token_expiry_instant;
 
 use crate::busy_time::limit_busy_time;
@@ -54,12 +57,15 @@ use tokio::time::{Instant, Sleep};
 use uuid::Uuid;
 
 /// The origin of a new connection.
+#[derive(Clone)]
 pub(crate) struct ConnectionOrigin {
     pub(crate) transport_kind: TransportKind,
     pub(crate) peer: PeerAddress,
     pub(crate) page: Option<CallingPage>,
     /// The trace context that the client sent for its requests.
     pub(crate) trace: Option<TraceContext>,
+    /// Set if the connection is one HTTP request.
+    pub(crate) http_mode: Option<Box<HttpMode>>,
 }
 
 impl ConnectionOrigin {
@@ -68,7 +74,7 @@ impl ConnectionOrigin {
         peer: PeerAddress,
         page: Option<CallingPage>,
     ) -> Self {
-        Self { transport_kind, peer, page, trace: None }
+        Self { transport_kind, peer, page, trace: None, http_mode: None }
     }
 
     /// Adds the trace context of the first request's headers.
@@ -77,9 +83,13 @@ impl ConnectionOrigin {
         self
     }
 
-    fn wire_format(&self) -> codec::WireFormat {
+    fn is_short_lived(&self) -> bool {
+        self.http_mode.as_deref().is_some_and(HttpMode::is_short_lived)
+    }
+
+    pub(crate) fn wire_format(&self) -> codec::WireFormat {
         match self.transport_kind {
-            TransportKind::WebSocketJson => codec::WireFormat::Json,
+            TransportKind::WebSocketJson | TransportKind::Http => codec::WireFormat::Json,
             TransportKind::WebSocketProtobuf | TransportKind::Grpc => codec::WireFormat::Protobuf,
         }
     }
@@ -127,7 +137,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
     let admitted = if shared.is_draining() {
         Err(ConnectionEnd::ClosedByGateway(CloseCode::Draining, "the gateway is stopping"))
     } else {
-        admission::admit_connection(&shared, origin.peer)
+        admission::admit_connection(&shared, &origin)
             .map(Box::new)
             .map_err(|refusal| ConnectionEnd::Refused(Box::new(refusal)))
     };
@@ -139,6 +149,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
             Err(end) => (end, None),
         };
         connection.close_connection(end).await;
+        connection.keep_poller_present();
         connection.open_connections_gauge().decrement(1.0);
         drop(admission);
     }
@@ -359,6 +370,9 @@ impl<C: ClientTransport> ClientConnection<C> {
         for reply in self.running_requests.time_out_overdue_requests(now) {
             self.send_reply(reply);
         }
+        if let Some(end) = self.advance_http_mode(now) {
+            return Some(end);
+        }
         let interval = self.shared.settings.ping_interval();
         let close_code = match &self.stage {
             ConnectionStage::AwaitingHello { deadline } if now >= *deadline => {
@@ -372,7 +386,9 @@ impl<C: ClientTransport> ClientConnection<C> {
                     if let Some(end) = self.check_write_stall() {
                         return Some(end);
                     }
-                    self.send_frame(&build_push_frame(Frame::Ping(v1::Ping {})));
+                    if !self.origin.is_short_lived() {
+                        self.send_frame(&build_push_frame(Frame::Ping(v1::Ping {})));
+                    }
                 }
                 self.reset_deadline_timer();
                 return None;
@@ -405,6 +421,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         };
         let next_deadline = [self.running_requests.next_overdue_check(), self.reading_resumes_at]
             .into_iter()
+            .chain(self.origin.http_mode.as_deref().map(HttpMode::next_deadline))
             .flatten()
             .fold(next_deadline, Instant::min);
         self.deadline_timer.as_mut().reset(next_deadline);

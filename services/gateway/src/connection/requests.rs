@@ -78,11 +78,11 @@ impl<C: ClientTransport> ClientConnection<C> {
         id: u32,
         hello: v1::Hello,
     ) -> BoxFuture<'static, OrderedRequestResult> {
-        let page = (self.origin.peer, self.origin.page.clone());
+        let origin = self.origin.clone();
         let (shared, outbox) = (self.shared.clone(), self.outbox.clone());
         let connection = self.id;
         Box::pin(async move {
-            match hello::open_connection(shared, outbox, connection, page, hello, id).await {
+            match hello::open_connection(shared, outbox, connection, origin, hello, id).await {
                 Ok(opened) => OrderedRequestResult::HelloAccepted(opened),
                 Err((code, error)) => {
                     OrderedRequestResult::HelloRefused(HelloRefusal { id, code, error })

@@ -2,7 +2,8 @@
 //! `crate::fuzzing`.
 
 use super::attachments::{content_disposition, parse_file_name as name_of};
-use super::{file_type, oidc, websocket_upgrade};
+use super::{file_type, frames, oidc, websocket_upgrade};
+use crate::connection::HttpMode;
 use crate::network_range::NetworkRange;
 use crate::peer_address::PeerAddress;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
@@ -96,6 +97,16 @@ pub fn fuzz_file_type(bytes: &[u8]) -> bool {
         assert!(!text.starts_with('<') && !text.contains('\0'), "{text:?}");
     }
     kind.is_some()
+}
+
+/// Parses the query of `POST /v1/frames`. No query may make a poll wait for long.
+pub fn fuzz_frames_query(bytes: &[u8]) -> bool {
+    let mode = frames::choose_http_mode(&String::from_utf8_lossy(bytes), &HeaderMap::new());
+    if let Ok(HttpMode::Poll { waits_until, known_offers }) = &mode {
+        let wait = waits_until.saturating_duration_since(tokio::time::Instant::now());
+        assert!(wait.as_secs() <= 30 && known_offers.len() <= 100, "{mode:?}");
+    }
+    mode.is_ok()
 }
 
 /// Parses cookies. A value must be found exactly as it was sent.

@@ -1,8 +1,11 @@
-//! The HTTP routes: tokens, files, transcripts, health and pages.
+//! The HTTP routes: chat, tokens, files, transcripts, health and pages.
 
 mod attachments;
 mod error;
 mod file_type;
+mod frames;
+#[cfg(test)]
+mod frames_tests;
 #[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 mod headers;
@@ -100,6 +103,11 @@ fn cross_origin_routes() -> RouteList {
         .add_get_route("/v1/conversations/{id}/transcript", transcript::serve_transcript)
 }
 
+/// Pages of other origins may call this too. Each request in a batch has a trace of its own.
+fn chat_routes() -> RouteList {
+    RouteList::new(false).add_post_route("/v1/frames", frames::serve_frames)
+}
+
 /// Routes for signing in with an identity provider.
 fn oidc_routes() -> RouteList {
     RouteList::new(true)
@@ -130,6 +138,7 @@ fn routes_without_role_calls() -> RouteList {
 pub(crate) fn build_http_router(shared: Arc<GatewayState>) -> Router {
     let router = Router::new()
         .merge(cross_origin_routes().router.route_layer(headers::cors_layer()))
+        .merge(chat_routes().router.route_layer(headers::cors_layer()))
         .merge(oidc_routes().router)
         .merge(routes_without_role_calls().router)
         .fallback(error::unknown_path_error)

@@ -1,7 +1,8 @@
 //! Tests of the HTTP routes.
 
 use super::{
-    build_http_router, cross_origin_routes, oidc_routes, operator_routes, routes_without_role_calls,
+    build_http_router, chat_routes, cross_origin_routes, oidc_routes, operator_routes,
+    routes_without_role_calls,
 };
 use crate::peer_address::PeerAddress;
 use crate::settings::DemoSettings;
@@ -94,6 +95,7 @@ async fn openapi_describes_exactly_the_served_routes() {
     let served = cross_origin_routes()
         .endpoints
         .into_iter()
+        .chain(chat_routes().endpoints)
         .chain(oidc_routes().endpoints)
         .chain(routes_without_role_calls().endpoints);
     let served: BTreeSet<_> =

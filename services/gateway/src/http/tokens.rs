@@ -11,6 +11,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
+use bytes::Bytes;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
@@ -82,8 +83,8 @@ async fn check_sign_in_origin(
     }
 }
 
-async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError> {
-    let collected = Limited::new(body, MAX_BODY_BYTES).collect().await.map_err(|error| {
+pub(super) async fn read_limited_body(body: Body, max_bytes: usize) -> Result<Bytes, HttpError> {
+    let collected = Limited::new(body, max_bytes).collect().await.map_err(|error| {
         let (status, problem) = if error.is::<LengthLimitError>() {
             (StatusCode::PAYLOAD_TOO_LARGE, "the body is too large")
         } else {
@@ -91,6 +92,10 @@ async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError>
         };
         HttpError::with_status(status, ApiError::InvalidArgument(problem.into()))
     })?;
-    serde_json::from_slice(&collected.to_bytes())
+    Ok(collected.to_bytes())
+}
+
+async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError> {
+    serde_json::from_slice(&read_limited_body(body, MAX_BODY_BYTES).await?)
         .map_err(|e| ApiError::InvalidArgument(format!("the body is not valid JSON: {e}")).into())
 }

@@ -1,7 +1,6 @@
 //! `GET /v1/ws`: upgrades an HTTP connection to a WebSocket.
 
 use super::error::HttpError;
-use crate::codec::WireFormat;
 use crate::connection::{self, ConnectionOrigin};
 use crate::gateway_state::GatewayState;
 use crate::listener::PeekedSocket;
@@ -75,10 +74,7 @@ async fn start_upgraded_connection(
         );
         return;
     };
-    let format = match arrival.transport_kind {
-        TransportKind::WebSocketJson => WireFormat::Json,
-        TransportKind::WebSocketProtobuf | TransportKind::Grpc => WireFormat::Protobuf,
-    };
+    let format = arrival.wire_format();
     let transport =
         WebSocketTransport::new(parts.io.into_inner().into_inner_stream(), format, &parts.read_buf);
     // A separate task, so that the memory of the upgrade is freed. It ends with the connection or

@@ -19,6 +19,8 @@ pub(crate) struct AgentConnection {
     /// Whether presence may lack this connection or its profile. Not set after a Hello, which
     /// repeats its own call.
     pub(crate) needs_registration: bool,
+    /// Presence knows the stand-in of a poll, and never the poll itself.
+    is_poll: bool,
 }
 
 /// All connections of agents, by agent.
@@ -34,12 +36,26 @@ impl AgentConnections {
         reader: &Arc<ReaderConnection>,
         profile: &AgentProfile,
     ) {
+        self.insert_connection(reader, profile, false);
+    }
+
+    pub(crate) fn add_agent_poll(&self, reader: &Arc<ReaderConnection>, profile: &AgentProfile) {
+        self.insert_connection(reader, profile, true);
+    }
+
+    fn insert_connection(
+        &self,
+        reader: &Arc<ReaderConnection>,
+        profile: &AgentProfile,
+        is_poll: bool,
+    ) {
         if let Some(agent) = reader.principal.agent_id() {
             let key = (reader.principal.site.clone(), agent);
             let connected = AgentConnection {
                 reader: reader.clone(),
                 profile: profile.clone(),
                 needs_registration: false,
+                is_poll,
             };
             self.lock_agent_connections().entry(key).or_default().push(connected);
         }
@@ -63,8 +79,9 @@ impl AgentConnections {
         true
     }
 
+    /// The connections that presence must know.
     pub(crate) fn list_agent_connections(&self) -> Vec<AgentConnection> {
-        self.lock_agent_connections().values().flatten().cloned().collect()
+        self.lock_agent_connections().values().flatten().filter(|c| !c.is_poll).cloned().collect()
     }
 
     pub(crate) fn remove_agent_connection(&self, reader: &ReaderConnection) {

@@ -18,7 +18,7 @@ use frontdesk_rpc::{
 };
 use futures::{StreamExt as _, stream};
 use std::collections::{HashMap, HashSet};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use tokio::sync::broadcast;
 
@@ -26,6 +26,8 @@ use tokio::sync::broadcast;
 pub(crate) struct FakePresence {
     /// Whether connections can be neither added nor removed.
     pub(crate) is_unavailable: AtomicBool,
+    /// Counts added and removed connections. Each of them costs a Raft command.
+    pub(crate) connection_changes: AtomicUsize,
     connections: Mutex<HashSet<ConnectionId>>,
     profiles_and_statuses: Mutex<HashMap<AgentId, (AgentProfile, AgentStatus)>>,
     changes: broadcast::Sender<PresenceChange>,
@@ -36,6 +38,7 @@ impl Default for FakePresence {
         let changes = broadcast::channel(16).0;
         Self {
             is_unavailable: AtomicBool::default(),
+            connection_changes: AtomicUsize::default(),
             connections: Mutex::default(),
             profiles_and_statuses: Mutex::default(),
             changes,
@@ -77,6 +80,7 @@ impl FakePresence {
 impl Presence for FakePresence {
     async fn add_agent_connection(&self, r: NewAgentConnection) -> Result<AgentView, ApiError> {
         self.check_available()?;
+        self.connection_changes.fetch_add(1, Ordering::SeqCst);
         self.connections.lock().unwrap().insert(r.connection);
         self.profiles_and_statuses.lock().unwrap().insert(r.agent, (r.profile, AgentStatus::Away));
         self.agent_view(&r.site, r.agent).ok_or_else(|| ApiError::NotFound("agent".into()))
@@ -90,6 +94,7 @@ impl Presence for FakePresence {
         connection: ConnectionId,
     ) -> Result<(), ApiError> {
         self.check_available()?;
+        self.connection_changes.fetch_add(1, Ordering::SeqCst);
         self.connections.lock().unwrap().remove(&connection);
         Ok(())
     }

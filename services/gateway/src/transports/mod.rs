@@ -3,6 +3,7 @@
 #[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 pub(crate) mod grpc;
+pub(crate) mod http;
 pub(crate) mod ws;
 mod ws_frame;
 

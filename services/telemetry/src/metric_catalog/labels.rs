@@ -8,7 +8,7 @@ const fn define_metric_label(name: &'static str, values: &'static [&'static str]
 }
 
 pub(super) const TRANSPORT: MetricLabel =
-    define_metric_label("transport", &["ws_protobuf", "ws_json", "grpc"]);
+    define_metric_label("transport", &["ws_protobuf", "ws_json", "grpc", "http"]);
 
 pub(super) const LIMIT: MetricLabel =
     define_metric_label("limit", &frontdesk_core::limits::LIMIT_NAMES);

@@ -18,7 +18,7 @@ enum RoutePermission {
     AttachmentReaders,
 }
 
-const ROUTE_PERMISSIONS: [(&str, RoutePermission); 23] = [
+const ROUTE_PERMISSIONS: [(&str, RoutePermission); 24] = [
     ("GET /", RoutePermission::Anybody),
     ("GET /auth/methods", RoutePermission::Anybody),
     // These routes need cookies that only the browser of a sign-in has.
@@ -42,6 +42,8 @@ const ROUTE_PERMISSIONS: [(&str, RoutePermission); 23] = [
     ("POST /auth/oidc/token", RoutePermission::Anybody),
     ("POST /v1/agent/sign-in", RoutePermission::Anybody),
     ("POST /v1/conversations/{id}/attachments", RoutePermission::ConversationReaders),
+    // The same requests as on the WebSocket.
+    ("POST /v1/frames", RoutePermission::Anybody),
     ("POST /v1/visitor/challenge", RoutePermission::Anybody),
     ("POST /v1/visitor/token", RoutePermission::Anybody),
 ];
