@@ -3,6 +3,7 @@
 #
 # - one process: CPU time per delivered message at full load (median of several runs), latency at
 #   5,000 messages per second, memory of an idle connection and of a live conversation
+# - CPU time per message over the HTTP fallback, beside WebSockets
 # - clusters with 1, 2 and 4 owners: CPU time per delivered message, including Redis and PostgreSQL
 # - latency while all shards move to other processes
 # - reservations of agents' slots by three voters, and rounds of matching
@@ -102,6 +103,8 @@ done
 printf '\n-- all shards move to other processes\n'
 export LOADTEST_SIGNAL="$bin/frontdesk cluster signal --data $work/data"
 run hand-off hand-off cluster up --base-port 0
+printf '\n-- HTTP fallback\n'
+FRONTDESK_TEST_BINARY="$PWD/$bin/frontdesk" "$bin/examples/transport_cost" "$runs" | tee "$work/fallback"
 printf '\n-- reservations of three voters\n'
 "$bin/examples/reservations"
 printf '\n-- matching\n'
@@ -112,6 +115,7 @@ shifted=0
 FRONTDESK_TEST_BINARY="$PWD/$bin/frontdesk" "$bin/examples/shift" ${SHIFT:-500 5000 20 5} || shifted=1
 
 printf '\nmachine: %s\n' "$machine"
+cat "$work/fallback"
 python3 - "$results" "$runs" <<'PY'
 import json, statistics, sys
 

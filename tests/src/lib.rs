@@ -11,6 +11,7 @@ pub mod dialogue_replay;
 pub mod documented_commands;
 pub mod fake_clock;
 pub mod fault_proxy;
+pub mod frames_client;
 pub mod http_client;
 pub mod linearizability;
 pub mod load_test;

@@ -8,7 +8,7 @@ use frontdesk_proto::v1::{
     SetTags, StartConversation, Subscribe,
 };
 use frontdesk_tests::process::TestProcess;
-use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
+use frontdesk_tests::server::{ServerOptions, TestServer, frontdesk_dev_command};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 use std::collections::HashMap;
 use std::process::Command;
@@ -139,7 +139,8 @@ async fn invalid_ids_and_sizes_are_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn conversation_start_limits_are_enforced() {
-    let server = TestServer::start().await;
+    let options = ServerOptions::default().expect_log_event("gateway.page_input_corrected");
+    let server = options.start_server().await;
     let mut connection =
         TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
     let new_start_request =

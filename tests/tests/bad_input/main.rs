@@ -4,6 +4,7 @@ mod documented_limits;
 mod floods;
 mod forbidden_requests;
 mod full_disk;
+mod http_frames;
 mod http_requests;
 mod invalid_settings;
 mod invalid_tokens;

@@ -14,7 +14,7 @@ const DAY_SECS: u64 = 86_400;
 /// The first day of 1970 was a Thursday.
 const WEEKDAYS: [&str; 7] = ["thu", "fri", "sat", "sun", "mon", "tue", "wed"];
 
-async fn apply_configuration(server: &TestServer, document: &str) {
+pub(crate) async fn apply_configuration(server: &TestServer, document: &str) {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let file = folder.path().join("desk.yaml");
     std::fs::write(&file, document).expect("cannot write the file");

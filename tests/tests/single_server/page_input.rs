@@ -1,0 +1,88 @@
+//! Tests what the server keeps of a web page's input, and what it tells the visitor.
+
+use crate::unserved_visitors::apply_configuration;
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::transfer_conversation::Target;
+use frontdesk_proto::v1::{AgentStatus, StartConversation, TransferConversation};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::TestConnection;
+use http::Method;
+
+const TRANSPORT: Transport = Transport::WebSocketJson;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn chat_starts_despite_mistakes_and_stores_no_secret_of_the_address() {
+    let options = ServerOptions::default().expect_log_event("gateway.page_input_corrected");
+    let server = options.start_server().await;
+    apply_configuration(&server, "page_parameters: [sku]\nqueues: [{ name: general }]\n").await;
+    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let start = StartConversation {
+        queue: "sales".into(),
+        attributes: [("cart".to_owned(), "x".repeat(1_100))].into(),
+        page: "https://ada:SECRET@shop.example/?reset=SECRET&sku=7#access_token=SECRET".into(),
+        ..Default::default()
+    };
+    let state = visitor.request_or_panic(start).await;
+    assert_eq!(state.queue, "general");
+    assert_eq!(
+        state.warnings,
+        [
+            "the site has no queue \"sales\", so the queue was ignored",
+            "the attribute \"cart\" was cut to 1,024 bytes"
+        ]
+    );
+    let first = visitor.read_history(&state.conversation_id).await.swap_remove(0).event;
+    let Some(Body::Started(started)) = first.and_then(|event| event.body) else {
+        panic!("the first event is not Started")
+    };
+    assert_eq!(started.page, "https://shop.example/?sku=7");
+    assert_eq!(started.attributes["cart"].len(), 1_024);
+    wait_until("the operator's log line", || async {
+        server.process().output_lines().into_iter().find(|line| line.contains("has no queue"))
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn site_restricts_kinds_of_files_and_the_refusal_names_them() {
+    let server = TestServer::start().await;
+    let document = "file_extensions: [PDF, heic]\nqueues: [{ name: general }]\n";
+    apply_configuration(&server, document).await;
+    let token = server.request_visitor_token().await.token;
+    let (mut visitor, welcome) =
+        TestConnection::connect_with_token(&server, TRANSPORT, &token).await;
+    assert_eq!(welcome.file_extensions, ["pdf", "heic"]);
+    let id = visitor.start_conversation("Look").await.conversation_id;
+    let (http, path) = (server.http_client(), format!("/v1/conversations/{id}/attachments"));
+    for (name, status) in [("photo.HEIC", 201), ("bill.pdf.exe", 415), ("pdf", 415)] {
+        let request = http.build_request_with_token(&token, Method::POST, &path);
+        let bytes = b"\0\0\0\x18ftypheic\0\0\0\0mif1heic".as_slice();
+        let answer = http.send_request(request.header("x-file-name", name), bytes.into()).await;
+        assert_eq!(answer.status, status, "{name}");
+        assert_eq!(answer.body_text().contains("pdf, heic"), status == 415, "{name}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn visitor_learns_the_name_of_the_next_agent() {
+    let server = ServerOptions::default().with_extra_agents(1).start_server().await;
+    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let mut first =
+        TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(0)).await;
+    first.set_status(AgentStatus::Online).await;
+    first.wait_for_offer_and_accept(&id).await;
+    let mut next =
+        TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(1)).await;
+    let colleague = next.set_status(AgentStatus::Online).await.agent.expect("no agent");
+    let target = Some(Target::AgentId(colleague.id));
+    let transfer = TransferConversation { conversation_id: id, target, ..Default::default() };
+    first.request_or_panic(transfer).await;
+    visitor
+        .wait_for_event("the transfer with the colleague's name", |event| {
+            matches!(&event.body, Some(Body::Released(r)) if r.next_agent_name == colleague.name)
+        })
+        .await;
+}
