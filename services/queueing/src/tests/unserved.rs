@@ -39,6 +39,23 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn visitor_is_asked_for_contact_details_during_an_unanswered_offer() {
+    let fixture = QueueingFixture::new();
+    let ask_for_contact_after = Some(Millis::from_secs(30));
+    fixture.set_queue_limits(QueueLimits { ask_for_contact_after, ..QueueLimits::default() }, None);
+    let (queueing, _running) = fixture.start_queueing();
+    sleep(Duration::from_secs(20)).await;
+    fixture.open_conversation(1, 1);
+    queueing.observe_changed_conversations(vec![fixture.offer_conversation(1, 20)]).await.unwrap();
+    sleep(Duration::from_secs(10)).await;
+    assert_eq!(fixture.latest_summary(1).contact_status, ContactStatus::NotRequested);
+    sleep(Duration::from_secs(2)).await;
+    let summary = fixture.latest_summary(1);
+    assert_eq!(summary.contact_status, ContactStatus::Requested);
+    assert!(matches!(summary.phase, ConversationPhase::Offered(_)));
+}
+
+#[tokio::test(start_paused = true)]
 async fn full_queue_asks_visitor_for_contact_details() {
     let fixture = QueueingFixture::new();
     fixture.set_queue_limits(QueueLimits { max_waiting: Some(2), ..QueueLimits::default() }, None);

@@ -360,6 +360,22 @@ async fn sign_in_methods_follow_the_settings() {
     assert_eq!(available_methods(json!([])).await, (false, false));
 }
 
+#[tokio::test]
+async fn sign_in_works_below_a_path() {
+    let provider = HostileProvider::start().await;
+    let public_url = format!("{ORIGIN}/chat");
+    let fixture = start_gateway_with(&provider, json!({ "public_url": public_url })).await;
+    let mut browser = Browser::default();
+    let start = browser.send_get(&fixture, "/auth/oidc/start").await;
+    assert!(start.location().contains("%2Fchat%2Fauth%2Foidc%2Fcallback"), "{}", start.location());
+    let back = callback_path(&provider.sign_person_in(start.location()));
+    let answer = browser.send_get(&fixture, &back).await;
+    assert_eq!(answer.location(), format!("{public_url}/console/#sign-in=ok"));
+    let own = [("origin", ORIGIN), ("host", "10.0.0.1")];
+    let answer = browser.send_request(&fixture, Method::POST, "/auth/oidc/token", &own).await;
+    assert_eq!(answer.status, StatusCode::OK);
+}
+
 #[test]
 fn invalid_settings_are_reported_in_one_line() {
     for (overrides, expected) in [

@@ -138,7 +138,9 @@ impl HostileProvider {
         assert_eq!(query_parameters["response_type"], "code");
         assert_eq!(query_parameters["client_id"], CLIENT_ID);
         assert_eq!(query_parameters["code_challenge_method"], "S256");
-        assert_eq!(query_parameters["redirect_uri"], "http://127.0.0.1:8080/auth/oidc/callback");
+        // One test serves the gateway below this path.
+        let callback = query_parameters["redirect_uri"].replace("/chat/", "/");
+        assert_eq!(callback, "http://127.0.0.1:8080/auth/oidc/callback");
         let code = uuid::Uuid::now_v7().to_string();
         let issued = IssuedCode {
             nonce: query_parameters["nonce"].clone(),
