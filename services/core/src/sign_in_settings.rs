@@ -5,6 +5,7 @@ use crate::ids::AgentId;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 
 /// Every JWT is checked against all of them, so they are few.
@@ -23,6 +24,15 @@ pub struct SignInSettings {
     pub identity_secrets: Vec<IdentitySecretRecord>,
     /// Oldest first.
     pub api_keys: Vec<ApiKeyRecord>,
+    /// The id of the newest key, even if it was revoked. No id is used twice.
+    pub last_api_key_id: ApiKeyId,
+}
+
+impl SignInSettings {
+    pub fn api_key_revocations(&self) -> ApiKeyRevocations {
+        let valid_ids = self.api_keys.iter().map(|key| key.id).collect();
+        ApiKeyRevocations { last_id: self.last_api_key_id, valid_ids }
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,11 +62,10 @@ impl IdentitySecretRecord {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiKeyRecord {
-    /// A public part of the key.
-    pub id: Arc<str>,
+    pub id: ApiKeyId,
     pub bot: AgentId,
     pub scopes: BTreeSet<ApiKeyScope>,
-    /// SHA-256 of the whole key. The key is random, so a slow hash would add nothing.
+    /// SHA-256 of the key's secret part. That is random, so a slow hash would add nothing.
     pub key_hash: [u8; 32],
     pub created_at: Timestamp,
 }
@@ -76,5 +85,42 @@ impl ApiKeyScope {
             Self::Send => "send",
             Self::Configure => "configure",
         }
+    }
+}
+
+/// Counts a site's keys from 1.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct ApiKeyId(pub u32);
+
+impl fmt::Display for ApiKeyId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// The revoked keys of a site at one moment. A cached copy never condemns a newer key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApiKeyRevocations {
+    last_id: ApiKeyId,
+    valid_ids: BTreeSet<ApiKeyId>,
+}
+
+impl ApiKeyRevocations {
+    pub fn is_revoked(&self, id: ApiKeyId) -> bool {
+        id <= self.last_id && !self.valid_ids.contains(&id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn key_that_is_newer_than_the_list_is_not_revoked() {
+        let revocations =
+            ApiKeyRevocations { last_id: ApiKeyId(3), valid_ids: [ApiKeyId(2)].into() };
+        let revoked = [1, 2, 3, 4].map(|id| revocations.is_revoked(ApiKeyId(id)));
+        assert_eq!(revoked, [true, false, true, false]);
     }
 }

@@ -159,7 +159,7 @@ impl DeskService {
     }
 
     /// Finds an account by its id or address.
-    async fn find_account_by_id_or_email(
+    pub(crate) async fn find_account_by_id_or_email(
         &self,
         site: &SiteId,
         id_or_email: &str,

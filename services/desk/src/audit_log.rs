@@ -11,6 +11,7 @@ use frontdesk_core::audit::{
 use frontdesk_core::ids::{AgentId, AuditId, SiteId, VisitorId};
 use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::sign_in_settings::ApiKeyId;
 use frontdesk_rpc::{
     AgentAccount, AuditPage, ProviderSignIn, SignInTimeAndAddress, truncate_list_by_bytes,
 };
@@ -75,6 +76,23 @@ pub(crate) fn config_change_audit_entry(
     }
 }
 
+/// The entry for a change that concerns the whole site.
+pub(crate) fn site_change_audit_entry(
+    site: &SiteId,
+    action: AuditAction,
+    author: AuditAuthor,
+    details: &Value,
+) -> AuditEntry {
+    AuditEntry {
+        id: AuditId::from_uuid(Uuid::now_v7()),
+        site: site.clone(),
+        author,
+        action,
+        subject: site.to_string(),
+        details: details.to_string(),
+    }
+}
+
 /// The entry for changing an account.
 pub(crate) fn account_change_audit_entry(
     account: &AgentAccount,
@@ -113,6 +131,7 @@ pub(crate) fn visitor_erasure_audit_entry(
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum SignInMethod {
     Password,
+    ApiKey(ApiKeyId),
     /// Through an identity provider, with the identity there.
     Provider(OidcIdentity),
 }
@@ -121,6 +140,7 @@ impl SignInMethod {
     fn audit_details(&self) -> Value {
         match self {
             Self::Password => json!({ "method": "password" }),
+            Self::ApiKey(id) => json!({ "method": "api_key", "key_id": id }),
             Self::Provider(OidcIdentity { issuer, subject }) => {
                 json!({ "method": PROVIDER_AUTHOR_NAME, "issuer": issuer, "subject": subject })
             }

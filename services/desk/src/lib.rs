@@ -3,6 +3,7 @@
 //! erases the data of visitors.
 
 mod accounts;
+mod api_keys;
 mod attachment_sweep;
 mod audit_log;
 mod config_document;
@@ -11,6 +12,7 @@ mod error;
 mod expiring_cache;
 #[cfg(test)]
 mod fake_sessions;
+mod identity_secrets;
 mod known_networks;
 mod login_throttle;
 mod metrics;
@@ -20,6 +22,7 @@ mod provider_sign_in;
 mod refused_sign_ins;
 mod service;
 mod settings;
+mod sign_in_settings;
 mod statistics;
 #[cfg(test)]
 mod tests;

@@ -11,17 +11,20 @@ use crate::validate;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
+use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord,
-    AttachmentState, AuditPage, Desk, PasswordSignIn, ProviderSignIn, SiteConfig,
-    TokenRevocationResult, UnbindIdentitiesResult,
+    AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplySiteConfigResult,
+    AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
+    PasswordSignIn, ProviderSignIn, SiteConfig, TokenRevocationResult, UnbindIdentitiesResult,
 };
 use frontdesk_store::desk::{AttachmentListQuery, DeskStore, Versioned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Token generations are cached for this time, because all gateways request them every few seconds.
+/// Token generations and revoked API keys are cached for this time, because all gateways request
+/// them every few seconds.
 const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 
 /// Maximum number of attachments in one list of old ones.
@@ -36,6 +39,7 @@ pub struct DeskService {
     sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
     accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
     token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
+    api_key_revocations: ExpiringCache<SiteId, Arc<ApiKeyRevocations>>,
     pub(crate) login_throttle: AccountLoginThrottle,
     pub(crate) known_networks: Arc<KnownNetworks>,
     pub(crate) refused_sign_in_log: RefusedSignInLog,
@@ -58,6 +62,7 @@ impl DeskService {
             sites_by_widget_key: ExpiringCache::new(keep_for),
             accounts_by_id: ExpiringCache::new(keep_for),
             token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
+            api_key_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
             login_throttle: AccountLoginThrottle::default(),
             known_networks: Arc::default(),
             refused_sign_in_log: RefusedSignInLog::default(),
@@ -71,6 +76,7 @@ impl DeskService {
         self.sites_by_widget_key.clear();
         self.accounts_by_id.clear();
         self.token_generations.clear();
+        self.api_key_revocations.clear();
     }
 
     fn cache_site(&self, site: Versioned<SiteConfig>) -> Arc<SiteConfig> {
@@ -176,6 +182,66 @@ impl Desk for DeskService {
         let generations = Arc::new(stored);
         self.token_generations.put(site.clone(), generations.clone());
         Ok(generations)
+    }
+
+    async fn sign_in_with_api_key(
+        &self,
+        attempt: ApiKeySignIn,
+    ) -> Result<ApiKeyWithAccount, ApiError> {
+        self.check_api_key_and_sign_in(attempt).await
+    }
+
+    async fn create_api_key(
+        &self,
+        site: &SiteId,
+        new_key: NewApiKey,
+        author: AuditAuthor,
+    ) -> Result<ApiKeyWithAccount, ApiError> {
+        Ok(self.store_api_key(site, &new_key, &author).await?)
+    }
+
+    async fn list_api_keys(&self, site: &SiteId) -> Result<Vec<ApiKeyWithAccount>, ApiError> {
+        Ok(self.load_api_keys(site).await?)
+    }
+
+    async fn revoke_api_key(
+        &self,
+        site: &SiteId,
+        id: ApiKeyId,
+        author: AuditAuthor,
+    ) -> Result<ApiKeyWithAccount, ApiError> {
+        Ok(self.delete_api_key(site, id, &author).await?)
+    }
+
+    async fn list_api_key_revocations(
+        &self,
+        site: &SiteId,
+    ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
+        if let Some(revocations) = self.api_key_revocations.get(site) {
+            return Ok(revocations);
+        }
+        let revocations = Arc::new(self.load_sign_in_settings(site).await?.api_key_revocations());
+        self.api_key_revocations.put(site.clone(), revocations.clone());
+        Ok(revocations)
+    }
+
+    async fn add_identity_secret(
+        &self,
+        site: &SiteId,
+        secret: IdentitySecretRecord,
+        others_expire_at: Option<Timestamp>,
+        author: AuditAuthor,
+    ) -> Result<(), ApiError> {
+        Ok(self.store_identity_secret(site, &secret, others_expire_at, &author).await?)
+    }
+
+    async fn remove_identity_secret(
+        &self,
+        site: &SiteId,
+        id: &str,
+        author: AuditAuthor,
+    ) -> Result<IdentitySecretRecord, ApiError> {
+        Ok(self.delete_identity_secret(site, id, &author).await?)
     }
 
     async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {

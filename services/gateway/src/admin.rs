@@ -1,11 +1,14 @@
 //! `AdminService`: gRPC calls for supervisors. Each call sees only the caller's site.
 
+mod callers;
+mod conversation_list;
+
 use crate::accounts;
 use crate::admin_stream::{AdminStream, AdminStreamPermit};
 use crate::audit;
 use crate::auth;
-use crate::connection_table::ConnectionCredentials;
 use crate::conversation_follower::{load_history_page, start_conversation_follower};
+use crate::customers::resolve_visitor_selector;
 use crate::expensive_queries::begin_expensive_query;
 use crate::file_transfers::DownloadPlace;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
@@ -16,31 +19,28 @@ use crate::request_handlers::common::{history_event_to_push, resolve_page_limit}
 use crate::route_explanation::explain_queue_choice;
 use crate::statistics_requests::{check_period, check_statistics_request};
 use crate::visitor_export::export_visitor;
+use crate::{api_keys, identity_secrets};
+use conversation_list::{MAX_LIST_LIMIT, list_conversations_in_phases};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::oidc_identity::OidcIdentity;
-use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
-use frontdesk_proto::convert::{
-    agent_view_to_agent_state, phase_to_client_phase, summary_to_conversation_state,
-};
+use frontdesk_proto::convert::{agent_view_to_agent_state, summary_to_conversation_state};
 use frontdesk_proto::v1::{self, admin_service_server::AdminService};
+use frontdesk_rpc::ApiError;
 use frontdesk_rpc::convert::{
     queue_view_to_proto, routing_explanation_to_proto, site_config_result_to_proto,
 };
-use frontdesk_rpc::{ApiError, ConversationFilter};
 use frontdesk_telemetry::tasks;
 use serde_json::json;
-use std::cmp::Reverse;
-use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tonic::{Request, Response, Status};
 
 const DEFAULT_LIST_LIMIT: u32 = 100;
-const MAX_LIST_LIMIT: u32 = 500;
 /// Long, because each new account's password is hashed, which takes about 50 ms.
 const APPLY_DEADLINE: Duration = Duration::from_secs(300);
 /// Events that may wait for a caller who follows a conversation.
@@ -57,24 +57,6 @@ pub(crate) struct GrpcAdminService {
 impl GrpcAdminService {
     pub(crate) fn new(shared: Arc<GatewayState>) -> Self {
         Self { shared }
-    }
-
-    async fn authenticate_supervisor<T>(&self, request: &Request<T>) -> Result<Principal, Status> {
-        Ok(self.authenticate_supervisor_returning_credentials(request).await?.0)
-    }
-
-    async fn authenticate_supervisor_returning_credentials<T>(
-        &self,
-        request: &Request<T>,
-    ) -> Result<(Principal, ConnectionCredentials), Status> {
-        let token = bearer_token_of_request(request)?;
-        let caller = auth::authenticate_token(&self.shared, peer_of_request(request), token)
-            .await
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        match caller.0.role {
-            UserRole::Supervisor => Ok(caller),
-            _ => Err(Status::permission_denied("only a supervisor may do this")),
-        }
     }
 
     async fn authenticate_and_begin_expensive_query<T>(
@@ -106,35 +88,6 @@ impl GrpcAdminService {
             .await?;
         Ok(summary)
     }
-
-    /// Conversations of a site in these phases, newest first. No phases select all.
-    async fn list_conversations_in_phases(
-        &self,
-        site: &SiteId,
-        phases: &[i32],
-    ) -> Result<Vec<ConversationSummary>, ApiError> {
-        let list = |filter| {
-            let sessions = &self.shared.deps.sessions;
-            let call =
-                sessions.list_conversation_summaries(Some(site.clone()), filter, MAX_LIST_LIMIT);
-            with_deadline(CALL_DEADLINE, "sessions", call)
-        };
-        let mut summaries = list(ConversationFilter::AllOfSite).await?;
-        // Older open conversations are missing from a full list if many newer ones are closed.
-        if !phases.is_empty() && summaries.len() >= MAX_LIST_LIMIT as usize {
-            let mut listed: HashSet<ConversationId> = summaries.iter().map(|s| s.id).collect();
-            for filter in [ConversationFilter::InAnyQueue, ConversationFilter::AllAssigned] {
-                let open = list(filter).await?;
-                summaries.extend(open.into_iter().filter(|s| listed.insert(s.id)));
-            }
-            summaries.sort_by_key(|s| Reverse(s.last_event_at));
-        }
-        let is_selected = |s: &ConversationSummary| {
-            phases.is_empty() || phases.contains(&i32::from(phase_to_client_phase(&s.phase)))
-        };
-        summaries.retain(is_selected);
-        Ok(summaries)
-    }
 }
 
 #[tonic::async_trait]
@@ -147,7 +100,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ListAgentsRequest>,
     ) -> Result<Response<v1::ListAgentsResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let principal = self.authenticate_supervisor_or_bot(&request).await?;
         let call = self.shared.deps.presence.list_agents(Some(&principal.site));
         let agents = with_deadline(CALL_DEADLINE, "presence", call)
             .await
@@ -160,7 +113,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ListQueuesRequest>,
     ) -> Result<Response<v1::ListQueuesResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let principal = self.authenticate_supervisor_or_bot(&request).await?;
         let call = self.shared.deps.queueing.list_site_queues(&principal.site);
         let queues = with_deadline(CALL_DEADLINE, "queueing", call)
             .await
@@ -177,8 +130,7 @@ impl AdminService for GrpcAdminService {
         let request = request.into_inner();
         let limit = resolve_page_limit(request.limit, DEFAULT_LIST_LIMIT, MAX_LIST_LIMIT)
             .map_err(|e| error_to_client_grpc_status(&e))?;
-        let selected = self
-            .list_conversations_in_phases(&principal.site, &request.phases)
+        let selected = list_conversations_in_phases(&self.shared, &principal.site, &request.phases)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
         let conversations = selected
@@ -229,6 +181,67 @@ impl AdminService for GrpcAdminService {
         }))
     }
 
+    async fn create_api_key(
+        &self,
+        request: Request<v1::CreateApiKeyRequest>,
+    ) -> Result<Response<v1::CreateApiKeyResponse>, Status> {
+        let author = self.authenticate_audit_author(&request).await?;
+        to_grpc_response(api_keys::create_api_key(&self.shared, author, request.into_inner()).await)
+    }
+
+    async fn list_api_keys(
+        &self,
+        request: Request<v1::ListApiKeysRequest>,
+    ) -> Result<Response<v1::ListApiKeysResponse>, Status> {
+        let principal = self.authenticate_supervisor(&request).await?;
+        to_grpc_response(api_keys::list_api_keys(&self.shared, &principal.site).await)
+    }
+
+    async fn revoke_api_key(
+        &self,
+        request: Request<v1::RevokeApiKeyRequest>,
+    ) -> Result<Response<v1::ApiKey>, Status> {
+        let author = self.authenticate_audit_author(&request).await?;
+        to_grpc_response(
+            api_keys::revoke_api_key(&self.shared, author, &request.get_ref().key_id).await,
+        )
+    }
+
+    async fn create_identity_secret(
+        &self,
+        request: Request<v1::CreateIdentitySecretRequest>,
+    ) -> Result<Response<v1::CreateIdentitySecretResponse>, Status> {
+        let author = self.authenticate_audit_author(&request).await?;
+        to_grpc_response(
+            identity_secrets::create_identity_secret(&self.shared, author, request.get_ref()).await,
+        )
+    }
+
+    async fn list_identity_secrets(
+        &self,
+        request: Request<v1::ListIdentitySecretsRequest>,
+    ) -> Result<Response<v1::ListIdentitySecretsResponse>, Status> {
+        let principal = self.authenticate_supervisor(&request).await?;
+        to_grpc_response(
+            identity_secrets::list_identity_secrets(&self.shared, &principal.site).await,
+        )
+    }
+
+    async fn remove_identity_secret(
+        &self,
+        request: Request<v1::RemoveIdentitySecretRequest>,
+    ) -> Result<Response<v1::IdentitySecret>, Status> {
+        let author = self.authenticate_audit_author(&request).await?;
+        to_grpc_response(
+            identity_secrets::remove_identity_secret(
+                &self.shared,
+                author,
+                &request.get_ref().secret_id,
+            )
+            .await,
+        )
+    }
+
     async fn get_conversation(
         &self,
         request: Request<v1::GetConversationRequest>,
@@ -259,7 +272,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ApplyConfigurationRequest>,
     ) -> Result<Response<v1::ApplyConfigurationResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let principal = self.authenticate_supervisor_or_bot(&request).await?;
         let author = audit::audit_author(&self.shared, &principal, peer_of_request(&request));
         let v1::ApplyConfigurationRequest { document, dry_run } = request.into_inner();
         let call = self.shared.deps.desk.apply_site_config(
@@ -307,7 +320,7 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ExplainQueueChoiceRequest>,
     ) -> Result<Response<v1::ExplainQueueChoiceResponse>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
+        let principal = self.authenticate_supervisor_or_bot(&request).await?;
         let explained = explain_queue_choice(&self.shared, &principal, request.into_inner()).await;
         explained.map(Response::new)
     }
@@ -411,7 +424,8 @@ impl AdminService for GrpcAdminService {
         let place = DownloadPlace::reserve(&self.shared, &peer.signed_in_requester(&principal))
             .map_err(|e| error_to_client_grpc_status(&e))?;
         let (pages, stream) = mpsc::channel(MAX_QUEUED_EXPORT_PAGES);
-        export_visitor(&self.shared, &principal, peer, &request.into_inner().visitor, pages)
+        let visitor = resolve_visitor_selector(&principal.site, &request.get_ref().visitor);
+        export_visitor(&self.shared, &principal, peer, &visitor, pages)
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
         let mut response = Response::new(permit.forward_until_token_ends(stream));
@@ -427,6 +441,7 @@ impl AdminService for GrpcAdminService {
         let author = audit::audit_author(&self.shared, &principal, peer_of_request(&request));
         let v1::EraseVisitorRequest { visitor, dry_run } = request.into_inner();
         let author = author.filter(|_| !dry_run);
+        let visitor = resolve_visitor_selector(&principal.site, &visitor);
         let erased = self
             .shared
             .deps
@@ -435,6 +450,10 @@ impl AdminService for GrpcAdminService {
             .await;
         erased.map(Response::new).map_err(|e| error_to_client_grpc_status(&e))
     }
+}
+
+fn to_grpc_response<T>(answer: Result<T, ApiError>) -> Result<Response<T>, Status> {
+    answer.map(Response::new).map_err(|e| error_to_client_grpc_status(&e))
 }
 
 fn bearer_token_of_request<T>(request: &Request<T>) -> Result<&str, Status> {
@@ -448,34 +467,4 @@ fn peer_of_request<T>(request: &Request<T>) -> PeerAddress {
 
 fn parse_conversation_id(id: &str) -> Result<ConversationId, Status> {
     id.parse().map_err(|e: frontdesk_core::ids::InvalidId| error_to_client_grpc_status(&e.into()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::testing::{GatewayFixture, test_principal};
-    use frontdesk_core::conversation::Command;
-    use frontdesk_core::principal::Origin;
-    use uuid::Uuid;
-
-    #[tokio::test]
-    async fn open_conversation_is_listed_after_many_closed_ones() {
-        let fixture = GatewayFixture::start().await;
-        let (sessions, visitor) =
-            (&fixture.sessions, test_principal(UserRole::Visitor, Uuid::now_v7()));
-        let waiting = sessions.start_conversation(&visitor);
-        for _ in 0..MAX_LIST_LIMIT {
-            let closed = sessions.start_conversation(&visitor);
-            let origin = Origin::Client(visitor.clone());
-            sessions.apply_command(closed, &origin, &Command::Close).unwrap();
-        }
-        let phases = vec![v1::ConversationPhase::Waiting.into()];
-        let mut request = Request::new(v1::AdminListConversationsRequest { limit: 0, phases });
-        let token = format!("Bearer {}", fixture.supervisor_token()).parse().unwrap();
-        request.metadata_mut().insert("authorization", token);
-        let service = GrpcAdminService::new(fixture.gateway.shared.clone());
-        let answer = service.list_conversations(request).await.unwrap().into_inner();
-        let listed: Vec<_> = answer.conversations.iter().map(|c| &c.conversation_id).collect();
-        assert_eq!(listed, [&waiting.to_string()]);
-    }
 }

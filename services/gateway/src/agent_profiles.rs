@@ -114,11 +114,11 @@ mod tests {
     use super::*;
     use crate::connection::ConnectedClient;
     use crate::peer_address::PeerAddress;
+    use crate::session_basis::SessionBasis;
     use crate::testing::{GatewayFixture, demo_site, new_reader, test_agent_id};
     use frontdesk_core::limits::Resource;
     use frontdesk_core::principal::UserRole;
     use frontdesk_rpc::Desk as _;
-    use std::collections::BTreeMap;
     use std::sync::atomic::Ordering;
 
     fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {
@@ -128,8 +128,8 @@ mod tests {
             .limiter
             .hold(Resource::SignedInConnections, &PeerAddress::default().anonymous_requester(), 1)
             .unwrap();
-        let (peer, attributes) = (PeerAddress::default(), BTreeMap::new());
-        ConnectedClient::new(shared, reader, peer, Some(profile), attributes, person)
+        let (peer, basis) = (PeerAddress::default(), SessionBasis::Ordinary);
+        ConnectedClient::new(shared, reader, peer, Some(profile), basis, person)
     }
 
     #[tokio::test(start_paused = true)]

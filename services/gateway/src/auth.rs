@@ -1,23 +1,27 @@
 //! Issues tokens and checks callers, in the same way for HTTP and gRPC.
 
+use crate::api_keys::{is_api_key_revoked, sign_in_with_api_key};
 use crate::browser_tokens::{is_known_browser, issue_browser_token};
 use crate::connection_table::ConnectionCredentials;
+use crate::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
 use crate::page_origins::{CallingPage, check_page_origin};
 use crate::peer_address::PeerAddress;
 use crate::proof_of_work::verify_proof;
+use crate::session_basis::SessionBasis;
 use crate::token_lifetimes::token_lifetime;
+use crate::token_refusal::TokenRefusal;
 use crate::tokens::TokenContent;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::time::Millis;
-use frontdesk_proto::convert::{participant_to_proto, timestamp_to_proto};
+use frontdesk_core::sign_in_settings::ApiKeyScope;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::{customer_to_proto, participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig};
 use metrics::counter;
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -44,44 +48,49 @@ pub(crate) async fn find_widget_site_checking_origin(
     Ok(site)
 }
 
-/// Issues a token for an anonymous visitor of a site.
-pub(crate) fn issue_visitor_token(
+/// Issues a token for an anonymous visitor or a customer of a site.
+pub(crate) async fn issue_visitor_token(
     shared: &GatewayState,
     peer: PeerAddress,
     config: &SiteConfig,
     request: &v1::IssueVisitorTokenRequest,
-) -> Result<v1::Token, ApiError> {
+) -> Result<v1::Token, TokenRefusal> {
     let (site, now) = (&config.id, shared.now());
     // An earlier token that fails verification is ignored. A visitor who comes back after a year is
-    // a new visitor.
+    // a new visitor. A customer's token is ignored too, because only a new JWT may renew it.
     let earlier = shared
         .token_issuer
         .verify_with_grace(&request.previous_token, now, EXPIRED_VISITOR_TOKEN_GRACE)
         .ok()
-        .filter(|v| v.principal.role == UserRole::Visitor && v.principal.site == *site);
-    let (principal, attributes) = match earlier {
+        .filter(|v| v.principal.role == UserRole::Visitor && v.principal.site == *site)
+        .filter(|v| v.basis.is_ordinary());
+    if !request.identity_token.is_empty() {
+        let anonymous = earlier.map(|earlier| VisitorId::from_uuid(earlier.principal.id));
+        return issue_customer_token(shared, peer, config, &request.identity_token, anonymous)
+            .await;
+    }
+    check_anonymous_visitors_allowed(config)
+        .map_err(|error| TokenRefusal::with_reason("anonymous_not_allowed", error))?;
+    let principal = match earlier {
         // A known visitor does not depend on the budget that a flood of new visitors uses up.
         Some(earlier) => {
             let requester = peer.signed_in_requester(&earlier.principal);
             shared.limiter.spend(Resource::Requests, &requester, 1)?;
-            (earlier.principal, earlier.attributes)
+            earlier.principal
         }
         None => {
             let id = admit_new_visitor(shared, peer, config, request.proof.as_ref())?;
-            let principal = Principal {
+            Principal {
                 site: site.clone(),
                 role: UserRole::Visitor,
                 id,
                 name: "".into(),
                 is_bot: false,
-            };
-            (principal, BTreeMap::new())
+            }
         }
     };
-    issue_token(
-        shared,
-        TokenContent { principal: &principal, attributes: &attributes, generation: 0 },
-    )
+    let basis = &SessionBasis::Ordinary;
+    Ok(issue_token(shared, TokenContent { principal: &principal, basis, generation: 0 })?)
 }
 
 /// Returns the id of the new visitor. A proof of work replaces the site's budget: otherwise many
@@ -99,6 +108,19 @@ fn admit_new_visitor(
     };
     shared.limiter.spend(Resource::VisitorTokens, &requester, 1)?;
     Ok(id)
+}
+
+/// Issues a token for an account, with its password or with an API key.
+pub(crate) async fn sign_in_to_account(
+    shared: &GatewayState,
+    address: IpAddr,
+    request: &v1::SignInRequest,
+) -> Result<v1::Token, TokenRefusal> {
+    if request.api_key.is_empty() {
+        Ok(sign_in_with_password(shared, address, request).await?)
+    } else {
+        sign_in_with_api_key(shared, address, &request.api_key).await
+    }
 }
 
 /// Issues a token for an agent or supervisor with a password.
@@ -165,6 +187,14 @@ pub(crate) fn issue_staff_token(
     shared: &GatewayState,
     account: &AgentAccount,
 ) -> Result<v1::Token, ApiError> {
+    issue_account_token(shared, account, &SessionBasis::Ordinary)
+}
+
+pub(crate) fn issue_account_token(
+    shared: &GatewayState,
+    account: &AgentAccount,
+    basis: &SessionBasis,
+) -> Result<v1::Token, ApiError> {
     let principal = Principal {
         site: account.site.clone(),
         role: account.role,
@@ -172,20 +202,18 @@ pub(crate) fn issue_staff_token(
         name: account.profile.name.clone(),
         is_bot: account.profile.bot,
     };
-    let grant = TokenContent {
-        principal: &principal,
-        attributes: &BTreeMap::new(),
-        generation: account.token_generation,
-    };
+    let grant = TokenContent { principal: &principal, basis, generation: account.token_generation };
     issue_token(shared, grant)
 }
 
 /// The caller of a bearer token, with the key and generation of the token. Refuses disabled
-/// accounts. Counts the call as one request of the caller.
+/// accounts, and API keys that are revoked or lack `scope`. Counts the call as one request of the
+/// caller.
 pub(crate) async fn authenticate_token(
     shared: &GatewayState,
     peer: PeerAddress,
     token: &str,
+    scope: ApiKeyScope,
 ) -> Result<(Principal, ConnectionCredentials), ApiError> {
     let verified = shared
         .token_issuer
@@ -199,19 +227,28 @@ pub(crate) async fn authenticate_token(
             .filter(|account| account_accepts_token(account, &principal, generation))
             .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
     }
+    if is_api_key_revoked(shared, &principal.site, &verified.basis).await? {
+        return Err(ApiError::Unauthenticated("the API key was revoked".into()));
+    }
     // Only now, so that a revoked token cannot use up the budget of its owner.
     shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
-    let credentials = ConnectionCredentials::new(&principal, generation, verified.kid);
+    verified.basis.check_scope(scope)?;
+    let credentials =
+        ConnectionCredentials::new(&principal, generation, verified.kid, &verified.basis);
     Ok((principal, credentials))
 }
 
-/// Whether the account still accepts a token of this generation.
+/// Whether the account still accepts a token of this generation. A bot's token ends when the
+/// account becomes a person's.
 pub(crate) fn account_accepts_token(
     account: &AgentAccount,
     principal: &Principal,
     generation: u32,
 ) -> bool {
-    !account.disabled && account.role == principal.role && account.token_generation <= generation
+    !account.disabled
+        && account.role == principal.role
+        && account.token_generation <= generation
+        && (account.profile.bot || !principal.is_bot)
 }
 
 /// Extracts the token from an `Authorization` value.
@@ -225,11 +262,20 @@ pub(crate) fn parse_bearer_token(value: Option<&str>) -> Result<&str, ApiError> 
 }
 
 fn issue_token(shared: &GatewayState, grant: TokenContent<'_>) -> Result<v1::Token, ApiError> {
+    let lifetime = token_lifetime(&shared.settings, grant.principal.role);
+    issue_token_with_lifetime(shared, grant, shared.now(), lifetime)
+}
+
+pub(crate) fn issue_token_with_lifetime(
+    shared: &GatewayState,
+    grant: TokenContent<'_>,
+    now: Timestamp,
+    lifetime: Millis,
+) -> Result<v1::Token, ApiError> {
     let principal = grant.principal;
-    let lifetime = token_lifetime(&shared.settings, principal.role);
     let issued = shared
         .token_issuer
-        .issue(grant, shared.now(), lifetime)
+        .issue(grant, now, lifetime)
         .map_err(|e| ApiError::Internal(e.to_string()))?;
     Ok(v1::Token {
         token: issued.token,
@@ -237,7 +283,7 @@ fn issue_token(shared: &GatewayState, grant: TokenContent<'_>) -> Result<v1::Tok
         subject: Some(participant_to_proto(&principal.to_participant())),
         site: principal.site.to_string(),
         browser_token: String::new(),
-        customer: None,
+        customer: grant.basis.customer().map(Arc::as_ref).map(customer_to_proto),
         scopes: Vec::new(),
     })
 }

@@ -1,11 +1,13 @@
-//! The table of live connections. For each it holds the key that signed its token and the
-//! generation of its account. A connection ends when either is no longer accepted.
+//! The table of live connections. For each it holds the key that signed its token, the
+//! generation of its account, and its API key. A connection ends when one is no longer accepted.
 
 use crate::metrics::TransportKind;
 use crate::outbox::Outbox;
+use crate::session_basis::SessionBasis;
 use crate::tokens::TokenIssuer;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_core::principal::Principal;
+use frontdesk_core::sign_in_settings::ApiKeyId;
 use frontdesk_proto::client_errors::CloseCode;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -19,13 +21,24 @@ pub(crate) struct ConnectionCredentials {
     pub(crate) kid: Arc<str>,
     /// The account, with its generation when the token was issued. Only for staff.
     pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
+    /// The key with which a bot has signed in.
+    pub(crate) api_key: Option<ApiKeyId>,
 }
 
 impl ConnectionCredentials {
-    pub(crate) fn new(principal: &Principal, generation: u32, kid: Arc<str>) -> Self {
+    pub(crate) fn new(
+        principal: &Principal,
+        generation: u32,
+        kid: Arc<str>,
+        basis: &SessionBasis,
+    ) -> Self {
         let account =
             principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
-        Self { kid, account }
+        Self { kid, account, api_key: basis.api_key_id() }
+    }
+
+    fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {
+        Some((&self.account.as_ref()?.0, self.api_key?))
     }
 }
 
@@ -140,6 +153,27 @@ impl ConnectionTable {
         }
     }
 
+    /// Sites with a bot that is connected here with an API key.
+    pub(crate) fn sites_with_api_keys(&self) -> BTreeSet<SiteId> {
+        let entries = self.lock();
+        let keys =
+            entries.values().filter_map(|entry| entry.credentials.as_ref()?.site_and_api_key());
+        keys.map(|(site, _)| site.clone()).collect()
+    }
+
+    pub(crate) fn close_revoked_api_keys(
+        &self,
+        site: &SiteId,
+        is_revoked: impl Fn(ApiKeyId) -> bool,
+    ) {
+        for entry in self.lock().values() {
+            let key = entry.credentials.as_ref().and_then(ConnectionCredentials::site_and_api_key);
+            if key.is_some_and(|(key_site, id)| key_site == site && is_revoked(id)) {
+                entry.outbox.request_close(CloseCode::SignedOut);
+            }
+        }
+    }
+
     fn lock(&self) -> MutexGuard<'_, HashMap<ConnectionId, ConnectionEntry>> {
         // The map is always consistent, also after a panic.
         self.0.lock()
@@ -163,7 +197,8 @@ mod tests {
         for (kid, close_code) in
             [(test_token_key().kid, None), ("removed".into(), Some(CloseCode::TokenRefused))]
         {
-            let credentials = ConnectionCredentials { kid: kid.into(), account: None };
+            let credentials =
+                ConnectionCredentials { kid: kid.into(), account: None, api_key: None };
             table.set_credentials(connection, credentials, &token_issuer);
             assert_eq!(outbox.close_code(), close_code);
         }

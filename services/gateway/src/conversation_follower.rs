@@ -195,7 +195,12 @@ mod tests {
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let id = fixture.sessions.start_conversation(&visitor);
         let supervisor = test_principal(UserRole::Supervisor, test_supervisor_id().as_uuid());
-        let credentials = ConnectionCredentials::new(&supervisor, 0, test_token_key().kid.into());
+        let credentials = ConnectionCredentials::new(
+            &supervisor,
+            0,
+            test_token_key().kid.into(),
+            &Default::default(),
+        );
         let (events, stream) = mpsc::channel(capacity);
         let shared = &fixture.gateway.shared;
         start_conversation_follower(shared, supervisor, credentials, id, Seq::ZERO.into(), events)

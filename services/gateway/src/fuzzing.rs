@@ -19,6 +19,7 @@ use crate::codec::{
     MAX_BATCH_BYTES, MAX_BATCH_FRAMES, SharedEventEncoder, SharedPushEncoder, WireFormat,
     append_encoded_frame, decode_client_batch, write_batch_end, write_batch_start,
 };
+use crate::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
 use crate::tokens::{TokenContent, TokenIssuer};
 use base64::Engine as _;
@@ -30,7 +31,6 @@ use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ClientBatch, ClientFrame, Event, ServerBatch};
 use prost::Message as _;
 use ring::hmac;
-use std::collections::BTreeMap;
 use uuid::Uuid;
 
 const FORMATS: [WireFormat; 2] = [WireFormat::Protobuf, WireFormat::Json];
@@ -133,14 +133,13 @@ pub fn fuzz_token(bytes: &[u8]) -> bool {
     let Ok(verified) = tokens.verify_with_grace(text, NOW, Millis::from_secs(60)) else {
         return false;
     };
-    let (principal, attributes) = (&verified.principal, &verified.attributes);
-    let grant = TokenContent { principal, attributes, generation: verified.generation };
+    let (principal, basis) = (&verified.principal, &verified.basis);
+    let grant = TokenContent { principal, basis, generation: verified.generation };
     let issued = tokens
         .issue(grant, NOW, Millis::from_secs(60))
         .expect("a verified token can be issued again");
     if let Ok(reissued) = tokens.verify(&issued.token, NOW) {
-        let token_content =
-            |v: crate::tokens::VerifiedToken| (v.principal, v.attributes, v.generation);
+        let token_content = |v: crate::tokens::VerifiedToken| (v.principal, v.basis, v.generation);
         assert_eq!(token_content(reissued), token_content(verified));
     }
     true
@@ -165,8 +164,8 @@ pub fn sample_token() -> Vec<u8> {
         name: "Ada".into(),
         is_bot: false,
     };
-    let attributes = BTreeMap::from([("plan".to_owned(), "gold".to_owned())]);
-    let grant = TokenContent { principal: &principal, attributes: &attributes, generation: 3 };
+    let basis = SessionBasis::Customer(Default::default());
+    let grant = TokenContent { principal: &principal, basis: &basis, generation: 3 };
     tokens
         .issue(grant, NOW, Millis::from_secs(60))
         .expect("the sample key is valid")

@@ -33,8 +33,9 @@ impl AuthService for GrpcAuthService {
             .await
             .map_err(|e| error_to_client_grpc_status(&e))?;
         auth::issue_visitor_token(&self.shared, peer, &site, &request)
+            .await
             .map(Response::new)
-            .map_err(|e| error_to_client_grpc_status(&e))
+            .map_err(Status::from)
     }
 
     async fn issue_visitor_challenge(
@@ -53,9 +54,9 @@ impl AuthService for GrpcAuthService {
         request: Request<v1::SignInRequest>,
     ) -> Result<Response<v1::Token>, Status> {
         let peer = request.extensions().get::<PeerAddress>().copied().unwrap_or_default();
-        auth::sign_in_with_password(&self.shared, peer.0, request.get_ref())
+        auth::sign_in_to_account(&self.shared, peer.0, request.get_ref())
             .await
             .map(Response::new)
-            .map_err(|e| error_to_client_grpc_status(&e))
+            .map_err(Status::from)
     }
 }

@@ -1,5 +1,5 @@
-//! Ends connections of accounts that were signed out everywhere. It asks `desk` every few seconds,
-//! once for each site with connected staff, however many are connected.
+//! Ends connections of accounts that were signed out everywhere, and of revoked API keys. It asks
+//! `desk` every few seconds, once for each site, however many connections it has.
 
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use std::sync::Arc;
@@ -18,6 +18,7 @@ pub(crate) async fn watch_revoked_sessions(shared: Arc<GatewayState>) {
             () = sleep(CHECK_INTERVAL) => {}
         }
         close_revoked_sessions(&shared).await;
+        close_connections_of_revoked_keys(&shared).await;
     }
 }
 
@@ -37,14 +38,35 @@ async fn close_revoked_sessions(shared: &GatewayState) {
     }
 }
 
+async fn close_connections_of_revoked_keys(shared: &GatewayState) {
+    for site in shared.connection_table.sites_with_api_keys() {
+        if shared.stopping.is_cancelled() {
+            return;
+        }
+        let call = shared.deps.desk.list_api_key_revocations(&site);
+        match with_deadline(CALL_DEADLINE, "desk", call).await {
+            Ok(revocations) => shared
+                .connection_table
+                .close_revoked_api_keys(&site, |id| revocations.is_revoked(id)),
+            Err(error) => tracing::debug!(%error, "failed to load revoked API keys, retrying"),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::http::request_transcript_status;
+    use crate::session_basis::SessionBasis;
     use crate::settings::TokenKey;
     use crate::testing::{GatewayFixture, TestClient, test_token_key};
+    use crate::testing::{system_time, test_agent_id, test_principal};
+    use crate::tokens::TokenContent;
     use base64::Engine as _;
     use base64::engine::general_purpose::STANDARD;
+    use frontdesk_core::principal::UserRole;
+    use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyScope};
+    use frontdesk_core::time::Millis;
     use frontdesk_proto::v1::client_frame::Request;
     use frontdesk_proto::v1::server_frame::Frame;
     use frontdesk_proto::v1::{Hello, RefreshToken};
@@ -91,6 +113,30 @@ mod tests {
             fresh_client.send_and_wait(Request::ListTeam(Default::default())).await,
             Frame::Team(_)
         ));
+    }
+
+    #[tokio::test]
+    async fn api_key_that_another_gateway_has_revoked_ends_here() {
+        let fixture = GatewayFixture::start().await;
+        fixture.desk.agent_is_bot.store(true, Ordering::SeqCst);
+        let shared = &fixture.gateway.shared;
+        let bot = test_principal(UserRole::Agent, test_agent_id().as_uuid());
+        let [revoked_token, other_token] = [1, 2].map(|id| {
+            let basis =
+                SessionBasis::ApiKey { id: ApiKeyId(id), scopes: [ApiKeyScope::Read].into() };
+            let grant = TokenContent { principal: &bot, basis: &basis, generation: 0 };
+            shared.token_issuer.issue(grant, system_time(), Millis::from_mins(10)).unwrap().token
+        });
+        let (mut revoked, _) =
+            TestClient::connect_and_sign_in(&fixture, true, revoked_token.clone(), vec![]).await;
+        let (mut other, _) =
+            TestClient::connect_and_sign_in(&fixture, true, other_token, vec![]).await;
+        fixture.desk.last_revoked_api_key.store(1, Ordering::SeqCst);
+        close_connections_of_revoked_keys(shared).await;
+        assert_eq!(revoked.wait_for_close_code().await, SIGNED_OUT);
+        assert_eq!(request_transcript_status(&fixture, &revoked_token).await, 401);
+        let answer = other.send_and_wait(Request::ListTeam(Default::default())).await;
+        assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
     }
 
     #[tokio::test]

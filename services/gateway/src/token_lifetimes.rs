@@ -39,10 +39,10 @@ pub(crate) fn renewed_token_lifetime(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::session_basis::SessionBasis;
     use crate::testing::{GatewayFixture, TestClient, system_time, test_agent_id, test_principal};
     use crate::tokens::TokenContent;
     use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
-    use std::collections::BTreeMap;
 
     #[tokio::test]
     async fn staff_session_is_not_extended_beyond_its_greatest_age() {
@@ -50,7 +50,8 @@ mod tests {
         let (issuer, now) = (&fixture.gateway.shared.token_issuer, system_time());
         let signed_in_at = Timestamp::from_millis((now.as_millis() / 1_000 - 23 * 3_600) * 1_000);
         let agent = test_principal(UserRole::Agent, test_agent_id().as_uuid());
-        let grant = TokenContent { principal: &agent, attributes: &BTreeMap::new(), generation: 0 };
+        let grant =
+            TokenContent { principal: &agent, basis: &SessionBasis::Ordinary, generation: 0 };
         let old = issuer.issue_in_session(grant, signed_in_at, now, Millis::from_mins(10)).unwrap();
         let refresh = Request::RefreshToken(v1::RefreshToken::default());
 

@@ -3,6 +3,7 @@
 //! The `kid` in the header selects the key, and only the key decides the algorithm. The algorithm
 //! named in the token can only lead to a refusal.
 
+use crate::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -11,9 +12,9 @@ use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use parking_lot::RwLock;
+use ring::hmac;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -74,8 +75,8 @@ struct TokenClaims {
     site: SiteId,
     role: UserRole,
     name: String,
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    attributes: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "SessionBasis::is_ordinary")]
+    basis: SessionBasis,
     /// The generation of the account when the token was issued.
     #[serde(default, rename = "gen", skip_serializing_if = "is_first_generation")]
     generation: u32,
@@ -90,8 +91,7 @@ fn is_first_generation(generation: &u32) -> bool {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TokenContent<'a> {
     pub(crate) principal: &'a Principal,
-    /// Attributes of the visitor that the site confirms.
-    pub(crate) attributes: &'a BTreeMap<String, String>,
+    pub(crate) basis: &'a SessionBasis,
     /// The generation of the account; 0 for a visitor.
     pub(crate) generation: u32,
 }
@@ -112,8 +112,7 @@ pub(crate) struct VerifiedToken {
     pub(crate) expires_at: Timestamp,
     /// Renewing a token does not change this.
     pub(crate) signed_in_at: Timestamp,
-    /// Attributes of the visitor that the site confirms.
-    pub(crate) attributes: BTreeMap<String, String>,
+    pub(crate) basis: SessionBasis,
     /// The generation of the account when the token was issued.
     pub(crate) generation: u32,
     /// The name of the key that signed the token.
@@ -125,6 +124,8 @@ struct LoadedTokenKey {
     algorithm: Algorithm,
     signing_key: EncodingKey,
     verifying_key: DecodingKey,
+    /// Differs from the signing key, so that no derived secret is a valid signature.
+    derivation_key: hmac::Key,
 }
 
 /// Issues and verifies tokens. The first key signs, and all keys verify. The keys can be replaced
@@ -150,6 +151,18 @@ impl TokenIssuer {
         self.keys().iter().any(|key| *key.kid == *kid)
     }
 
+    /// The `kid` of the key that signs new tokens.
+    pub(crate) fn signing_key_name(&self) -> Option<Arc<str>> {
+        self.keys().first().map(|key| key.kid.clone())
+    }
+
+    /// A secret that all gateways with this key can compute. It reveals nothing about the key.
+    pub(crate) fn derive_secret(&self, kid: &str, purpose: &str) -> Option<hmac::Tag> {
+        let keys = self.keys();
+        let key = keys.iter().find(|key| *key.kid == *kid)?;
+        Some(hmac::sign(&key.derivation_key, purpose.as_bytes()))
+    }
+
     fn keys(&self) -> Arc<[LoadedTokenKey]> {
         self.keys.read().clone()
     }
@@ -172,7 +185,7 @@ impl TokenIssuer {
         now: Timestamp,
         lifetime: Millis,
     ) -> Result<IssuedToken, ClientTokenError> {
-        let TokenContent { principal, attributes, generation } = grant;
+        let TokenContent { principal, basis, generation } = grant;
         let exp = (now + lifetime).as_millis() / 1_000;
         let claims = TokenClaims {
             aud: AUDIENCE.to_owned(),
@@ -183,7 +196,7 @@ impl TokenIssuer {
             site: principal.site.clone(),
             role: principal.role,
             name: principal.name.to_string(),
-            attributes: attributes.clone(),
+            basis: basis.clone(),
             generation,
         };
         let (token, kid) = self.sign_claims(&claims)?;
@@ -230,12 +243,12 @@ impl TokenIssuer {
             role: claims.role,
             id: claims.sub,
             name: claims.name.into(),
-            is_bot: false,
+            is_bot: claims.basis.api_key_id().is_some(),
         };
-        let (attributes, generation) = (claims.attributes, claims.generation);
+        let (basis, generation) = (claims.basis, claims.generation);
         let signed_in_at =
             Timestamp::from_millis(claims.auth_time.unwrap_or(claims.iat).saturating_mul(1_000));
-        Ok(VerifiedToken { principal, expires_at, signed_in_at, attributes, generation, kid })
+        Ok(VerifiedToken { principal, expires_at, signed_in_at, basis, generation, kid })
     }
 
     /// Returns the claims and the name of the key. The caller must check the expiry.
@@ -296,11 +309,14 @@ fn decode_token_key(setting: &TokenKey) -> Option<LoadedTokenKey> {
             (Algorithm::EdDSA, EncodingKey::from_ed_der(&secret), verifying_key)
         }
     };
+    let salt = hmac::Key::new(hmac::HMAC_SHA256, b"frontdesk derived secrets");
+    let derivation_key = hmac::Key::new(hmac::HMAC_SHA256, hmac::sign(&salt, &secret).as_ref());
     (!setting.kid.is_empty()).then(|| LoadedTokenKey {
         kid: setting.kid.as_str().into(),
         algorithm,
         signing_key,
         verifying_key,
+        derivation_key,
     })
 }
 

@@ -30,7 +30,7 @@ fn test_visitor() -> Principal {
 
 fn issue_test_token(tokens: &TokenIssuer) -> String {
     let grant =
-        TokenContent { principal: &test_visitor(), attributes: &BTreeMap::new(), generation: 0 };
+        TokenContent { principal: &test_visitor(), basis: &SessionBasis::Ordinary, generation: 0 };
     tokens.issue(grant, NOW, HOUR).unwrap().token
 }
 
@@ -38,15 +38,14 @@ fn issue_test_token(tokens: &TokenIssuer) -> String {
 fn issued_token_verifies_unchanged() {
     for key in [hmac_key("a", 1), ed25519_key("e")] {
         let tokens = TokenIssuer::new(&[key]).unwrap();
-        let attributes = [("plan".to_owned(), "gold".to_owned())].into();
-        let grant =
-            TokenContent { principal: &test_visitor(), attributes: &attributes, generation: 7 };
+        let basis = SessionBasis::Customer(Arc::default());
+        let grant = TokenContent { principal: &test_visitor(), basis: &basis, generation: 7 };
         let IssuedToken { token, expires_at: ends, kid } = tokens.issue(grant, NOW, HOUR).unwrap();
         let verified = tokens.verify(&token, NOW).unwrap();
         assert_eq!((verified.generation, &verified.kid), (7, &kid));
         assert_eq!(verified.principal, test_visitor());
         assert_eq!(verified.expires_at, ends);
-        assert_eq!(verified.attributes, attributes);
+        assert_eq!(verified.basis, basis);
     }
 }
 

@@ -2,7 +2,7 @@
 //! positions. Changes nothing.
 
 use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue, YamlRole};
-use super::{agent_queue_rules, alarms, calendars, privacy, routes, waiting_limits};
+use super::{agent_queue_rules, alarms, calendars, identity, privacy, routes, waiting_limits};
 use crate::validate;
 use frontdesk_core::ids::{CalendarId, QueueId, SkillId};
 use frontdesk_core::page_origins::OriginRule;
@@ -80,6 +80,8 @@ pub(super) fn check_document(
         MAX_PROOF_BITS,
     );
     let privacy = privacy::check_and_convert_privacy(&mut checker, &document);
+    let sign_in =
+        identity::check_and_convert_identity(&mut checker, &document.identity, &site.sign_in);
     waiting_limits::check_queue_references_and_cycles(
         &mut checker,
         &document.queues.value,
@@ -105,6 +107,7 @@ pub(super) fn check_document(
         away_after_missed,
         proof_of_work_bits,
         privacy,
+        sign_in,
         ..site.clone()
     };
     Ok(CheckedDocument { site, agents })

@@ -10,6 +10,7 @@ mod change_lines;
 mod document_check;
 #[cfg(test)]
 mod hostile_document_tests;
+mod identity;
 mod preview_config;
 mod privacy;
 mod routes;
@@ -199,6 +200,7 @@ fn describe_config_changes(
             None,
         ));
     }
+    changes.extend(identity::describe_identity_changes(&site.sign_in, &checked.site.sign_in));
     changes.extend(privacy::describe_privacy_changes(&site.privacy, &checked.site.privacy));
     changes.extend(calendars::describe_calendar_changes(&site.calendars, &checked.site.calendars));
     changes.extend(routes::describe_route_changes(&site.routes, &checked.site.routes));

@@ -4,6 +4,7 @@
 use super::agent_queue_rules::{self, YamlLanguageRequirement, YamlServedQueue};
 use super::alarms::{self, YamlAlarm};
 use super::calendars::YamlCalendar;
+use super::identity::YamlIdentity;
 use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
 use super::waiting_limits;
@@ -47,6 +48,9 @@ pub(super) struct SiteConfigDocument {
     pub(super) page_parameters: Option<Spanned<Vec<String>>>,
     /// Kinds of files that may be uploaded, such as `pdf`. Every kind if absent.
     pub(super) file_extensions: Option<Spanned<Vec<String>>>,
+    /// How signed-in customers are recognised, and whether others may chat.
+    #[serde(default)]
+    pub(super) identity: YamlIdentity,
     /// All queues of the site.
     pub(super) queues: Spanned<Vec<Spanned<YamlQueue>>>,
     /// Accounts to create or change. Accounts not listed here stay unchanged.
@@ -166,7 +170,7 @@ pub(super) struct YamlAgent {
     /// The account cannot sign in.
     #[serde(default)]
     pub(super) disabled: bool,
-    /// The account belongs to a bot. Statistics count only the work of people.
+    /// The account belongs to a bot, which may have API keys.
     #[serde(default)]
     pub(super) bot: bool,
 }

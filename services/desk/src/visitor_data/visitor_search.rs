@@ -1,5 +1,5 @@
-//! Finds visitors by id or by e-mail address. The address may be a contact address or one of the
-//! visitor's attributes.
+//! Finds visitors by id or by e-mail address. The address may be a contact address, a customer's
+//! address or one of the visitor's attributes.
 
 use super::VisitorDataService;
 use frontdesk_core::conversation::{ContactStatus, ConversationSummary};
@@ -29,7 +29,8 @@ impl VisitorDataService {
                 self.find_visitors_by_email(site, visitor.trim()).await?
             }
             Err(_) => {
-                let reason = "the visitor must be an id or an e-mail address";
+                let reason =
+                    "the visitor must be an id or an e-mail address, or begin with `customer:`";
                 return Err(ApiError::InvalidArgument(reason.into()));
             }
         };
@@ -87,7 +88,14 @@ impl VisitorDataService {
             for summary in &page.summaries {
                 let has_attribute =
                     summary.attributes.values().any(|value| is_same_email(value, email));
-                if has_attribute || self.has_left_contact_email(summary, email).await? {
+                let is_customer = summary
+                    .customer
+                    .as_ref()
+                    .is_some_and(|customer| is_same_email(&customer.email, email));
+                if has_attribute
+                    || is_customer
+                    || self.has_left_contact_email(summary, email).await?
+                {
                     visitors.insert(VisitorId::from_uuid(summary.visitor.id));
                 }
             }

@@ -9,6 +9,7 @@ use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
 use crate::pollers::AgentStandIn;
 use crate::registry::ReaderConnection;
+use crate::session_basis::SessionBasis;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::limits::Requester;
@@ -20,7 +21,6 @@ use frontdesk_proto::convert::{
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, NewAgentConnection};
 use frontdesk_telemetry::tasks;
-use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 /// The caller of requests. Dropping the last reference signs the connection off everywhere.
@@ -36,8 +36,8 @@ pub(crate) struct ConnectedClient {
     pub(crate) stand_in: OnceLock<Arc<AgentStandIn>>,
     /// The agent's profile from `desk`; `None` if presence must not know this connection.
     agent_profile: Option<AgentProfile>,
-    /// Attributes of the visitor that the token confirms.
-    pub(crate) signed_attributes: BTreeMap<String, String>,
+    /// From the token of the Hello.
+    pub(crate) basis: SessionBasis,
     _person: LimitPermit,
 }
 
@@ -47,7 +47,7 @@ impl ConnectedClient {
         reader: Arc<ReaderConnection>,
         peer: PeerAddress,
         agent_profile: Option<AgentProfile>,
-        signed_attributes: BTreeMap<String, String>,
+        basis: SessionBasis,
         person: LimitPermit,
     ) -> Arc<Self> {
         if let Some(profile) = &agent_profile {
@@ -62,7 +62,7 @@ impl ConnectedClient {
             recorded_accesses,
             stand_in: OnceLock::new(),
             agent_profile,
-            signed_attributes,
+            basis,
             _person: person,
         })
     }

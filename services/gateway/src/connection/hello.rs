@@ -4,6 +4,7 @@ use super::admission::refusal_close_code;
 use super::client::ConnectedClient;
 use super::requests::{RequestReply, token_expiry_instant};
 use super::{ConnectionOrigin, HttpMode, agent_poll};
+use crate::api_keys::is_api_key_revoked;
 use crate::audit;
 use crate::auth;
 use crate::codec::{self, build_push_frame};
@@ -15,6 +16,7 @@ use crate::open_requests;
 use crate::outbox::{FrameDurability, Outbox};
 use crate::page_origins::{CallingPage, check_page_origin};
 use crate::registry::ReaderConnection;
+use crate::session_basis::SessionBasis;
 use crate::token_lifetimes::TokenTimes;
 use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::audit::AuditAction;
@@ -23,6 +25,7 @@ use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, build_offer_push, consent_text_to_proto, duration_to_proto,
@@ -90,22 +93,23 @@ pub(super) async fn open_connection(
         .token_issuer
         .verify(&hello.token, shared.now())
         .map_err(token_error_to_hello_error)?;
-    let VerifiedToken { mut principal, expires_at, signed_in_at, attributes, generation, kid } =
+    let VerifiedToken { mut principal, expires_at, signed_in_at, basis, generation, kid } =
         verified;
     check_connection_origin(&shared, &principal, page.as_ref()).await?;
     let profile = check_account_and_load_profile(&shared, &mut principal, generation).await?;
+    check_api_key(&shared, &principal, &basis).await?;
     let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
         .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
     let token_expires_at = token_expiry_instant(expires_at, shared.now());
     shared.connection_table.set_credentials(
         connection,
-        ConnectionCredentials::new(&principal, generation, kid),
+        ConnectionCredentials::new(&principal, generation, kid, &basis),
         &shared.token_issuer,
     );
     let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
     let (profile, short_lived_profile) =
         if origin.is_short_lived() { (None, profile) } else { (profile, None) };
-    let client = ConnectedClient::new(shared.clone(), reader, peer, profile, attributes, person);
+    let client = ConnectedClient::new(shared.clone(), reader, peer, profile, basis, person);
     let mut startup_tasks = Vec::new();
     let agent_view = match (http_mode, short_lived_profile) {
         (Some(HttpMode::Poll { known_offers, .. }), Some(profile)) => {
@@ -226,6 +230,18 @@ async fn load_site_rules(
     };
     let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
     Ok((consent.map(consent_text_to_proto), site.privacy.file_extensions.clone()))
+}
+
+/// A connection receives offers and events, so it needs the scope `read`.
+async fn check_api_key(
+    shared: &GatewayState,
+    principal: &Principal,
+    basis: &SessionBasis,
+) -> Result<(), HelloError> {
+    if is_api_key_revoked(shared, &principal.site, basis).await.map_err(overloaded_hello_error)? {
+        return Err(unauthenticated_hello_error("the API key was revoked"));
+    }
+    basis.check_scope(ApiKeyScope::Read).map_err(|error| (CloseCode::TokenRefused, error))
 }
 
 /// The account of an agent's token. It may have been disabled since the token was issued.

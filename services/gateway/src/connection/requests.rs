@@ -92,6 +92,13 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 
     fn dispatch_after_hello(&mut self, id: u32, request: Option<Request>) {
+        if let (ConnectionStage::Open(open), Some(request)) = (&self.stage, &request)
+            && let Err(error) = open.client.basis.check_request_scope(request)
+        {
+            self.trace_failed_request(&error);
+            let conversation = request_handlers::request_conversation_id(request);
+            return self.send_error(id, &error, conversation.map(str::to_owned));
+        }
         let refusal = match request {
             None => {
                 ApiError::Unimplemented("this gateway does not know this kind of request".into())
@@ -212,7 +219,11 @@ impl<C: ClientTransport> ClientConnection<C> {
         let ConnectionStage::Open(open) = &mut self.stage else {
             return Err(ApiError::InvalidArgument("the connection is not open yet".into()));
         };
-        let principal = open.client.principal();
+        let (principal, basis) = (open.client.principal(), &open.client.basis);
+        if token.is_empty() && basis.customer().is_some() {
+            let reason = "a customer's token cannot be extended, request one with a new JWT";
+            return Err(ApiError::Unauthenticated(reason.into()));
+        }
         let credentials = self.shared.connection_table.credentials_of(self.id);
         let account = credentials.and_then(|credentials| credentials.account);
         // A token that the gateway renews keeps the generation, so that a sign-out also ends it.
@@ -228,8 +239,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             let lifetime = lifetime.ok_or_else(|| {
                 ApiError::Unauthenticated("the session cannot be extended, sign in again".into())
             })?;
-            let grant =
-                TokenContent { principal, attributes: &open.client.signed_attributes, generation };
+            let grant = TokenContent { principal, basis, generation };
             let issued = self
                 .shared
                 .token_issuer
@@ -250,6 +260,11 @@ impl<C: ClientTransport> ClientConnection<C> {
                     "the token belongs to another person".into(),
                 ));
             }
+            if verified.basis.api_key_id() != basis.api_key_id() {
+                return Err(ApiError::Unauthenticated(
+                    "the token belongs to another API key".into(),
+                ));
+            }
             if verified.generation < generation {
                 return Err(ApiError::Unauthenticated("the account has been signed out".into()));
             }
@@ -258,7 +273,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         };
         self.shared.connection_table.set_credentials(
             self.id,
-            ConnectionCredentials::new(principal, generation, kid),
+            ConnectionCredentials::new(principal, generation, kid, basis),
             &self.shared.token_issuer,
         );
         open.token_times = TokenTimes { signed_in_at, expires_at };

@@ -16,6 +16,7 @@ use axum::response::{IntoResponse, Response};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::limits::Resource;
+use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -33,7 +34,7 @@ pub(super) async fn serve_attachment_upload(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, peer, &headers).await?;
+    let principal = authenticate_request(&shared, peer, &headers, ApiKeyScope::Send).await?;
     let conversation: ConversationId = id.parse()?;
     check_conversation_open(&shared, &principal, conversation).await?;
     let name = parse_file_name(&headers)?;
@@ -87,7 +88,7 @@ pub(super) async fn serve_attachment_download(
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, peer, &headers).await?;
+    let principal = authenticate_request(&shared, peer, &headers, ApiKeyScope::Read).await?;
     let id: AttachmentId = id.parse()?;
     let not_found = || ApiError::NotFound(format!("attachment {id}"));
     let call = shared.deps.desk.find_attachment_record(&principal.site, id);

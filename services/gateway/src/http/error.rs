@@ -1,10 +1,12 @@
 //! Converts errors to HTTP responses: a `v1.Error` as JSON with the matching status.
 
+use crate::token_refusal::TokenRefusal;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::LimitExceeded;
 use frontdesk_proto::client_errors;
+use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde::Serialize;
 
@@ -12,12 +14,14 @@ use serde::Serialize;
 pub(super) struct HttpError {
     status: StatusCode,
     error: ApiError,
+    /// `Error.reason` of the schema.
+    reason: Option<&'static str>,
 }
 
 impl HttpError {
     /// An error with a more specific status than its code implies.
     pub(super) fn with_status(status: StatusCode, error: ApiError) -> Self {
-        Self { status, error }
+        Self { status, error, reason: None }
     }
 }
 
@@ -25,7 +29,13 @@ impl From<ApiError> for HttpError {
     fn from(error: ApiError) -> Self {
         let status = StatusCode::from_u16(client_errors::client_status_codes(&error).2)
             .unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        Self { status, error }
+        Self { status, error, reason: None }
+    }
+}
+
+impl From<TokenRefusal> for HttpError {
+    fn from(TokenRefusal { error, reason }: TokenRefusal) -> Self {
+        Self { reason, ..Self::from(error) }
     }
 }
 
@@ -44,8 +54,9 @@ impl IntoResponse for HttpError {
                 "HTTP request failed with an internal error"
             );
         }
-        let mut response =
-            json_response(self.status, &client_errors::error_to_client_error(&self.error));
+        let reason = self.reason.unwrap_or_default().to_owned();
+        let body = v1::Error { reason, ..client_errors::error_to_client_error(&self.error) };
+        let mut response = json_response(self.status, &body);
         if let Some(wait) = self.error.retry_after() {
             // Whole seconds, rounded up. An earlier retry would be refused again.
             let seconds = wait.as_millis().div_ceil(1_000);

@@ -39,6 +39,7 @@ use axum::middleware::{from_fn_with_state, map_request};
 use axum::routing::{MethodFilter, on};
 use error::HttpError;
 use frontdesk_core::principal::Principal;
+use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
@@ -97,7 +98,7 @@ fn cross_origin_routes() -> RouteList {
     RouteList::new(true)
         .add_post_route("/v1/visitor/token", tokens::serve_visitor_token)
         .add_post_route("/v1/visitor/challenge", tokens::serve_visitor_challenge)
-        .add_post_route("/v1/agent/sign-in", tokens::serve_password_sign_in)
+        .add_post_route("/v1/agent/sign-in", tokens::serve_account_sign_in)
         .add_post_route("/v1/conversations/{id}/attachments", attachments::serve_attachment_upload)
         .add_get_route("/v1/attachments/{id}", attachments::serve_attachment_download)
         .add_get_route("/v1/conversations/{id}/transcript", transcript::serve_transcript)
@@ -161,10 +162,11 @@ async fn authenticate_request(
     shared: &GatewayState,
     peer: PeerAddress,
     headers: &HeaderMap,
+    scope: ApiKeyScope,
 ) -> Result<Principal, HttpError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
     let (principal, _) =
-        auth::authenticate_token(shared, peer, auth::parse_bearer_token(value)?).await?;
+        auth::authenticate_token(shared, peer, auth::parse_bearer_token(value)?, scope).await?;
     if let Some(page) = CallingPage::from_headers(headers) {
         let site = with_deadline(
             CALL_DEADLINE,

@@ -31,7 +31,7 @@ pub(super) async fn serve_visitor_token(
     let page = CallingPage::from_headers(&headers);
     let site =
         auth::find_widget_site_checking_origin(&shared, &request.site_key, page.as_ref()).await?;
-    let token = auth::issue_visitor_token(&shared, peer, &site, &request)?;
+    let token = auth::issue_visitor_token(&shared, peer, &site, &request).await?;
     Ok(json_response(StatusCode::OK, &token))
 }
 
@@ -48,15 +48,18 @@ pub(super) async fn serve_visitor_challenge(
     Ok(json_response(StatusCode::OK, &challenge))
 }
 
-pub(super) async fn serve_password_sign_in(
+pub(super) async fn serve_account_sign_in(
     State(shared): State<Arc<GatewayState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
     let request: v1::SignInRequest = read_json_body(body).await?;
-    check_sign_in_origin(&shared, &headers, &request.site).await?;
-    let token = auth::sign_in_with_password(&shared, address, &request).await?;
+    // Nobody can guess a key. The page's origin is checked when it uses the token.
+    if request.api_key.is_empty() {
+        check_sign_in_origin(&shared, &headers, &request.site).await?;
+    }
+    let token = auth::sign_in_to_account(&shared, address, &request).await?;
     Ok(json_response(StatusCode::OK, &token))
 }
 

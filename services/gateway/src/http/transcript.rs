@@ -19,6 +19,7 @@ use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Requester;
 use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, event::Body as EventBody};
 use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
@@ -48,7 +49,7 @@ pub(super) async fn serve_transcript(
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, peer, &headers).await?;
+    let principal = authenticate_request(&shared, peer, &headers, ApiKeyScope::Read).await?;
     let format = match query.format.as_deref() {
         None | Some("json") => TranscriptFormat::Json,
         Some("text") => TranscriptFormat::Text,

@@ -3,6 +3,7 @@
 use super::RequestAnswer;
 use super::conversation_opening::submit_opening_command;
 use crate::connection::ConnectedClient;
+use crate::customers::check_anonymous_visitors_allowed;
 use crate::following;
 use crate::gateway_state::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::conversation::{Command, StartRequest};
@@ -86,7 +87,8 @@ pub(super) async fn start_and_follow_conversation(
     let mut corrector = PageInputCorrector::default();
     let start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
     let mut visitor = client.principal().clone();
-    if !request.visitor_name.is_empty() {
+    // The page cannot replace the name of a customer.
+    if visitor.name.is_empty() && !request.visitor_name.is_empty() {
         visitor.name = corrector.correct_visitor_name(&request.visitor_name);
     }
     let (origin, command) = (Origin::Client(visitor), Command::Start(start));
@@ -106,20 +108,25 @@ fn build_start_request(
     first_message: Option<(ClientMsgId, Arc<str>)>,
     corrector: &mut PageInputCorrector,
 ) -> Result<StartRequest, ApiError> {
+    let customer = client.basis.customer().cloned();
+    if customer.is_none() {
+        check_anonymous_visitors_allowed(site)?;
+    }
     let accepted_version = Some(request.consent_version.as_str()).filter(|v| !v.is_empty());
     let consent_version = check_accepted_consent(site, accepted_version.map(Arc::from))?;
     let requested_queue = corrector.correct_queue(site, &request.queue);
-    // Attributes that the token confirms come first, so the page cannot replace them.
     let page_attributes: BTreeMap<_, _> = request.attributes.iter().collect();
-    let attributes =
-        corrector.correct_attributes(client.signed_attributes.iter().chain(page_attributes));
+    let attributes = corrector.correct_attributes(page_attributes);
+    // For routes, the attributes of a customer replace those of the page.
+    let mut route_attributes = attributes.clone();
+    route_attributes.extend(customer.iter().flat_map(|customer| customer.attributes.clone()));
     let page = corrector.correct_page(&request.page, &site.privacy.page_parameters);
     let language = corrector.correct_language(&request.language);
     let channel = corrector.correct_channel(&request.channel);
     let visit = VisitContext {
         page: &page,
         language: &language,
-        attributes: &attributes,
+        attributes: &route_attributes,
         text: first_message.as_ref().map_or("", |(_, text)| text),
         channel: channel.as_deref().unwrap_or_default(),
         now: client.shared.now(),
@@ -136,7 +143,7 @@ fn build_start_request(
         consent_version,
         extra_priority_minutes,
         first_message,
-        customer: None,
+        customer,
     })
 }
 

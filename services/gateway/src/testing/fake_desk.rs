@@ -6,6 +6,7 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, SignInSettings};
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord,
     AttachmentState, AuditPage, Desk, PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig,
@@ -31,6 +32,9 @@ pub(crate) fn test_supervisor_id() -> AgentId {
 #[derive(Default)]
 pub(crate) struct FakeDesk {
     pub(crate) accounts_disabled: AtomicBool,
+    pub(crate) agent_is_bot: AtomicBool,
+    /// All API keys up to this id are revoked.
+    pub(crate) last_revoked_api_key: AtomicU32,
     /// The generation of every account.
     pub(crate) account_generation: AtomicU32,
     /// Whether the account is linked to another person at the provider.
@@ -84,6 +88,7 @@ impl FakeDesk {
                 name: "Ana".into(),
                 capacity: 3,
                 supervisor: is_supervisor,
+                bot: !is_supervisor && self.agent_is_bot.load(Ordering::SeqCst),
                 ..AgentProfile::default()
             },
             disabled: self.accounts_disabled.load(Ordering::SeqCst),
@@ -152,6 +157,14 @@ impl Desk for FakeDesk {
     ) -> Result<Arc<BTreeMap<AgentId, u32>>, ApiError> {
         let generation = self.account_generation.load(Ordering::SeqCst);
         Ok(Arc::new([test_agent_id(), test_supervisor_id()].map(|id| (id, generation)).into()))
+    }
+
+    async fn list_api_key_revocations(
+        &self,
+        _: &SiteId,
+    ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
+        let last_api_key_id = ApiKeyId(self.last_revoked_api_key.load(Ordering::SeqCst));
+        Ok(Arc::new(SignInSettings { last_api_key_id, ..Default::default() }.api_key_revocations()))
     }
 
     async fn apply_site_config(

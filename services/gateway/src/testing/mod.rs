@@ -17,6 +17,7 @@ use crate::deps::GatewayDeps;
 use crate::outbox::Outbox;
 use crate::registry::ReaderConnection;
 use crate::server::{Gateway, RunningGateway};
+use crate::session_basis::SessionBasis;
 use crate::settings::{GatewaySettings, TokenAlgorithm, TokenKey};
 use crate::tokens::{TokenContent, TokenIssuer};
 use base64::Engine as _;
@@ -25,7 +26,6 @@ use frontdesk_bus::LocalBus;
 use frontdesk_core::ids::{ConnectionId, SiteId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::{mpsc, watch};
@@ -141,7 +141,7 @@ impl GatewayFixture {
     pub(crate) fn token_with_lifetime(&self, role: UserRole, id: Uuid, lifetime: Millis) -> String {
         let principal = test_principal(role, id);
         let grant =
-            TokenContent { principal: &principal, attributes: &BTreeMap::new(), generation: 0 };
+            TokenContent { principal: &principal, basis: &SessionBasis::Ordinary, generation: 0 };
         self.tokens.issue(grant, system_time(), lifetime).unwrap().token
     }
 
@@ -149,7 +149,7 @@ impl GatewayFixture {
     pub(crate) fn agent_token_of_generation(&self, generation: u32) -> String {
         let principal = test_principal(UserRole::Agent, test_agent_id().as_uuid());
         let grant =
-            TokenContent { principal: &principal, attributes: &BTreeMap::new(), generation };
+            TokenContent { principal: &principal, basis: &SessionBasis::Ordinary, generation };
         self.tokens.issue(grant, system_time(), Millis::from_mins(60)).unwrap().token
     }
 

@@ -1,8 +1,8 @@
 //! Defines the command line of `frontdesk ctl`. Contains no logic.
 
 use super::{
-    BackupArgs, GatewaySignInArgs, OutputFormat, ReplayArgs, RestoreArgs, StaffingArgs,
-    VisitorDataCommand,
+    BackupArgs, BotsCommand, GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs,
+    RestoreArgs, StaffingArgs, VisitorDataCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -30,6 +30,12 @@ pub(crate) struct CtlArgs {
 pub(crate) enum CtlCommand {
     /// List agents with their status and slots, or sign one out.
     Agents(AgentsArgs),
+    /// Create bots, and manage their API keys.
+    #[command(subcommand)]
+    Bots(BotsCommand),
+    /// Manage the secrets with which your back end signs its customers in to the chat.
+    #[command(subcommand)]
+    Identity(IdentityCommand),
     /// List queues with the number of visitors and the estimated wait.
     Queues,
     /// List conversations, newest activity first.

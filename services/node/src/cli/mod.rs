@@ -1,10 +1,12 @@
 //! Defines the command line. Contains no logic.
 
+mod credentials;
 mod ctl;
 mod replay;
 mod staffing;
 mod stored_data;
 
+pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
 pub(crate) use ctl::{
     AgentsArgs, AgentsCommand, AuditArgs, AuditCommand, AuditFilterArgs, ConversationCommand,
     CtlArgs, CtlClusterCommand, CtlCommand, DebugPageArgs, HealthListenerArgs, LogLevelArgs,

@@ -33,7 +33,7 @@ pub(crate) struct RestoreArgs {
 pub(crate) enum VisitorDataCommand {
     /// Write all data of a visitor to a new folder: conversations and files.
     Export {
-        /// Id of the visitor, or an e-mail address from their contact details or attributes.
+        /// Id of the visitor, their e-mail address, or `customer:` and the `sub` of their JWT.
         visitor: String,
         /// New folder for the data. Only its owner can read it.
         #[arg(long, value_name = "DIR")]
@@ -42,7 +42,7 @@ pub(crate) enum VisitorDataCommand {
     /// Erase a visitor's data permanently: end the conversations, and delete their texts and
     /// files.
     Erase {
-        /// Id of the visitor, or an e-mail address from their contact details or attributes.
+        /// Id of the visitor, their e-mail address, or `customer:` and the `sub` of their JWT.
         visitor: String,
         /// Only print what would be erased.
         #[arg(long)]

@@ -7,6 +7,7 @@ mod backup;
 mod cluster;
 mod configuration;
 mod conversation_status;
+mod credentials;
 mod debug_pages;
 mod explain;
 mod health_requests;
@@ -147,6 +148,10 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Agents(AgentsArgs { command: None }) => list_agents(admin, output).await,
         CtlCommand::Agents(AgentsArgs { command: Some(command) }) => {
             accounts::run_agents_command(admin, output, command).await
+        }
+        CtlCommand::Bots(command) => credentials::run_bots_command(admin, output, command).await,
+        CtlCommand::Identity(command) => {
+            credentials::run_identity_command(admin, output, command).await
         }
         CtlCommand::Queues => list_queues(admin, output).await,
         CtlCommand::Conversations { limit, open } => {

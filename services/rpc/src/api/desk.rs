@@ -1,11 +1,15 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
-use super::{PasswordSignIn, ProviderSignIn, UnbindIdentitiesResult};
+use super::{
+    ApiKeySignIn, ApiKeyWithAccount, NewApiKey, PasswordSignIn, ProviderSignIn,
+    UnbindIdentitiesResult,
+};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::presence::NodeRole;
+use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -138,6 +142,40 @@ role_calls! {
         /// site asks every few seconds.
         async fn list_token_generations(&site: SiteId) -> Arc<BTreeMap<AgentId, u32>>
             => any_desk_route();
+
+        /// `Unauthenticated` if the key is unknown or its account may not sign in. A success is
+        /// written to the audit log before the answer.
+        async fn sign_in_with_api_key(attempt: ApiKeySignIn) -> ApiKeyWithAccount
+            => any_desk_route();
+
+        /// Adds a key, and its bot if that is missing, after writing `by` to the audit log.
+        /// Repeating it returns the same key.
+        async fn create_api_key(&site: SiteId, new_key: NewApiKey, by: AuditAuthor)
+            -> ApiKeyWithAccount => any_desk_route();
+
+        async fn list_api_keys(&site: SiteId) -> Vec<ApiKeyWithAccount> => any_desk_route();
+
+        /// Removes a key after writing `by` to the audit log.
+        async fn revoke_api_key(&site: SiteId, id: ApiKeyId, by: AuditAuthor) -> ApiKeyWithAccount
+            => any_desk_route();
+
+        /// At most a second old. Each gateway with connected bots of the site asks every few
+        /// seconds.
+        async fn list_api_key_revocations(&site: SiteId) -> Arc<ApiKeyRevocations>
+            => any_desk_route();
+
+        /// Adds a secret after writing `by` to the audit log. The site's other secrets expire at
+        /// `others_expire_at` at the latest. Repeating it is harmless.
+        async fn add_identity_secret(
+            &site: SiteId,
+            secret: IdentitySecretRecord,
+            others_expire_at: Option<Timestamp>,
+            by: AuditAuthor,
+        ) -> () => any_desk_route();
+
+        /// Removes a secret after writing `by` to the audit log.
+        async fn remove_identity_secret(&site: SiteId, &id: str, by: AuditAuthor)
+            -> IdentitySecretRecord => any_desk_route();
 
         /// Adds an entry to the audit log. Must be called before the recorded action is carried
         /// out. Repeating an entry is harmless.

@@ -6,6 +6,7 @@
 //! A list that clients can make grow ends by count and by bytes (`list_size`). A list that must be
 //! complete, such as that of all sites, travels in parts (`calls::answer_parts`).
 
+mod api_keys;
 mod desk;
 mod list_size;
 mod paging;
@@ -20,6 +21,7 @@ mod statistics;
 mod visitor_data;
 mod voter;
 
+pub use api_keys::{ApiKeySignIn, ApiKeyWithAccount, NewApiKey};
 pub use desk::{
     ApplySiteConfigResult, AttachmentFilter, AuditPage, CreatedAccountWithPassword, Desk,
     SiteConfigProblem, TokenRevocationResult,

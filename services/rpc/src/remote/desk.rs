@@ -19,6 +19,9 @@ const CACHED_CALLS: [&str; 4] =
     ["find_agent_account", "find_site_config", "find_site_by_widget_key", "list_site_configs"];
 /// This call may change the account that it returns.
 const ACCOUNT_CHANGING_CALL: &str = "sign_in_with_provider";
+/// After these calls, the caller must see the site's new credentials at once.
+const SITE_CHANGING_CALLS: [&str; 3] =
+    ["revoke_api_key", "add_identity_secret", "remove_identity_secret"];
 /// A cached answer younger than this is used without asking the desk.
 const MAX_FRESH_AGE: Duration = Duration::from_secs(5);
 /// While no desk answers, cached answers up to this age are used.
@@ -53,6 +56,10 @@ impl RemoteDesk {
         let answer = call.await;
         if method.name == ACCOUNT_CHANGING_CALL {
             self.cache.expire_answers("find_agent_account");
+        }
+        if SITE_CHANGING_CALLS.contains(&method.name) {
+            self.cache.expire_answers("find_site_config");
+            self.cache.expire_answers("find_site_by_widget_key");
         }
         answer
     }

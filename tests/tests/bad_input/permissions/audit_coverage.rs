@@ -68,8 +68,10 @@ fn request_audit_requirement(request: &Request) -> AuditRequirement {
     }
 }
 
-const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 19] = [
+const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 25] = [
     ("AdminService/ApplyConfiguration", LoggedAs("apply_configuration")),
+    ("AdminService/CreateApiKey", LoggedAs("create_api_key")),
+    ("AdminService/CreateIdentitySecret", LoggedAs("create_identity_secret")),
     ("AdminService/EraseVisitor", LoggedAs("erase_visitor")),
     ("AdminService/ExplainAssignment", NOT_LOGGED_OVERVIEW),
     ("AdminService/ExplainQueueChoice", NOT_LOGGED_NO_EFFECT),
@@ -78,10 +80,14 @@ const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 19] = [
     ("AdminService/GetConversation", LoggedAs("read_conversation")),
     ("AdminService/GetStatistics", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListAgents", NOT_LOGGED_OVERVIEW),
+    ("AdminService/ListApiKeys", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListAuditEntries", NotLogged("entries about reading the log would fill it")),
     ("AdminService/ListConversations", NOT_LOGGED_OVERVIEW),
+    ("AdminService/ListIdentitySecrets", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListQueues", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListRecordedArrivals", LoggedAs("read_arrivals")),
+    ("AdminService/RemoveIdentitySecret", LoggedAs("remove_identity_secret")),
+    ("AdminService/RevokeApiKey", LoggedAs("revoke_api_key")),
     ("AdminService/SignOutAccount", LoggedAs("sign_out_account")),
     ("AdminService/UnlinkProvider", LoggedAs("unlink_provider")),
     ("AuthService/IssueVisitorChallenge", NOT_LOGGED_NO_EFFECT),
@@ -117,7 +123,7 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
 ];
 
 /// The commands of operators and supervisors, as typed.
-const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 34] = [
+const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 40] = [
     ("agents", NOT_LOGGED_OVERVIEW),
     ("agents sign-out", LoggedAs("sign_out_account")),
     ("agents unlink-provider", LoggedAs("unlink_provider")),
@@ -125,12 +131,18 @@ const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 34] = [
     ("audit", NotLogged("entries about reading the log would fill it")),
     ("audit export", NotLogged("entries about reading the log would fill it")),
     ("backup", NotLogged("only the operator of this machine can run it")),
+    ("bots create", LoggedAs("create_api_key")),
+    ("bots keys", NOT_LOGGED_OVERVIEW),
+    ("bots revoke", LoggedAs("revoke_api_key")),
     ("conversation show", NOT_LOGGED_OVERVIEW),
     ("conversations", NOT_LOGGED_OVERVIEW),
     ("debug", NOT_LOGGED_OVERVIEW),
     ("drain", LoggedAs("drain")),
     ("explain", NOT_LOGGED_OVERVIEW),
     ("follow", LoggedAs("watch")),
+    ("identity create-secret", LoggedAs("create_identity_secret")),
+    ("identity remove-secret", LoggedAs("remove_identity_secret")),
+    ("identity secrets", NOT_LOGGED_OVERVIEW),
     ("log-level", NotLogged("affects no site; the process logs the change itself")),
     ("move", LoggedAs("move_shards")),
     ("nodes", NOT_LOGGED_OVERVIEW),
@@ -155,7 +167,7 @@ const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 34] = [
 ];
 
 /// The requests that gateways send to the desk.
-const DESK_CALL_AUDITS: [(&str, AuditRequirement); 17] = [
+const DESK_CALL_AUDITS: [(&str, AuditRequirement); 24] = [
     ("find_site_by_widget_key", NOT_LOGGED_NO_EFFECT),
     ("find_site_config", NOT_LOGGED_NO_EFFECT),
     ("list_site_configs", NOT_LOGGED_NO_EFFECT),
@@ -166,6 +178,13 @@ const DESK_CALL_AUDITS: [(&str, AuditRequirement); 17] = [
     ("revoke_account_tokens", LoggedAs("sign_out_account")),
     ("unbind_provider_identities", LoggedAs("unlink_provider")),
     ("list_token_generations", NOT_LOGGED_NO_EFFECT),
+    ("sign_in_with_api_key", LoggedAs("sign_in")),
+    ("create_api_key", LoggedAs("create_api_key")),
+    ("list_api_keys", NOT_LOGGED_OVERVIEW),
+    ("revoke_api_key", LoggedAs("revoke_api_key")),
+    ("list_api_key_revocations", NOT_LOGGED_NO_EFFECT),
+    ("add_identity_secret", LoggedAs("create_identity_secret")),
+    ("remove_identity_secret", LoggedAs("remove_identity_secret")),
     ("record_audit_entry", NotLogged("accesses the audit log itself")),
     ("read_audit_page", NotLogged("accesses the audit log itself")),
     ("add_attachment_record", NotLogged("the gateway logs the request that needs it")),

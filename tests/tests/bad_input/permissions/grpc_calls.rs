@@ -5,11 +5,13 @@ use super::{CALLER_CASES, CallerRole, ConversationScope};
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::{
-    AdminListConversationsRequest, ApplyConfigurationRequest, Cursor, EraseVisitorRequest,
-    ExplainAssignmentRequest, ExplainQueueChoiceRequest, ExportVisitorRequest,
-    FollowConversationRequest, GetConversationRequest, GetStatisticsRequest, ListAgentsRequest,
-    ListAuditEntriesRequest, ListQueuesRequest, ListRecordedArrivalsRequest, SignOutAccountRequest,
-    UnlinkProviderRequest,
+    AdminListConversationsRequest, ApplyConfigurationRequest, CreateApiKeyRequest,
+    CreateIdentitySecretRequest, Cursor, EraseVisitorRequest, ExplainAssignmentRequest,
+    ExplainQueueChoiceRequest, ExportVisitorRequest, FollowConversationRequest,
+    GetConversationRequest, GetStatisticsRequest, ListAgentsRequest, ListApiKeysRequest,
+    ListAuditEntriesRequest, ListIdentitySecretsRequest, ListQueuesRequest,
+    ListRecordedArrivalsRequest, RemoveIdentitySecretRequest, RevokeApiKeyRequest,
+    SignOutAccountRequest, UnlinkProviderRequest,
 };
 use frontdesk_tests::test_connection::new_uuid;
 use prost::Message as _;
@@ -30,11 +32,11 @@ enum CallPermission {
     SupervisorOfSite,
     /// Supervisors, for a conversation of their site.
     SupervisorOfConversation,
-    /// Supervisors, for an account or visitor. This test uses one that does not exist.
+    /// Supervisors, for an account, visitor or credential. This test uses one that does not exist.
     SupervisorOfPerson,
 }
 
-const CALL_PERMISSIONS: [(&str, CallPermission); 19] = [
+const CALL_PERMISSIONS: [(&str, CallPermission); 25] = [
     ("AuthService/IssueVisitorToken", CallPermission::Anybody),
     ("AuthService/IssueVisitorChallenge", CallPermission::Anybody),
     ("AuthService/SignIn", CallPermission::Anybody),
@@ -54,6 +56,12 @@ const CALL_PERMISSIONS: [(&str, CallPermission); 19] = [
     ("AdminService/UnlinkProvider", CallPermission::SupervisorOfPerson),
     ("AdminService/ExportVisitor", CallPermission::SupervisorOfPerson),
     ("AdminService/EraseVisitor", CallPermission::SupervisorOfPerson),
+    ("AdminService/CreateApiKey", CallPermission::SupervisorOfPerson),
+    ("AdminService/ListApiKeys", CallPermission::SupervisorOfSite),
+    ("AdminService/RevokeApiKey", CallPermission::SupervisorOfPerson),
+    ("AdminService/CreateIdentitySecret", CallPermission::SupervisorOfSite),
+    ("AdminService/ListIdentitySecrets", CallPermission::SupervisorOfSite),
+    ("AdminService/RemoveIdentitySecret", CallPermission::SupervisorOfPerson),
 ];
 
 /// All calls in the schema.
@@ -66,7 +74,7 @@ pub(super) fn list_schema_calls() -> Vec<String> {
     calls.collect()
 }
 
-/// Whether a call concerns an account or a visitor.
+/// Whether a call concerns an account, a visitor or a credential.
 pub(super) fn is_about_people(name: &str) -> bool {
     CALL_PERMISSIONS.contains(&(name, CallPermission::SupervisorOfPerson))
 }
@@ -228,6 +236,41 @@ pub(super) async fn call_by_name(
         "ListRecordedArrivals" => {
             let message = ListRecordedArrivalsRequest::default();
             drop(admin_client.list_recorded_arrivals(request_with_token(token, message)).await?);
+        }
+        other => call_about_credentials(admin_client, other, token).await?,
+    }
+    Ok(())
+}
+
+async fn call_about_credentials(
+    admin_client: &mut AdminServiceClient<Channel>,
+    call_name: &str,
+    token: &str,
+) -> Result<(), Status> {
+    match call_name {
+        "CreateApiKey" => {
+            let message = CreateApiKeyRequest { bot: new_uuid(), ..Default::default() };
+            drop(admin_client.create_api_key(request_with_token(token, message)).await?);
+        }
+        "ListApiKeys" => {
+            let message = ListApiKeysRequest {};
+            drop(admin_client.list_api_keys(request_with_token(token, message)).await?);
+        }
+        "RevokeApiKey" => {
+            let message = RevokeApiKeyRequest { key_id: "999".into() };
+            drop(admin_client.revoke_api_key(request_with_token(token, message)).await?);
+        }
+        "CreateIdentitySecret" => {
+            let message = CreateIdentitySecretRequest::default();
+            drop(admin_client.create_identity_secret(request_with_token(token, message)).await?);
+        }
+        "ListIdentitySecrets" => {
+            let message = ListIdentitySecretsRequest {};
+            drop(admin_client.list_identity_secrets(request_with_token(token, message)).await?);
+        }
+        "RemoveIdentitySecret" => {
+            let message = RemoveIdentitySecretRequest { secret_id: new_uuid() };
+            drop(admin_client.remove_identity_secret(request_with_token(token, message)).await?);
         }
         other => panic!("this function must call {other}"),
     }

@@ -1,0 +1,63 @@
+//! Defines the command lines of `frontdesk ctl bots` and `frontdesk ctl identity`.
+
+use clap::{Subcommand, ValueEnum};
+use std::time::Duration;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum BotsCommand {
+    /// Print a new API key for a bot. Creates the bot if it does not exist.
+    Create {
+        /// Name that visitors see, or the e-mail address of an account with `bot: true`.
+        #[arg(value_name = "NAME|EMAIL")]
+        bot: String,
+        /// What the key allows.
+        #[arg(
+            long = "scope",
+            value_name = "SCOPE",
+            value_enum,
+            value_delimiter = ',',
+            default_value = "read,send"
+        )]
+        scopes: Vec<ApiKeyScopeArgument>,
+        /// Queue that a new bot serves. Can be repeated. By default, it serves all queues.
+        #[arg(long = "queue", value_name = "QUEUE")]
+        queues: Vec<String>,
+        /// Number of slots of a new bot.
+        #[arg(long, default_value_t = 100)]
+        capacity: u32,
+    },
+    /// List the API keys.
+    Keys,
+    /// Revoke an API key. Its connections end within seconds, and its tokens are refused.
+    Revoke {
+        /// Id of the key, as `bots keys` lists it.
+        key_id: String,
+    },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ApiKeyScopeArgument {
+    /// Read the bot's conversations.
+    Read,
+    /// Accept, answer and transfer conversations. Includes `read`.
+    Send,
+    /// Apply the site's configuration.
+    Configure,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum IdentityCommand {
+    /// Print a new secret with which your back end signs the JWTs of its customers (HS256).
+    CreateSecret {
+        /// Let the other secrets expire after this time, such as 24h. By default, they stay valid.
+        #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
+        expire_others_in: Option<Duration>,
+    },
+    /// List the secrets, without their values.
+    Secrets,
+    /// Remove a secret. JWTs that it has signed are refused afterwards.
+    RemoveSecret {
+        /// Id of the secret, as `identity secrets` lists it.
+        secret_id: String,
+    },
+}
