@@ -27,7 +27,7 @@ fn find_program_path(name: &str, env_variable: &str, package: &str) -> PathBuf {
 }
 
 /// Test programs are in `deps` below the folder of the other programs.
-fn path_beside_test_program(name: &str) -> PathBuf {
+pub fn path_beside_test_program(name: &str) -> PathBuf {
     let test_program = env::current_exe().expect("cannot find the path of the test program");
     let profile = test_program.parent().and_then(|deps| deps.parent());
     profile.expect("the test program is not in target/PROFILE/deps").join(name)

@@ -7,6 +7,7 @@ mod limits_table;
 mod log_event_names;
 mod metric_catalog;
 mod repository_layout;
+mod rust_packages;
 mod schema_comments;
 mod source_rules;
 

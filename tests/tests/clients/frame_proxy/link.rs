@@ -1,0 +1,169 @@
+//! Observes and changes the frames of one connection, whatever its transport.
+
+use super::wire_format::BatchFormat;
+use super::{LastingFault, LinkId, LinkOrder, ProxyObservation, ProxyShared};
+use bytes::Bytes;
+use frontdesk_client::protobuf_time::ProtoDuration;
+use frontdesk_client::v1::client_frame::Request;
+use frontdesk_client::v1::server_frame::Frame;
+use frontdesk_client::v1::{
+    ClientBatch, ClientFrame, ConnectionClosing, Error, ErrorCode, ListConversations, ServerBatch,
+    ServerFrame,
+};
+use std::sync::Arc;
+use std::time::Duration;
+
+const TOKEN_EXPIRED_CODE: u32 = 4201;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum LinkPurpose {
+    ReceivesEvents,
+    /// An HTTP request that ends with its answers.
+    OnlySends,
+}
+
+pub(super) struct ProxyLink {
+    shared: Arc<ProxyShared>,
+    format: BatchFormat,
+    /// `None` if the link only sends.
+    id: Option<LinkId>,
+    is_welcomed: bool,
+    /// Follows the next event.
+    held_event: Option<ServerFrame>,
+    /// The request whose answer becomes a refusal, with its text and its `retry_after`.
+    refusal: Option<(u32, String, Duration)>,
+}
+
+impl ProxyLink {
+    pub(super) fn new(shared: Arc<ProxyShared>, format: BatchFormat, purpose: LinkPurpose) -> Self {
+        let id = (purpose == LinkPurpose::ReceivesEvents).then(|| {
+            let mut record = shared.record.lock();
+            record.link_count += 1;
+            LinkId(record.link_count)
+        });
+        Self { shared, format, id, is_welcomed: false, held_event: None, refusal: None }
+    }
+
+    fn observe_link(&self, observation: fn(LinkId) -> ProxyObservation) {
+        if let Some(id) = self.id {
+            self.shared.observe(observation(id));
+        }
+    }
+
+    /// Safe to cancel.
+    pub(super) async fn next_order(&self) -> LinkOrder {
+        if self.is_welcomed && self.id.is_some() {
+            let order = self.shared.orders.lock().await.recv().await;
+            if let Some(order) = order {
+                self.observe_link(ProxyObservation::OrderCarriedOut);
+                return order;
+            }
+        }
+        std::future::pending().await
+    }
+
+    pub(super) fn encode_push(&self, frame: Frame) -> Bytes {
+        self.format.encode(&ServerBatch { frames: vec![ServerFrame { id: 0, frame: Some(frame) }] })
+    }
+
+    pub(super) fn encode_closing(&self, code: u16) -> Bytes {
+        let closing = ConnectionClosing { code: code.into(), reason: "by the proxy".to_owned() };
+        self.encode_push(Frame::ConnectionClosing(closing))
+    }
+
+    /// The server gets the client's own bytes, unless a fault changes them.
+    pub(super) fn pass_to_server(&mut self, bytes: Bytes) -> Bytes {
+        let Some(mut batch) = self.format.decode::<ClientBatch>(&bytes) else { return bytes };
+        let had_refusal = self.refusal.is_some();
+        for frame in &mut batch.frames {
+            self.inspect_client_frame(frame);
+        }
+        if self.refusal.is_some() == had_refusal { bytes } else { self.format.encode(&batch) }
+    }
+
+    fn inspect_client_frame(&mut self, frame: &mut ClientFrame) {
+        match &frame.request {
+            Some(Request::Hello(_)) => self.observe_link(ProxyObservation::Hello),
+            Some(Request::RefreshToken(_)) => self.shared.observe(ProxyObservation::TokenRequested),
+            Some(Request::Send(message)) => {
+                self.shared.observe(ProxyObservation::MessageSent(message.text.clone()));
+                let mut record = self.shared.record.lock();
+                if let LastingFault::RefuseOneMessage(wait) = record.fault {
+                    record.fault = LastingFault::None;
+                    self.refusal = Some((frame.id, message.text.clone(), wait));
+                    // The answer to this harmless request carries the refusal.
+                    frame.request = Some(Request::ListConversations(ListConversations::default()));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) async fn pass_to_client(&mut self, bytes: &[u8]) -> Bytes {
+        let batch: ServerBatch = self.format.decode(bytes).expect("the server sent no batch");
+        let fault = self.shared.fault();
+        let mut frames = Vec::new();
+        for frame in batch.frames {
+            match (&frame.frame, fault) {
+                (Some(Frame::Welcome(_)), _) => {
+                    if let LastingFault::DelayWelcome(delay) = fault {
+                        tokio::time::sleep(delay).await;
+                    }
+                    self.is_welcomed = true;
+                    self.observe_link(ProxyObservation::Welcome);
+                    frames.push(frame);
+                }
+                (Some(Frame::ConnectionClosing(closing)), _) => {
+                    if closing.code == TOKEN_EXPIRED_CODE {
+                        self.shared.observe(ProxyObservation::TokenExpired);
+                    }
+                    frames.push(frame);
+                }
+                (Some(Frame::Sent(_) | Frame::Event(_)), LastingFault::LoseAnswers) => {}
+                (Some(Frame::Event(_)), LastingFault::DisorderEvents) => {
+                    self.disorder_event(frame, &mut frames);
+                }
+                _ => frames.push(self.replace_with_refusal(frame)),
+            }
+        }
+        match fault {
+            LastingFault::AddUnknownFields => {
+                self.format.encode_with_unknown_fields(ServerBatch { frames })
+            }
+            _ => self.format.encode(&ServerBatch { frames }),
+        }
+    }
+
+    fn disorder_event(&mut self, event: ServerFrame, frames: &mut Vec<ServerFrame>) {
+        let mut record = self.shared.record.lock();
+        record.disordered_event_count += 1;
+        match record.disordered_event_count % 7 {
+            2 => frames.extend([event.clone(), event]),
+            4 => self.held_event = Some(event),
+            0 => {}
+            _ => frames.extend([Some(event), self.held_event.take()].into_iter().flatten()),
+        }
+    }
+
+    fn replace_with_refusal(&mut self, frame: ServerFrame) -> ServerFrame {
+        let refusal = self.refusal.take_if(|(id, ..)| *id == frame.id);
+        let Some((id, text, wait)) = refusal else { return frame };
+        self.shared.observe(ProxyObservation::MessageRefused(text));
+        let error = Error {
+            code: ErrorCode::RateLimited.into(),
+            retryable: true,
+            retry_after: Some(ProtoDuration {
+                seconds: wait.as_secs() as i64,
+                nanos: wait.subsec_nanos() as i32,
+            }),
+            ..Error::default()
+        };
+        ServerFrame { id, frame: Some(Frame::Error(error)) }
+    }
+}
+
+impl Drop for ProxyLink {
+    fn drop(&mut self) {
+        self.observe_link(ProxyObservation::LinkEnded);
+    }
+}
