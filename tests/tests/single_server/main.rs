@@ -4,9 +4,11 @@ mod agent_capacity;
 mod alarms;
 mod audit_log;
 mod backup;
+mod bots;
 mod clock_jumps;
 mod closed_by_default;
 mod conversation_guests;
+mod customers;
 mod file_transfers;
 mod files_and_pages;
 mod http_fallback;
@@ -33,6 +35,7 @@ mod whole_conversation;
 
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentState, OfferRemovedPush, QueuePosition};
+use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 
 /// Waits until the conversation has this position in its queue.
@@ -78,4 +81,11 @@ async fn wait_for_offer_end(
             _ => None,
         })
         .await
+}
+
+/// Whether any file of the server contains this text.
+fn is_in_data_folder(server: &TestServer, text: &str) -> bool {
+    let mut grep = std::process::Command::new("grep");
+    grep.args(["--recursive", "--quiet", "--fixed-strings", text]).arg(server.data_folder());
+    grep.status().expect("cannot run grep").success()
 }

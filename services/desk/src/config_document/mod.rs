@@ -101,8 +101,13 @@ impl DeskService {
             match accounts.iter().find(|account| account.email == agent.email) {
                 Some(account) => {
                     let updated = document_check::account_with_document_changes(account, &agent);
+                    // Otherwise connections with an API key would continue as a person's.
+                    let is_no_longer_bot = account.profile.bot && !updated.profile.bot;
                     if updated != *account {
                         self.store.change_account(updated).await?;
+                    }
+                    if is_no_longer_bot {
+                        self.store.revoke_account_tokens(&site, account.id).await?;
                     }
                 }
                 None => {

@@ -88,6 +88,17 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
     assert_eq!(list_conversation_ids(&*journal, after_open).await, [closed]);
 }
 
+/// An anonymous visitor's conversation is listed for the customer after a sign-in.
+pub async fn conversation_is_listed_for_its_latest_visitor(subject: &mut dyn JournalSubject) {
+    let (journal, id) = (subject.journal(), new_conversation_id());
+    append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
+    append_with_summary(&*journal, 1, waiting_summary(id, visitor_id(2), 2)).await;
+    for (visitor, expected) in [(1, vec![]), (2, vec![id])] {
+        let query = ConversationListQuery::OfVisitor(site_id("one"), visitor_id(visitor));
+        assert_eq!(list_conversation_ids(&*journal, query).await, expected);
+    }
+}
+
 /// Lists contain the read cursors, although no append has reported them.
 pub async fn lists_contain_saved_read_cursors(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());

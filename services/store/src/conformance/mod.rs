@@ -87,6 +87,7 @@ macro_rules! journal_conformance {
             site_lists_have_all_waiting_or_assigned,
             open_list_includes_all_sites,
             open_conversations_are_paged_by_change_time,
+            conversation_is_listed_for_its_latest_visitor,
             lists_contain_saved_read_cursors,
             refused_append_changes_no_summary,
             erasure_replaces_payloads_and_keeps_seqs,

@@ -3,6 +3,7 @@
 //! The lists come from the schema and the API description. A request without a rule fails the
 //! build; a call or route without one fails the test.
 
+mod api_key_scopes;
 mod audit_coverage;
 mod client_requests;
 mod grpc_calls;

@@ -3,6 +3,7 @@
 mod alarm_proptests;
 mod alarms;
 mod clock_jumps;
+mod customers;
 mod erase;
 mod guests;
 mod lifecycle;

@@ -1,0 +1,85 @@
+//! Tests conversations of signed-in customers.
+
+use super::*;
+
+const CUSTOMER: u128 = 2;
+
+fn ada() -> Arc<Customer> {
+    let attributes = [("tier".into(), "gold".into())].into();
+    Arc::new(Customer { id: "4711".into(), name: "Ada".into(), email: "ada@x".into(), attributes })
+}
+
+fn sign_in_command(anonymous_visitor: u128, visitor: u128) -> Command {
+    let id = |id| VisitorId::from_uuid(Uuid::from_u128(id));
+    let (anonymous_visitor, visitor) = (id(anonymous_visitor), id(visitor));
+    Command::IdentifyCustomer(CustomerSignIn { anonymous_visitor, visitor, customer: ada() })
+}
+
+fn customer_origin() -> Origin {
+    Origin::Client(principal_with_id(SITE, UserRole::Visitor, CUSTOMER))
+}
+
+#[test]
+fn sign_in_gives_the_conversation_to_the_customer() {
+    let (mut conversation, AppliedCommand { mut events, .. }) = new_conversation();
+    let mut apply = |origin: &Origin, command: &Command| {
+        let applied = conversation.apply_command(origin, command, at_secs(101))?;
+        events.extend(applied.events);
+        Ok::<_, CommandError>(applied.outcome)
+    };
+    let (message, sign_in) = (send_command("m1", "hello"), sign_in_command(VISITOR, CUSTOMER));
+    apply(&visitor_origin(), &message).unwrap();
+    apply(&Origin::System, &sign_in).unwrap();
+    apply(&Origin::System, &sign_in).unwrap();
+    let repeated = apply(&customer_origin(), &message);
+    assert!(matches!(repeated, Ok(CommandOutcome::Sent { duplicate: true, .. })), "{repeated:?}");
+    assert_eq!(apply(&visitor_origin(), &send_command("m2", "hi")), Err(CommandError::NotFound));
+
+    assert_eq!(events.len(), 4, "started, queued, the message and one sign-in");
+    let summary = conversation.summary();
+    assert_eq!((&*summary.visitor.name, summary.customer), ("Ada", Some(ada())));
+    let mut replayed = Conversation::from_started_event(&events[0]).unwrap();
+    events[1..].iter().for_each(|event| replayed.apply_event(event));
+    assert_eq!(replayed, conversation);
+}
+
+#[test]
+fn only_an_open_anonymous_conversation_moves() {
+    let result = |conversation: &mut Conversation, origin: &Origin, command: &Command| {
+        conversation.apply_command(origin, command, at_secs(101)).map(drop)
+    };
+    let (mut conversation, sign_in) = (new_conversation().0, sign_in_command(VISITOR, CUSTOMER));
+    let by_client = result(&mut conversation, &visitor_origin(), &sign_in);
+    assert!(matches!(by_client, Err(CommandError::Forbidden(_))));
+    let of_stranger = result(&mut conversation, &Origin::System, &sign_in_command(7, CUSTOMER));
+    assert_eq!(of_stranger, Err(CommandError::NotFound));
+
+    let mut closed = conversation.clone();
+    result(&mut closed, &visitor_origin(), &Command::Close).unwrap();
+    let of_closed = result(&mut closed, &Origin::System, &sign_in);
+    assert!(matches!(of_closed, Err(CommandError::InvalidState(_))));
+
+    result(&mut conversation, &Origin::System, &sign_in).unwrap();
+    for previous in [VISITOR, CUSTOMER] {
+        let to_other = result(&mut conversation, &Origin::System, &sign_in_command(previous, 3));
+        assert_eq!(to_other, Err(CommandError::NotFound));
+    }
+}
+
+#[test]
+fn signed_attributes_replace_typed_ones_until_the_erasure() {
+    let Command::Start(plain) = start_command() else { unreachable!() };
+    let attributes = [("tier".into(), "platinum".into()), ("cart".into(), "3".into())].into();
+    let start = Command::Start(StartRequest { attributes, customer: Some(ada()), ..plain });
+    let id = ConversationId::from_uuid(Uuid::from_u128(100));
+    let (mut conversation, mut applied) =
+        Conversation::start_conversation(id, &customer_origin(), &start, at_secs(100)).unwrap();
+    assert_eq!(conversation.summary().attributes, [("cart".into(), "3".into())].into());
+    assert_eq!(conversation.summary().customer, Some(ada()));
+
+    let erase = Command::Erase { reason: ErasedReason::Request };
+    conversation.apply_command(&Origin::System, &erase, at_secs(101)).unwrap();
+    assert_eq!(conversation.summary().customer, None);
+    let erased = applied.events.remove(1).with_content_erased();
+    assert_eq!(erased.body, EventBody::CustomerIdentified(Arc::default()));
+}

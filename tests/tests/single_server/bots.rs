@@ -1,0 +1,161 @@
+//! Tests bots that sign in with API keys. `bad_input` tests the scopes.
+
+use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{
+    AgentStatus, ApiKeyScope, Error, Hello, ParticipantKind, RefreshToken, Token,
+};
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use serde_json::json;
+
+const KEY_REFUSED: &str = "401 api_key_refused";
+
+fn create_key(server: &TestServer, bot: &str) -> String {
+    run_ctl(server, &["bots", "create", bot]).trim().to_owned()
+}
+
+/// A refusal is its HTTP status and its reason.
+async fn sign_in_with_key(server: &TestServer, key: &str) -> Result<Token, String> {
+    let body = json!({ "apiKey": key });
+    let response = server.http_client().post_json("/v1/agent/sign-in", &body).await;
+    match response.status.as_u16() {
+        200 => Ok(response.parse_json_body()),
+        status => Err(format!("{status} {}", response.parse_json_body::<Error>().reason)),
+    }
+}
+
+async fn connect_bot(server: &TestServer, key: &str) -> (TestConnection, Token) {
+    let token = sign_in_with_key(server, key).await.expect("the key was refused");
+    (TestConnection::connect_with_token(server, Transport::Grpc, &token.token).await.0, token)
+}
+
+async fn is_token_refused(server: &TestServer, token: &str) -> bool {
+    let path = format!("/v1/conversations/{}/transcript", new_uuid());
+    let is_refused = server.http_client().get_with_token(token, &path).await.status == 401;
+    let mut connection = TestConnection::connect_without_hello(server, Transport::Grpc).await;
+    let hello = Hello { token: token.to_owned(), ..Hello::default() };
+    assert_eq!(connection.request_reply(Request::Hello(hello)).await.is_err(), is_refused);
+    is_refused
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_command_creates_a_bot_that_visitors_recognise() {
+    let server = TestServer::start().await;
+    let key = create_key(&server, "Parcel Helper");
+    let (mut bot, token) = connect_bot(&server, &key).await;
+    assert!(token.scopes().eq([ApiKeyScope::Read, ApiKeyScope::Send]));
+    bot.set_status(AgentStatus::Online).await;
+
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let id = visitor.start_conversation("Where is my parcel?").await.conversation_id;
+    bot.wait_for_offer_and_accept(&id).await;
+    bot.send_message(&id, "On its way").await;
+    let author = visitor.wait_for_message("On its way").await.by.expect("there is no author");
+    assert_eq!((author.kind(), &*author.name), (ParticipantKind::Bot, "Parcel Helper"));
+    let assigned = visitor.wait_for_push("the assignment", |frame| match frame {
+        Frame::Event(push) => match &push.event.as_ref()?.body {
+            Some(Body::Assigned(assigned)) => assigned.agent.clone(),
+            _ => None,
+        },
+        _ => None,
+    });
+    assert_eq!(assigned.await, author);
+
+    let (_, secret) = key.rsplit_once('_').expect("the key has no parts");
+    assert!(!crate::is_in_data_folder(&server, secret), "the key is stored");
+    let list = run_ctl(&server, &["bots", "keys"]);
+    assert!(
+        list.contains("parcel-helper@bots.invalid  read,send") && !list.contains(secret),
+        "{list}"
+    );
+    let sign_ins = run_ctl_json(&server, &["audit", "--action", "sign_in", "--actor", &author.id]);
+    assert_eq!(sign_ins[0]["details"], json!({ "method": "api_key", "key_id": 1 }));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn revocation_ends_one_key_and_leaves_the_others() {
+    let mut server = TestServer::start().await;
+    let [old_key, new_key] = ["Helper", "helper"].map(|name| create_key(&server, name));
+    let (mut old, old_token) = connect_bot(&server, &old_key).await;
+    let (mut new, new_token) = connect_bot(&server, &new_key).await;
+    assert_eq!(old_token.subject, new_token.subject);
+    let swap = Request::RefreshToken(RefreshToken { token: new_token.token.clone() });
+    old.request_reply(swap).await.expect_err("the connection has changed its key");
+    let Ok(Frame::TokenRefreshed(refreshed)) =
+        old.request_reply(Request::RefreshToken(RefreshToken::default())).await
+    else {
+        panic!("the token was not refreshed")
+    };
+
+    run_ctl(&server, &["bots", "revoke", "1"]);
+    assert_eq!(old.wait_for_close().await, 4205);
+    new.set_status(AgentStatus::Online).await;
+    for action in ["create_api_key", "revoke_api_key"] {
+        let entries = run_ctl_json(&server, &["audit", "--action", action]);
+        assert_eq!(entries[0]["details"]["email"], "helper@bots.invalid", "{action}");
+    }
+    for is_restarted in [false, true] {
+        if is_restarted {
+            server.kill();
+            server.start_again().await;
+        }
+        assert_eq!(sign_in_with_key(&server, &old_key).await, Err(KEY_REFUSED.to_owned()));
+        assert!(is_token_refused(&server, &old_token.token).await);
+        assert!(is_token_refused(&server, &refreshed.token).await);
+        assert!(!is_token_refused(&server, &new_token.token).await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn key_works_only_for_an_enabled_bot() {
+    let server = TestServer::start().await;
+    let supervisor = server.supervisor_account();
+    let arguments = ["ctl", "bots", "create", &supervisor.email];
+    let output = build_frontdesk_command(&server, Some(&supervisor), &arguments).output();
+    let errors = String::from_utf8(output.expect("cannot run the program").stderr);
+    assert!(errors.as_ref().is_ok_and(|errors| errors.contains("is not a bot")), "{errors:?}");
+
+    let apply_account = |settings: &str| {
+        let file = server.data_folder().join("desk.yaml");
+        let agents = format!("agents: [{{ email: bot@x.example, name: Bot, {settings} }}]");
+        std::fs::write(&file, format!("queues: [{{ name: general }}]\n{agents}"))
+            .expect("cannot write the file");
+        run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    };
+    apply_account("bot: true");
+    let key = create_key(&server, "bot@x.example");
+    for settings in ["bot: false", "bot: true, disabled: true"] {
+        apply_account("bot: true");
+        let (mut bot, token) = connect_bot(&server, &key).await;
+        apply_account(settings);
+        assert_eq!(
+            sign_in_with_key(&server, &key).await,
+            Err(KEY_REFUSED.to_owned()),
+            "{settings}"
+        );
+        assert!(is_token_refused(&server, &token.token).await, "{settings}");
+        assert_eq!(bot.wait_for_close().await, 4205, "{settings}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn wrong_keys_are_refused_and_throttle_their_network() {
+    let server = ServerOptions::default().with_default_limits().start_server().await;
+    let key = create_key(&server, "Helper");
+    for wrong in
+        [format!("{key}0"), key.replace("_1_", "_2_"), key.replace("demo", "bank"), "x".into()]
+    {
+        assert_eq!(sign_in_with_key(&server, &wrong).await, Err(KEY_REFUSED.to_owned()), "{wrong}");
+    }
+    for _ in 0..120 {
+        let refusal = sign_in_with_key(&server, "x").await.expect_err("a wrong key was accepted");
+        if refusal.starts_with("429") {
+            return;
+        }
+    }
+    panic!("wrong keys are not throttled");
+}
