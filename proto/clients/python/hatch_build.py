@@ -1,0 +1,114 @@
+"""Generates src/frontdesk/schema.py from the protocol's schema while the package is built."""
+
+import keyword
+import re
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any
+
+from hatchling.builders.hooks.plugin.interface import BuildHookInterface
+from proto_schema_parser import ast
+from proto_schema_parser.parser import Parser
+
+SCHEMA_FILES = ["event.proto", "queue.proto", "chat.proto", "auth.proto"]
+# The Python type and the default value of each type that the schema does not declare.
+BUILT_IN_TYPES = {
+    "string": ("str", '""'),
+    "bool": ("bool", "False"),
+    "int32": ("int", "0"),
+    "uint32": ("int", "0"),
+    "double": ("float", "0.0"),
+    "google.protobuf.Timestamp": ("datetime", "None"),
+    "google.protobuf.Duration": ("timedelta", "None"),
+}
+HEADER = '''"""The messages of the protocol, generated from its schema.
+
+At most one field of a `oneof` is set. An unknown enum value is read as `UNSPECIFIED`.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import enum
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+'''
+
+
+class SchemaHook(BuildHookInterface):
+    def initialize(self, version: str, build_data: dict[str, Any]) -> None:
+        root = Path(self.root)
+        # A source distribution contains the generated file instead of the schema.
+        if not (root / "PKG-INFO").exists():
+            module = generate_module(root.parents[1] / "frontdesk" / "v1")
+            (root / "src" / "frontdesk" / "schema.py").write_text(module, encoding="utf-8")
+
+
+def generate_module(folder: Path) -> str:
+    files = [Parser().parse((folder / name).read_text(encoding="utf-8")) for name in SCHEMA_FILES]
+    declarations = [pair for file in files for pair in pair_with_comments(file.file_elements)]
+    enums = [(item, comment) for item, comment in declarations if isinstance(item, ast.Enum)]
+    messages = [(item, comment) for item, comment in declarations if isinstance(item, ast.Message)]
+    types = BUILT_IN_TYPES | {item.name: (item.name, "None") for item, _ in messages}
+    types |= {item.name: (item.name, f"{item.name}.UNSPECIFIED") for item, _ in enums}
+
+    lines = [HEADER]
+    for enum, comment in enums:
+        lines += ["", f"class {enum.name}(enum.StrEnum):", *format_docstring(comment)]
+        lines += generate_enum_values(enum)
+    for message, comment in messages:
+        lines += ["", "@dataclasses.dataclass(frozen=True, kw_only=True, slots=True)"]
+        lines += [f"class {message.name}:", *format_docstring(comment or message.name)]
+        lines += generate_fields(message.elements, types, is_oneof=False)
+    return "\n".join(lines) + "\n"
+
+
+def pair_with_comments(elements: Iterable[Any]) -> Iterator[tuple[Any, str]]:
+    """Yields each declaration with the comment above it, without the headings of sections."""
+    lines: list[str] = []
+    for element in elements:
+        if not isinstance(element, ast.Comment):
+            yield element, "\n".join(lines)
+            lines = []
+        elif not element.text.startswith("// ----"):
+            lines.append(element.text.removeprefix("//").strip())
+
+
+def format_docstring(text: str) -> list[str]:
+    escaped = text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\n    ")
+    return [f'    """{escaped}"""'] if text else []
+
+
+def generate_enum_values(enum: ast.Enum) -> Iterator[str]:
+    prefix = re.sub(r"(?<!^)(?=[A-Z])", "_", enum.name).upper() + "_"
+    for value, comment in pair_with_comments(enum.elements):
+        if isinstance(value, ast.EnumValue):
+            yield f'    {value.name.removeprefix(prefix)} = "{value.name}"'
+            yield from format_docstring(comment)
+
+
+def generate_fields(
+    elements: Iterable[Any], types: dict[str, tuple[str, str]], is_oneof: bool
+) -> Iterator[str]:
+    for field, comment in pair_with_comments(elements):
+        if isinstance(field, ast.OneOf):
+            yield from generate_fields(field.elements, types, is_oneof=True)
+        elif isinstance(field, ast.Field | ast.MapField):
+            name = field.name + "_" * keyword.iskeyword(field.name)
+            yield f"    {name}: {format_type_and_default(field, types, is_oneof)}"
+            # A comment in a oneof is the heading of several fields.
+            yield from format_docstring("" if is_oneof else comment)
+
+
+def format_type_and_default(
+    field: ast.Field | ast.MapField, types: dict[str, tuple[str, str]], is_oneof: bool
+) -> str:
+    if isinstance(field, ast.MapField):
+        values = types[field.value_type][0]
+        return f"Mapping[str, {values}] = dataclasses.field(default_factory=dict)"
+    name, default = types[field.type]
+    if field.cardinality == ast.FieldCardinality.REPEATED:
+        return f"Sequence[{name}] = ()"
+    if is_oneof or default == "None" or field.cardinality == ast.FieldCardinality.OPTIONAL:
+        return f"{name} | None = None"
+    return f"{name} = {default}"

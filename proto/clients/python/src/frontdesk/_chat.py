@@ -1,0 +1,336 @@
+"""One conversation: its state, its events and its outbox."""
+
+import asyncio
+import logging
+import uuid
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import dataclass, replace
+from functools import reduce
+from urllib.parse import quote
+
+from . import schema
+from ._errors import ConnectionEnded, FrontdeskError, Refused, require_field
+from ._event_log import EventLog
+from ._json import decode_message
+from ._outbox import Outbox, OutboxStore
+from ._retry import backoff_seconds, retry_refusals
+from ._session import CLOSED_BY_PROGRAM, Session, Signal
+from .schema import ClientFrame, ConversationPhase, ConversationState, ErrorCode, ParticipantKind
+
+log = logging.getLogger("frontdesk")
+REPLY_ID_PREFIX = "re-"
+# Missing events may still be on their way for this long.
+GAP_SECONDS = 0.1
+
+
+@dataclass(frozen=True)
+class IncomingMessage:
+    """A message from the other side of a chat."""
+
+    chat: "Chat"
+    seq: int
+    """The position of the message among the events of the chat."""
+    sender: schema.Participant
+    text: str
+    attachments: Sequence[schema.Attachment]
+
+    def reply(
+        self, text: str, *, attachments: Sequence[schema.Attachment] = ()
+    ) -> asyncio.Future[schema.Sent]:
+        """Like `Chat.send`, with the id `re-<seq>`. A second reply is therefore not stored."""
+        return self.chat.send(text, id=f"{REPLY_ID_PREFIX}{self.seq}", attachments=attachments)
+
+
+class Chat:
+    """A conversation that the client follows. Get it from a `Visitor` or an `Agent`.
+
+    Methods that return a future put their request into the outbox at once. The outbox sends them in
+    the order of the calls, also across reconnects. Awaiting the future is optional, and cancelling
+    it does not withdraw the request. The future raises `Refused` or `ConnectionEnded`.
+    """
+
+    def __init__(self, conversation_id: str, session: Session, stored: OutboxStore) -> None:
+        self.id: str = conversation_id
+        """The UUID of the conversation."""
+        self.state: ConversationState = ConversationState(conversation_id=conversation_id)
+        """The state at the last subscription. Later events update its phase, queue, agent, tags
+        and queue position. The phase is `UNSPECIFIED` until the server has answered."""
+        self._session = session
+        self._log = EventLog(conversation_id)
+        self._own_message_ids: set[str] = set()
+        self._outbox = Outbox(session, stored, self._own_message_ids.__contains__)
+        self._reply_ids: set[str] = set()
+        self._last_colleague_seq = 0
+        self._changed = Signal()
+        self._is_starting = False
+        self._needs_subscription = True
+        self._is_finished = False
+        self._failure: FrontdeskError | None = None
+        self._following = session.spawn(self._follow_events())
+
+    def send(
+        self, text: str, *, id: str | None = None, attachments: Sequence[schema.Attachment] = ()
+    ) -> asyncio.Future[schema.Sent]:
+        """Sends a message of at most 32 KiB. The future is done when the message is durable.
+
+        The server stores one message per sender and `id` (1 to 64 bytes, random by default).
+        Raises `OutboxFull`, or `Refused` for a request that is too large to be sent.
+        """
+        message = schema.SendMessage(
+            conversation_id=self.id,
+            client_msg_id=id or str(uuid.uuid4()),
+            text=text,
+            attachment_ids=[attachment.id for attachment in attachments],
+        )
+        return self._outbox.add_request(ClientFrame(send=message), self._read_sent)
+
+    def close(self) -> asyncio.Future[None]:
+        """Ends the conversation for all participants."""
+        return self._enqueue(ClientFrame(close=schema.CloseConversation(conversation_id=self.id)))
+
+    async def events(self, *, after: int = 0) -> AsyncIterator[schema.Event]:
+        """Yields each event whose `seq` is above `after` once and in order, and waits for more.
+
+        Ends when the client is closed or no longer follows the chat. Raises `Refused` if the chat
+        may not be read, and `ConnectionEnded`. If the server is restored from a backup, the events
+        that replace the lost ones follow, so `seq` steps back.
+        """
+        position = 0
+        while await self._wait_for_event(position):
+            event = self._log.events[position]
+            position += 1
+            if event.seq > after:
+                yield event
+
+    async def messages(self) -> AsyncIterator[IncomingMessage]:
+        """Yields the unanswered messages of the other side, beginning with the oldest.
+
+        A message is answered if anybody has used `IncomingMessage.reply` on it, or if a colleague
+        has written after it. Your own `send` answers nothing, so you may greet first. Ends when the
+        conversation is closed, and otherwise like `events`.
+        """
+        position = 0
+        while True:
+            # The answer to a message may be among the events that are still missing.
+            await self._changed.wait_until(lambda: self._is_finished or self._is_up_to_date())
+            if self._failure:
+                raise self._failure
+            if position < len(self._log.events):
+                position += 1
+                if message := self._read_unanswered_message(self._log.events[position - 1]):
+                    yield message
+            elif self._is_finished or self.state.phase == ConversationPhase.CLOSED:
+                return
+            else:
+                await self._changed.wait()
+
+    def set_typing(self, is_typing: bool = True) -> None:
+        """Shows the others for 6 s that you are typing. The hint may be lost."""
+        typing = schema.Typing(conversation_id=self.id, typing=is_typing)
+        self._session.send_hint(ClientFrame(typing=typing))
+
+    def mark_read(self, seq: int) -> asyncio.Future[None]:
+        """Marks all events up to `seq` as read."""
+        request = schema.MarkRead(conversation_id=self.id, seq=seq)
+        return self._enqueue(ClientFrame(mark_read=request))
+
+    async def upload(self, name: str, content: bytes) -> schema.Attachment:
+        """Uploads a file. Pass the result to `send` within an hour. Raises `Refused`."""
+        headers = {
+            "Content-Type": "application/octet-stream",
+            "X-File-Name": quote(name, errors="replace"),
+        }
+        path = f"/v1/conversations/{self.id}/attachments"
+        return decode_message(schema.Attachment, await self._call_http(path, headers, content))
+
+    async def download(self, attachment: schema.Attachment) -> bytes:
+        """Returns the content of a file of this chat. Raises `Refused`."""
+        return await self._call_http(f"/v1/attachments/{quote(attachment.id)}", {}, None)
+
+    def unfollow(self) -> None:
+        """Stops receiving events. The conversation continues, and the outbox is still sent."""
+        if not self._is_finished:
+            unsubscribe = schema.Unsubscribe(conversation_id=self.id)
+            self._session.send_hint(ClientFrame(unsubscribe=unsubscribe))
+            self._finish(None)
+
+    async def _call_http(self, path: str, headers: dict[str, str], body: bytes | None) -> bytes:
+        async def attempt() -> bytes:
+            await self._session.wait_for_connection()
+            credentials = self._session.credentials
+            authorization = {"Authorization": f"Bearer {credentials.token}"}
+            return await credentials.gateway.call(path, headers | authorization, body)
+
+        return await retry_refusals(attempt)
+
+    def _enqueue(self, frame: ClientFrame) -> asyncio.Future[None]:
+        return self._outbox.add_request(frame, lambda _: None)
+
+    def _enqueue_start(self, frame: ClientFrame, key: str | None = None) -> asyncio.Future[None]:
+        """The start subscribes the connection. A subscription before it would be refused."""
+
+        def finish_if_refused(result: asyncio.Future[None]) -> None:
+            if isinstance(error := result.exception(), Refused):
+                self._finish(error)
+
+        def read_reply(reply: schema.ServerFrame) -> None:
+            self._is_starting = False
+            self._handle_subscription(require_field(reply.conversation))
+
+        result = self._outbox.add_request(frame, read_reply, key)
+        self._is_starting = True
+        result.add_done_callback(finish_if_refused)
+        return result
+
+    def _restore_request(self, frame: ClientFrame, key: str) -> None:
+        def report_refusal(result: asyncio.Future[None]) -> None:
+            if isinstance(error := result.exception(), Refused):
+                log.warning("dropped a stored request of chat %s: %s", self.id, error)
+
+        if frame.start:
+            result = self._enqueue_start(frame, key)
+        else:
+            result = self._outbox.add_request(frame, lambda _: None, key)
+        result.add_done_callback(report_refusal)
+
+    def _read_sent(self, reply: schema.ServerFrame) -> schema.Sent:
+        sent = require_field(reply.sent)
+        self._log.expect_seq(sent.seq)
+        self._changed.notify()
+        return sent
+
+    def _is_up_to_date(self) -> bool:
+        return self.state.phase != ConversationPhase.UNSPECIFIED and not self._log.is_behind
+
+    async def _wait_for_event(self, position: int) -> bool:
+        await self._changed.wait_until(
+            lambda: position < len(self._log.events) or self._is_finished
+        )
+        if position == len(self._log.events) and self._failure:
+            raise self._failure
+        return position < len(self._log.events)
+
+    def _is_from_other_side(self, sender: schema.Participant) -> bool:
+        return sender.kind != ParticipantKind.VISITOR
+
+    def _read_unanswered_message(self, event: schema.Event) -> IncomingMessage | None:
+        if not event.message or not event.by or not self._is_from_other_side(event.by):
+            return None
+        if f"{REPLY_ID_PREFIX}{event.seq}" in self._reply_ids:
+            return None
+        if event.seq < self._last_colleague_seq:
+            return None
+        message = event.message
+        return IncomingMessage(self, event.seq, event.by, message.text, message.attachments)
+
+    async def _follow_events(self) -> None:
+        """Subscribes whenever the connection lacks the subscription, or events stay missing."""
+        attempts = 0
+        while True:
+            await self._changed.wait_until(
+                lambda: not self._is_starting and (self._needs_subscription or self._log.is_behind)
+            )
+            cursor = self._log.cursor
+            if attempts or not self._needs_subscription:
+                await asyncio.sleep(GAP_SECONDS + backoff_seconds(GAP_SECONDS, attempts))
+            await self._session.wait_for_connection()
+            if self._log.cursor != cursor:
+                attempts = 0
+            if self._needs_subscription or (self._log.is_behind and self._log.cursor == cursor):
+                await self._subscribe()
+                attempts += 1
+            else:
+                attempts = 0
+
+    async def _subscribe(self) -> None:
+        cursor = self._log.cursor
+        try:
+            reply = await self._session.request(
+                ClientFrame(subscribe=schema.Subscribe(cursor=cursor))
+            )
+            self._handle_subscription(require_field(reply.conversation))
+        except Refused as refusal:
+            if refusal.code == ErrorCode.INVALID_ARGUMENT and cursor.seq > 0:
+                self._restart_log()
+            else:
+                self._handle_refused_subscription(refusal)
+
+    def _restart_log(self) -> None:
+        log.warning("the server has lost events of chat %s, reading it again", self.id)
+        self._log.restart()
+        self.state = ConversationState(conversation_id=self.id)
+        self._own_message_ids.clear()
+        self._reply_ids.clear()
+        self._last_colleague_seq = 0
+        self._needs_subscription = True
+
+    def _handle_refused_subscription(self, refusal: Refused) -> None:
+        self._finish(refusal)
+
+    def _handle_subscription(self, state: ConversationState) -> None:
+        self._needs_subscription = False
+        self._handle_state(state)
+
+    def _handle_lost_subscription(self, error: schema.Error | None = None) -> None:
+        if error and error.code == ErrorCode.INVALID_ARGUMENT and self._log.cursor.seq > 0:
+            self._restart_log()
+        self._needs_subscription = True
+        self._changed.notify()
+
+    def _handle_state(self, state: ConversationState) -> None:
+        if state.head_seq >= self.state.head_seq:
+            # Events may have overtaken the state.
+            later_events = (event for event in self._log.transcript if event.seq > state.head_seq)
+            self.state = reduce(apply_event, later_events, state)
+        self._log.expect_seq(state.head_seq)
+        self._handle_change()
+
+    def _handle_event(self, push: schema.EventPush) -> None:
+        for event in self._log.add_push(push):
+            if event.message and event.by and not self._is_from_other_side(event.by):
+                self._record_answer(event.seq, event.by, event.message.client_msg_id)
+            if event.seq > self.state.head_seq:
+                self.state = apply_event(self.state, event)
+        self._handle_change()
+
+    def _record_answer(self, seq: int, sender: schema.Participant, message_id: str) -> None:
+        is_own = sender.id == self._session.participant.id
+        if is_own:
+            self._own_message_ids.add(message_id)
+        if message_id.startswith(REPLY_ID_PREFIX):
+            self._reply_ids.add(message_id)
+        elif not is_own and sender.kind != ParticipantKind.SYSTEM:
+            self._last_colleague_seq = seq
+
+    def _handle_change(self) -> None:
+        self._changed.notify()
+
+    def _handle_end(self, end: ConnectionEnded) -> None:
+        self._finish(None if end.close_code == CLOSED_BY_PROGRAM else end)
+
+    def _finish(self, failure: FrontdeskError | None) -> None:
+        if not self._is_finished:
+            self._is_finished, self._failure = True, failure
+            self._following.cancel()
+            self._changed.notify()
+
+
+def apply_event(state: ConversationState, event: schema.Event) -> ConversationState:
+    """Leaves a state alone that the server has not sent yet."""
+    if state.phase == ConversationPhase.UNSPECIFIED:
+        return state
+    state = replace(state, head_seq=event.seq, last_event_at=event.at)
+    if event.assigned:
+        agent = event.assigned.agent
+        return replace(state, phase=ConversationPhase.ASSIGNED, agent=agent, queue_position=None)
+    if event.queued:
+        return replace(state, phase=ConversationPhase.WAITING, agent=None, queue=event.queued.queue)
+    if event.released or event.offer_ended:
+        return replace(state, phase=ConversationPhase.WAITING, agent=None)
+    if event.offered:
+        return replace(state, phase=ConversationPhase.OFFERED)
+    if event.closed:
+        return replace(state, phase=ConversationPhase.CLOSED, agent=None, queue_position=None)
+    if event.tags_changed:
+        return replace(state, tags=event.tags_changed.tags)
+    return state

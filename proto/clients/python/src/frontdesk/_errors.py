@@ -1,0 +1,43 @@
+"""The exceptions of the package."""
+
+from typing import TypeVar
+
+from .schema import Error, ErrorCode
+
+T = TypeVar("T")
+
+
+class FrontdeskError(Exception):
+    """The base of all exceptions of this package."""
+
+
+class Refused(FrontdeskError):
+    """The server has refused a request, and repeating it would not help."""
+
+    def __init__(self, error: Error) -> None:
+        super().__init__(f"{error.code.name}: {error.message}")
+        self.code: ErrorCode = error.code
+        """The kind of the refusal."""
+        self.error: Error = error
+        """The server's whole answer."""
+
+
+class ConnectionEnded(FrontdeskError):
+    """The client will not connect again: it was closed, signed out, or could not sign in."""
+
+    def __init__(self, close_code: int, reason: str) -> None:
+        super().__init__(f"{reason} (close code {close_code})")
+        self.close_code: int = close_code
+        """1000 if the program closed the client, 4200 if the server refused its credentials, or
+        another close code of the protocol."""
+
+
+class OutboxFull(FrontdeskError):
+    """The chat already has 1,000 messages that the server has not acknowledged."""
+
+
+def require_field(value: T | None) -> T:
+    """Returns a field that the protocol promises in this answer."""
+    if value is None:
+        raise Refused(Error(code=ErrorCode.INTERNAL, message="the answer is of the wrong kind"))
+    return value

@@ -1,0 +1,160 @@
+"""Sends the requests of one chat in order, until each has a final answer."""
+
+import asyncio
+import itertools
+from collections import deque
+from collections.abc import Callable, MutableMapping
+from dataclasses import dataclass, replace
+from typing import Any, TypeVar
+
+from ._connection import Connection, ConnectionLost
+from ._errors import OutboxFull, Refused
+from ._json import decode_message, encode_message
+from ._retry import retry_seconds
+from ._session import Session, check_frame_size, raise_refusal
+from ._storage import store_value
+from .schema import ClientFrame, ServerFrame
+
+T = TypeVar("T")
+MAX_ENTRIES = 1000
+# The server checks the order only among the last 8 messages of a conversation.
+MAX_MESSAGES_IN_FLIGHT = 8
+KEY_PREFIX = "outbox-"
+
+
+class OutboxStore:
+    """The stored copies of all outboxes of a client. The order of their keys is their order."""
+
+    def __init__(self, storage: MutableMapping[str, str]) -> None:
+        self._storage = storage
+        self._earlier_keys = sorted(key for key in storage if key.startswith(KEY_PREFIX))
+        last = int(self._earlier_keys[-1].removeprefix(KEY_PREFIX)) if self._earlier_keys else 0
+        self._numbers = itertools.count(last + 1)
+        # One for each outbox that is not empty, also if its chat is no longer followed.
+        self.sending_tasks: set[asyncio.Task[None]] = set()
+
+    def load_earlier_requests(self) -> list[tuple[str, ClientFrame]]:
+        requests = []
+        for key in self._earlier_keys:
+            try:
+                requests.append((key, decode_message(ClientFrame, self._storage[key])))
+            except ValueError:
+                # A power failure has left the file incomplete.
+                self.remove_request(key)
+        return requests
+
+    def add_request(self, frame: ClientFrame) -> str:
+        key = f"{KEY_PREFIX}{next(self._numbers):012}"
+        store_value(self._storage, key, encode_message(frame))
+        return key
+
+    def remove_request(self, key: str) -> None:
+        store_value(self._storage, key, None)
+
+
+def find_repeatable_conversation(frame: ClientFrame) -> str | None:
+    """The conversation of a request that has an id, so that even a late repetition is harmless."""
+    request = frame.start or frame.send or frame.add_note
+    return request.conversation_id if request else None
+
+
+@dataclass
+class OutboxEntry:
+    frame: ClientFrame
+    storage_key: str | None
+    read_reply: Callable[[ServerFrame], Any]
+    result: asyncio.Future[Any]
+    failures: int = 0
+
+
+class Outbox:
+    def __init__(
+        self, session: Session, stored: OutboxStore, is_stored: Callable[[str], bool]
+    ) -> None:
+        self._session, self._stored, self._is_stored = session, stored, is_stored
+        self._entries: deque[OutboxEntry] = deque()
+        self._is_sending = False
+
+    def add_request(
+        self,
+        frame: ClientFrame,
+        read_reply: Callable[[ServerFrame], T],
+        storage_key: str | None = None,
+    ) -> asyncio.Future[T]:
+        """`storage_key` is set for a request that an earlier run has stored."""
+        if self._session.end:
+            raise self._session.end
+        if not storage_key:
+            if len(self._entries) >= MAX_ENTRIES:
+                raise OutboxFull(f"{MAX_ENTRIES} messages are waiting for the server")
+            check_frame_size(frame)
+            if find_repeatable_conversation(frame):
+                storage_key = self._stored.add_request(frame)
+        result: asyncio.Future[T] = asyncio.get_running_loop().create_future()
+        self._entries.append(OutboxEntry(frame, storage_key, read_reply, result))
+        if not self._is_sending:
+            self._is_sending = True
+            task = self._session.spawn(self._send_entries())
+            self._stored.sending_tasks.add(task)
+            task.add_done_callback(self._handle_finished_task)
+        return result
+
+    def _handle_finished_task(self, task: asyncio.Task[None]) -> None:
+        """The end of the session fails the entries, but their stored copies stay."""
+        self._stored.sending_tasks.discard(task)
+        while self._session.end and self._entries:
+            if not (result := self._entries.popleft().result).done():
+                result.set_exception(self._session.end)
+
+    async def _send_entries(self) -> None:
+        while self._entries:
+            connection = await self._session.wait_for_connection()
+            try:
+                await self._send_window(connection)
+            except ConnectionLost:
+                continue
+            except Refused as refusal:
+                if (pause := retry_seconds(refusal, self._entries[0].failures)) is None:
+                    if not (result := self._remove_first_entry().result).done():
+                        result.set_exception(refusal)
+                else:
+                    self._entries[0].failures += 1
+                    await asyncio.sleep(pause)
+        self._is_sending = False
+
+    async def _send_window(self, connection: Connection) -> None:
+        """Sends the first entries at once, and removes them up to the first that fails."""
+        requests = [asyncio.create_task(connection.request(f)) for f in self._list_window_frames()]
+        try:
+            for request in requests:
+                reply = await request
+                # A start must subscribe the current connection.
+                if connection is not self._session.connection:
+                    return
+                value = self._entries[0].read_reply(raise_refusal(reply))
+                if not (result := self._remove_first_entry().result).done():
+                    result.set_result(value)
+        finally:
+            for request in requests:
+                request.cancel()
+            await asyncio.gather(*requests, return_exceptions=True)
+
+    def _list_window_frames(self) -> list[ClientFrame]:
+        """Each message names the one before it, so the server cannot store it earlier."""
+        frames = [self._entries[0].frame]
+        for entry in itertools.islice(self._entries, 1, MAX_MESSAGES_IN_FLIGHT):
+            previous, message = frames[-1].send, entry.frame.send
+            if not previous or not message:
+                break
+            # A stored message cannot hold back its successor while an earlier one fails.
+            if len(frames) > 1 and self._is_stored(previous.client_msg_id):
+                break
+            message = replace(message, previous_client_msg_id=previous.client_msg_id)
+            frames.append(ClientFrame(send=message))
+        return frames
+
+    def _remove_first_entry(self) -> OutboxEntry:
+        entry = self._entries.popleft()
+        if entry.storage_key:
+            self._stored.remove_request(entry.storage_key)
+        return entry
