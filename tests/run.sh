@@ -28,6 +28,8 @@ pages() { npm --prefix services/web test -- --reporter=default --reporter=junit 
 
 chart() { tests/chart/run.sh -q --junitxml="$reports/chart.xml"; }
 
+python() { tests/python/run.sh -q --junitxml="$reports/python.xml"; }
+
 browser() (
   cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test --test-concurrency=1 \
     --test-reporter=spec --test-reporter-destination=stdout \
@@ -41,6 +43,7 @@ if wait $! && [ $built -eq 0 ]; then
   stage rust rust
   stage pages pages
   stage chart chart
+  stage python python
   stage browser browser
 fi
 python3 tests/summary.py "$reports"

@@ -133,10 +133,10 @@ class Agent(Client[AgentChat]):
             return
         if frame.offer:
             self._session.spawn(self._accept_offer(frame.offer))
-        elif frame.event and (event := frame.event.event) and event.assigned:
-            # Another connection of this agent may have accepted the offer.
-            if event.assigned.agent and event.assigned.agent.id == self._session.participant.id:
-                self._serve_chat(event.conversation_id)
+        # Another connection of this agent may have accepted an offer.
+        event = frame.event.event if frame.event else None
+        if event and event.assigned and is_assigned_to(event.assigned, self._session.participant):
+            self._serve_chat(event.conversation_id)
 
     def _handle_end(self, end: ConnectionEnded) -> None:
         super()._handle_end(end)
@@ -185,5 +185,5 @@ class Agent(Client[AgentChat]):
                 self._changed.notify()
 
 
-def is_assigned_to(state: schema.ConversationState, agent: schema.Participant) -> bool:
+def is_assigned_to(state: schema.ConversationState | schema.Assigned, agent: schema.Participant) -> bool:
     return state.agent is not None and state.agent.id == agent.id

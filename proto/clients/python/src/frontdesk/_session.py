@@ -12,7 +12,17 @@ from ._errors import ConnectionEnded, Refused, require_field
 from ._json import encode_message
 from ._retry import reconnect_seconds, retry_refusals
 from ._sign_in import Credentials
-from .schema import ClientFrame, Cursor, Error, ErrorCode, Hello, Participant, RefreshToken, ServerFrame, Welcome
+from .schema import (
+    ClientFrame,
+    Cursor,
+    Error,
+    ErrorCode,
+    Hello,
+    Participant,
+    RefreshToken,
+    ServerFrame,
+    Welcome,
+)
 
 log = logging.getLogger("frontdesk")
 CLOSED_BY_PROGRAM = 1000
