@@ -39,11 +39,13 @@ verify: pages deny ## Check format, lints, dependencies and the rules of the rep
 	tests/build.sh --deny-warnings --examples
 	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --workspace --test tidy
 	cd $(WEB) && npm run check
+	tests/python/lint.sh
 
 fix: ## Format the code and apply the fixes of the linters.
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 	cd $(WEB) && npm run fix
+	tests/python/lint.sh --fix
 
 test: pages ## Install what the tests need and run all tests.
 	tests/run.sh

@@ -6,11 +6,15 @@ cd "$(dirname "$0")/.."
 # Debian puts pgbouncer there.
 PATH=$PATH:/usr/sbin
 needs=(chromium=chromium faketime=faketime redis-server=redis-server pgbouncer=pgbouncer python3=python3 pip3=python3-pip)
+needs+=(go=golang-go javac=default-jdk-headless)
 # Debian does not put PostgreSQL's server programs on the PATH.
 compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || needs+=(postgres=postgresql)
 tests/need.sh "${needs[@]}"
 
-tests/install.sh cargo chart corpus s3
+tests/install.sh cargo chart corpus python s3
+tests/python/build.sh
+# Go compiles its standard library at the first use. Here, that overlaps with the Rust build.
+go build -o /dev/null proto/clients/go/chat.go
 cd tests/browser
 if ! cmp -s package-lock.json node_modules/.installed; then
   npm ci --no-audit --no-fund

@@ -18,7 +18,7 @@ sources=$(find $package proto/frontdesk/v1/ tests/needs/python.txt -type f ! -na
 tests/install.sh python
 rm -rf $output/{sources,dist,site}
 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$PWD/target/tools/python \
-  python3 -m build --quiet --no-isolation --outdir $output/dist $package
+  python3 -m build -qq --no-isolation --outdir $output/dist $package
 python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore \
   --no-deps --no-index --target $output/site $output/dist/*.whl
 echo "$sources" >$output/sources

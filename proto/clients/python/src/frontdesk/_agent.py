@@ -185,5 +185,7 @@ class Agent(Client[AgentChat]):
                 self._changed.notify()
 
 
-def is_assigned_to(state: schema.ConversationState | schema.Assigned, agent: schema.Participant) -> bool:
+def is_assigned_to(
+    state: schema.ConversationState | schema.Assigned, agent: schema.Participant
+) -> bool:
     return state.agent is not None and state.agent.id == agent.id

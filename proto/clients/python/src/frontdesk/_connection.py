@@ -86,7 +86,8 @@ class Connection:
         if self.loss:
             raise ConnectionLost(self.loss.close_code, self.loss.reason)
         request_id = next(self._request_ids)
-        reply = self._replies[request_id] = asyncio.get_running_loop().create_future()
+        reply: asyncio.Future[ServerFrame] = asyncio.get_running_loop().create_future()
+        self._replies[request_id] = reply
         try:
             async with asyncio.timeout(REPLY_SECONDS):
                 await self.send_frame(replace(frame, id=request_id))

@@ -51,9 +51,12 @@ class Signal:
         self._changed.set()
         self._changed.clear()
 
+    async def wait(self) -> None:
+        await self._changed.wait()
+
     async def wait_until(self, condition: Callable[[], object]) -> None:
         while not condition():
-            await self._changed.wait()
+            await self.wait()
 
 
 def check_frame_size(frame: ClientFrame) -> None:
