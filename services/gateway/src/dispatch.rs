@@ -141,7 +141,8 @@ fn deliver_event(shared: &Arc<GatewayState>, event: &EventDelivery) -> Option<De
         access_change: decode_read_access_change(event),
         trace: event.trace.as_ref().and_then(trace_context_from_proto),
     });
-    if delivered.lost_last_follower {
+    // After a sign-in, the anonymous visitor follows no more, and the customer may never connect.
+    if delivered.lost_last_follower || !event.customer_visitor_id.is_empty() {
         following::detach_or_report_visitor_left(shared, conversation);
     }
     if delivered.queued_count > 0 && is_latency_sampled(event) {

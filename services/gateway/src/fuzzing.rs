@@ -19,6 +19,7 @@ use crate::codec::{
     MAX_BATCH_BYTES, MAX_BATCH_FRAMES, SharedEventEncoder, SharedPushEncoder, WireFormat,
     append_encoded_frame, decode_client_batch, write_batch_end, write_batch_start,
 };
+use crate::identity_token::{IdentityKeys, verify_identity_token};
 use crate::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
 use crate::tokens::{TokenContent, TokenIssuer};
@@ -152,6 +153,35 @@ pub fn fuzz_token_claims(bytes: &[u8]) -> bool {
     let key = hmac::Key::new(hmac::HMAC_SHA256, &SECRET);
     let signature = URL_SAFE_NO_PAD.encode(hmac::sign(&key, signed_part.as_bytes()));
     fuzz_token(format!("{signed_part}.{signature}").as_bytes())
+}
+
+/// Verifies a customer's JWT, and then a correctly signed one with these bytes as its claims.
+pub fn fuzz_identity_token(bytes: &[u8]) -> bool {
+    let site: SiteId = "demo".parse().expect("the site id is valid");
+    let secrets = [STANDARD.encode(SECRET)];
+    let keys = IdentityKeys { site: &site, secrets: &secrets, public_keys: &[SECRET] };
+    let forged = verify_identity_token(&String::from_utf8_lossy(bytes), &keys, NOW);
+    assert!(forged.is_err(), "a JWT without a signature was accepted");
+    let signed_part = format!(
+        "{}.{}",
+        URL_SAFE_NO_PAD.encode(r#"{"alg":"HS256"}"#),
+        URL_SAFE_NO_PAD.encode(bytes)
+    );
+    let key = hmac::Key::new(hmac::HMAC_SHA256, secrets[0].as_bytes());
+    let signature = URL_SAFE_NO_PAD.encode(hmac::sign(&key, signed_part.as_bytes()));
+    let Ok(identity) = verify_identity_token(&format!("{signed_part}.{signature}"), &keys, NOW)
+    else {
+        return false;
+    };
+    assert!(!identity.customer.id.is_empty() && identity.expires_at > NOW);
+    true
+}
+
+pub fn sample_identity_claims() -> String {
+    let exp = NOW.as_millis() / 1_000 + 60;
+    format!(
+        r#"{{"sub":"4711","exp":{exp},"aud":["demo"],"name":"Ada","attributes":{{"orders":3}}}}"#
+    )
 }
 
 pub fn sample_token() -> Vec<u8> {

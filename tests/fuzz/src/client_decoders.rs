@@ -170,6 +170,11 @@ fn body_and_token_targets() -> Vec<FuzzTarget> {
         ),
         new_fuzz_target("file-type", files, gateway::fuzz_file_type),
         new_fuzz_target("token", [gateway::sample_token()], gateway::fuzz_token),
+        new_fuzz_target(
+            "identity-token",
+            [gateway::sample_identity_claims()],
+            gateway::fuzz_identity_token,
+        ),
         new_fuzz_target("token-claims", [claims], gateway::fuzz_token_claims),
         new_fuzz_target(
             "audit-page-token",
