@@ -4,11 +4,14 @@
 # processes run as user 65532, and the root file system may be read-only.
 
 FROM node:22-bookworm-slim AS pages
-WORKDIR /src/services/web
-COPY services/web/package.json services/web/package-lock.json ./
+WORKDIR /src
+COPY package.json package-lock.json ./
+COPY proto/clients/typescript/package.json proto/clients/typescript/
+COPY services/web/package.json services/web/
 RUN npm ci --no-audit --no-fund
-COPY services/web ./
-COPY proto/frontdesk /src/proto/frontdesk
+COPY proto/frontdesk proto/frontdesk
+COPY proto/clients/typescript proto/clients/typescript
+COPY services/web services/web
 RUN npm run build
 
 # cargo-chef builds the dependencies in their own layer, so that they are built again only when

@@ -3,10 +3,12 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 WEB := services/web
+CLIENT := proto/clients/typescript
 RIVALS := loadtest/rivals/node
-PAGES := $(WEB)/node_modules/.pages
-PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts proto/frontdesk/v1 -type f 2>/dev/null) \
-	$(wildcard $(WEB)/*.json $(WEB)/*.yaml $(WEB)/*.ts $(WEB)/*.js $(WEB)/*.mjs)
+PAGES := node_modules/.pages
+PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/src $(CLIENT)/scripts \
+	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
+	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
 .PHONY: help run build pages deny verify fix test fuzz soak shift attack bad-day bench rivals rivals-needs clean
 
@@ -21,14 +23,14 @@ run: pages ## Build without optimisation and start a whole Frontdesk on this mac
 build: pages ## Build the optimised binary with its web pages (target/release/frontdesk).
 	cargo build --release --locked -p frontdesk-node
 
-pages: $(PAGES) ## Build the web pages that the binary contains.
+pages: $(PAGES) ## Build the TypeScript client and the web pages that the binary contains.
 
-$(WEB)/node_modules/.installed: $(WEB)/package.json $(WEB)/package-lock.json
-	cd $(WEB) && npm ci --no-audit --no-fund
+node_modules/.installed: package.json package-lock.json $(WEB)/package.json $(CLIENT)/package.json
+	npm ci --no-audit --no-fund
 	@touch $@
 
-$(PAGES): $(WEB)/node_modules/.installed $(PAGE_SOURCES)
-	cd $(WEB) && npm run build
+$(PAGES): node_modules/.installed $(PAGE_SOURCES)
+	npm run build
 	@touch $@
 
 deny: ## Check the licences, sources and duplicates of dependencies, and security advisories.
@@ -38,13 +40,13 @@ verify: pages deny ## Check format, lints, dependencies and the rules of the rep
 	cargo fmt --all --check
 	tests/build.sh --deny-warnings --examples
 	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --workspace --test tidy
-	cd $(WEB) && npm run check
+	npm run check
 	tests/python/lint.sh
 
 fix: ## Format the code and apply the fixes of the linters.
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
-	cd $(WEB) && npm run fix
+	npm run fix
 	tests/python/lint.sh --fix
 
 test: pages ## Install what the tests need and run all tests.
@@ -87,4 +89,5 @@ $(RIVALS)/node_modules/.installed: $(RIVALS)/package.json $(RIVALS)/package-lock
 
 clean: ## Remove everything that was built.
 	cargo clean
-	rm -rf $(WEB)/dist $(WEB)/generated $(WEB)/node_modules tests/browser/node_modules $(RIVALS)/node_modules
+	rm -rf $(WEB)/dist $(CLIENT)/dist $(CLIENT)/docs $(CLIENT)/src/generated
+	rm -rf node_modules tests/browser/node_modules $(RIVALS)/node_modules

@@ -24,7 +24,11 @@ rust() {
     --config-file tests/nextest.toml --test-threads $(($(nproc) + 1)) --locked --workspace --bins --tests
 }
 
-pages() { npm --prefix services/web test -- --reporter=default --reporter=junit --outputFile="$reports/pages.xml"; }
+# Both packages of the npm workspace are tested in one run.
+pages() {
+  node_modules/.bin/vitest run --reporter=default --reporter=junit --outputFile="$reports/pages.xml" \
+    proto/clients/typescript/src services/web/src
+}
 
 chart() { tests/chart/run.sh -q --junitxml="$reports/chart.xml"; }
 

@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 const ALLOWED_TOP_LEVEL_FOLDERS: [&str; 6] =
     [".ci", "charts", "loadtest", "proto", "services", "tests"];
 /// Allowed files at the top level.
-const ALLOWED_TOP_LEVEL_FILES: [&str; 18] = [
+const ALLOWED_TOP_LEVEL_FILES: [&str; 21] = [
     ".dockerignore",
     ".gitignore",
+    ".npmrc",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
     "Cargo.lock",
@@ -24,6 +25,8 @@ const ALLOWED_TOP_LEVEL_FILES: [&str; 18] = [
     "clippy.toml",
     "compose.yaml",
     "deny.toml",
+    "package-lock.json",
+    "package.json",
     "rust-toolchain.toml",
     "rustfmt.toml",
 ];

@@ -1,21 +1,15 @@
 // The state of the agent console: the chats assigned to the agent and those that the agent has
 // joined.
 
-import {
-  createRandomId,
-  decodeId,
-  getBrowserStorage,
-  listDecoder,
-  readStoredJson,
-  type TransferTarget,
-  writeStoredJson,
-} from "../protocol";
+import { decodeId, listDecoder } from "@frontdesk/client/decode";
+import { createRandomId, type TransferTarget } from "@frontdesk/client/staff";
 import type { StaffChat } from "../staff/staff-chat";
 import type { StaffSession } from "../staff/staff-session";
 import { StaffStore } from "../staff/staff-store";
+import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
 
 const CLIENT_VERSION = "frontdesk-console/0.1.0";
-const OUTBOX_KEY = "frontdesk:console:outbox";
+const STORAGE_PREFIX = "frontdesk:console:";
 /** The server lists only an agent's own chats. The page remembers those that the agent joined. */
 const OBSERVED_CHATS_KEY = "frontdesk:console:observed-chats";
 
@@ -31,7 +25,7 @@ export class ConsoleStore extends StaffStore {
     super({
       session,
       clientVersion: CLIENT_VERSION,
-      outboxKey: OUTBOX_KEY,
+      storagePrefix: STORAGE_PREFIX,
       followNewConversations: true,
       onSignedOut,
     });

@@ -102,7 +102,7 @@ function AgentProfile({ store }: { store: ConsoleStore }) {
       {store.isSupervisor && (
         <a
           class="icon-button"
-          href="/supervisor/"
+          href="../supervisor/"
           aria-label="Supervisor board"
           title="Supervisor board"
         >

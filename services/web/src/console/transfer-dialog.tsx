@@ -1,8 +1,8 @@
 // A dialog that transfers a chat to a colleague, a queue or anybody with certain skills. The agent
 // can stay in the chat until the colleague has joined.
 
+import type { TransferTarget } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import type { TransferTarget } from "../protocol";
 import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../staff/colleague-picker";
 import { FormDialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";

@@ -1,7 +1,7 @@
 // Adds the chat to the demo shop with the same script tag that a real shop uses, and with this
 // installation's site key. `?language=zh` in the address selects the chat's language.
 
-import { decodeJson, decodeString, messageDecoder } from "../protocol/decoder";
+import { decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
 
 const decodeDemoConfig = messageDecoder({ siteKey: decodeString }, "siteKey");
 const MAX_CONFIG_LENGTH = 64 * 1024;

@@ -1,10 +1,14 @@
 // Tests how the pages show a conversation with any events and any participants.
 
+import { decodeServerBatch } from "@frontdesk/client/decode";
+import type {
+  ConversationEvent,
+  ConversationState,
+  OutboxEntry,
+  Participant,
+} from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { ConversationEvent, ConversationState, Participant } from "../protocol";
-import { decodeServerBatch } from "../protocol/frame-decoders";
-import type { OutboxEntry } from "../protocol/outbox";
 import { alex } from "../staff/fake-browser";
 import { StaffChat } from "../staff/staff-chat";
 import { staffNoticeText } from "../staff/staff-notices";
@@ -19,9 +23,13 @@ import {
 import { createThreadLines } from "../ui/thread-lines";
 import en from "../widget/texts/en.json";
 import { expectedWaitText, visitorNoticeText } from "../widget/visitor-notices";
-import { loadCorpus } from "./corpus";
-import { anyDamagedValue, anyText, FUZZ_RUNS } from "./hostile-values";
-import { anySchemaMessage } from "./schema-values";
+import {
+  anyDamagedValue,
+  anySchemaMessage,
+  anyText,
+  FUZZ_RUNS,
+  loadCorpus,
+} from "./client-test-helpers";
 
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());

@@ -1,11 +1,10 @@
 // Tests rendering with any server messages: the pages always render something and use only known
 // elements and attributes.
 
+import { decodeServerBatch } from "@frontdesk/client/decode";
 import fc from "fast-check";
 import { type ComponentChild, render } from "preact";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { acceptClient, runPendingPromises } from "../protocol/fake-chat-server";
-import { decodeServerBatch } from "../protocol/frame-decoders";
 import {
   connectAsParticipant,
   createFakeSession,
@@ -16,10 +15,17 @@ import { ChatPanel } from "../widget/chat-panel";
 import { StartForm } from "../widget/start-form";
 import en from "../widget/texts/en.json";
 import { VisitorChat } from "../widget/visitor-chat";
-import { loadCorpus } from "./corpus";
+import {
+  acceptClient,
+  anyDamagedValue,
+  anyJsonText,
+  anySchemaMessage,
+  anyText,
+  FEWER_FUZZ_RUNS,
+  loadCorpus,
+  runPendingPromises,
+} from "./client-test-helpers";
 import { FakeElement } from "./fake-dom";
-import { anyDamagedValue, anyJsonText, anyText, FEWER_FUZZ_RUNS } from "./hostile-values";
-import { anySchemaMessage } from "./schema-values";
 import { WIDGET_CONFIG } from "./widget-config";
 
 const ELEMENTS = new Set(
@@ -36,7 +42,7 @@ const ATTRIBUTES = new Set(
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
   ).split(" "),
 );
-const OWN_LINKS = ["/console/", "/supervisor/"];
+const OWN_LINKS = ["../console/", "../supervisor/"];
 
 /** Renders a component, checks the result and returns it. */
 function renderToText(component: ComponentChild): string {

@@ -1,12 +1,10 @@
 // Tests functions that handle user text and addresses with any input.
 
+import { decodeServerBatch } from "@frontdesk/client/decode";
+import { parseDurationMs, parseTimestampMs, Refused } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import type { VNode } from "preact";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { RequestError } from "../protocol/errors";
-import { decodeServerBatch } from "../protocol/frame-decoders";
-import { createUuidV7, uuidV7TimeMs } from "../protocol/ids";
-import { clampTimerMs, parseDurationMs, parseTimestampMs } from "../protocol/times";
 import {
   findMentionedColleagueIds,
   findMentionQuery,
@@ -31,8 +29,7 @@ import {
 import { LinkedText } from "../ui/linked-text";
 import { parseWebAddress, splitTextAtLinks } from "../ui/links";
 import { chooseLanguage, fillPlaceholders } from "../widget/widget-texts";
-import { loadCorpus, toExamples } from "./corpus";
-import { anyText, FUZZ_RUNS } from "./hostile-values";
+import { anyText, FUZZ_RUNS, loadCorpus, toExamples } from "./client-test-helpers";
 
 const corpusTexts = loadCorpus("texts") as string[];
 const anyLinkText = fc.oneof(
@@ -132,7 +129,7 @@ describe("mentions", () => {
 describe("times", () => {
   it("are parsed as finite numbers", () => {
     fc.assert(
-      fc.property(fc.oneof(anyLinkText, fc.double().map(String)), fc.double(), (text, ms) => {
+      fc.property(fc.oneof(anyLinkText, fc.double().map(String)), (text) => {
         for (const read of [
           parseDurationMs(text, 1),
           parseDurationMs(`${text}s`, 1),
@@ -140,12 +137,10 @@ describe("times", () => {
         ]) {
           expect(Number.isFinite(read)).toBe(true);
         }
-        const timer = clampTimerMs(ms);
-        expect(timer >= 0 && timer <= 2 ** 31 - 1).toBe(true);
-        expect(new RequestError({ retryAfter: text }).retryAfterMs).not.toBeNaN();
+        expect(new Refused({ retryAfter: text }).retryAfterMs).not.toBeNaN();
       }),
       options.numRuns > 0
-        ? { numRuns: options.numRuns, examples: corpusTexts.map((one) => [one, 0]) }
+        ? { numRuns: options.numRuns, examples: corpusTexts.map((one) => [one]) }
         : {},
     );
   });
@@ -166,16 +161,6 @@ describe("times", () => {
         expect(formatElapsedTime(at)).toMatch(/^(now|\d+ [mhd])$/);
       }),
       { numRuns: FUZZ_RUNS, examples: [[0, ["en-US@posix"]]] },
-    );
-  });
-
-  it("are stored in UUIDv7 ids", () => {
-    fc.assert(
-      fc.property(fc.nat(2 ** 31 - 1), fc.nat(2 ** 16), (high, low) => {
-        const now = high * 2 ** 16 + low;
-        expect(uuidV7TimeMs(createUuidV7(now))).toBe(now);
-      }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 });
@@ -204,7 +189,7 @@ describe("texts", () => {
     fc.assert(
       fc.property(code, (one) => {
         const error = decodeServerBatch({ frames: [{ error: { code: one } }] })?.frames?.[0]?.error;
-        expect(requestErrorText(new RequestError(error ?? {}), "join")).toMatch(/^[A-Z].*\.$/);
+        expect(requestErrorText(new Refused(error ?? {}), "join")).toMatch(/^[A-Z].*\.$/);
       }),
       { numRuns: FUZZ_RUNS },
     );

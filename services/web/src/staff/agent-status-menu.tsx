@@ -1,7 +1,7 @@
 // Shows the agent's status and lets the agent change it with a reason.
 
+import type { AgentStatus } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { AgentStatus } from "../protocol";
 import type { StaffStore } from "./staff-store";
 
 const AGENT_STATUS_NAMES: Record<AgentStatus, string> = {

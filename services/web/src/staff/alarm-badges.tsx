@@ -1,6 +1,6 @@
 // Shows the alarms of a conversation as badges.
 
-import type { AlarmKind } from "../protocol";
+import type { AlarmKind } from "@frontdesk/client/staff";
 import { alarmName, alarmText } from "./staff-notices";
 
 export function AlarmBadges({ alarms }: { alarms: readonly AlarmKind[] }) {

@@ -1,7 +1,7 @@
 // The right column: the visitor's details, the tags and the transcript.
 
+import { type Consent, type Participant, parseTimestampMs } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { type Consent, type Participant, parseTimestampMs } from "../protocol";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CloseIcon, DownloadIcon, TagIcon } from "../ui/icons";
 import { parseWebAddress } from "../ui/links";

@@ -1,7 +1,7 @@
 // A list of colleagues for dialogs, with their status and workload.
 
+import type { AgentState, AgentStatus, Team } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { AgentState, AgentStatus, Team } from "../protocol";
 import { agentStatusName } from "./agent-status-menu";
 import type { StaffStore } from "./staff-store";
 

@@ -1,8 +1,8 @@
 // For tests: a page without a browser. The test controls its connection.
 
+import type { ConversationEvent, Participant, ServerFrame, Welcome } from "@frontdesk/client/staff";
 import { vi } from "vitest";
-import type { ConversationEvent, Participant, ServerFrame, Welcome } from "../protocol";
-import { acceptClient, FakeChatServer, runPendingPromises } from "../protocol/fake-chat-server";
+import { acceptClient, FakeChatServer, runPendingPromises } from "../fuzz/client-test-helpers";
 import type { StaffSession } from "./staff-session";
 
 export const alex: Participant = { kind: "PARTICIPANT_KIND_AGENT", id: "alex", name: "Alex" };
@@ -34,9 +34,7 @@ export function installFakeBrowser(): FakeChatServer {
   vi.stubGlobal("window", eventTarget);
   vi.stubGlobal("sessionStorage", new FakeStorage());
   vi.stubGlobal("localStorage", new FakeStorage());
-  vi.stubGlobal("WebSocket", function open() {
-    return server.openSocket();
-  });
+  vi.stubGlobal("WebSocket", server.WebSocket);
   return server;
 }
 
@@ -57,7 +55,7 @@ export async function replyToNextRequest(
 /** A session that is always signed in. */
 export function createFakeSession(): StaffSession {
   const session = {
-    origin: "http://host",
+    baseUrl: "http://host",
     getToken: async () => "token",
     renewToken: async () => "token",
     storeToken: () => {},

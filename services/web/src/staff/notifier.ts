@@ -1,6 +1,7 @@
 // Alerts the agent with a soft sound and a desktop notification.
 
-import { decodeBool, getBrowserStorage, readStoredJson, writeStoredJson } from "../protocol";
+import { decodeBool } from "@frontdesk/client/decode";
+import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
 
 const NOTIFICATIONS_ENABLED_KEY = "frontdesk:console:notifications-enabled";
 

@@ -1,6 +1,6 @@
 // Cards that wait for the agent: offers with a countdown, and requests from colleagues.
 
-import type { OfferPush } from "../protocol";
+import type { OfferPush } from "@frontdesk/client/staff";
 import { formatElapsedTime } from "../ui/format";
 import { useCurrentTime } from "../ui/observable-store";
 import type { StaffRequest } from "./staff-requests";

@@ -1,6 +1,6 @@
 // The conversations offered to this agent until each offer expires.
 
-import type { OfferPush } from "../protocol";
+import type { OfferPush } from "@frontdesk/client/staff";
 
 export class OfferList {
   readonly #offers = new Map<string, OfferPush>();

@@ -1,7 +1,7 @@
 // The agent's own status: the one on the server, the one that the agent has chosen, and whether the
 // server has set the agent to Away because of missed offers.
 
-import type { AgentState } from "../protocol";
+import type { AgentState } from "@frontdesk/client/staff";
 import { type StatusChoice, StatusChoiceStore } from "./status-choice";
 
 export class OwnAgentStatus {

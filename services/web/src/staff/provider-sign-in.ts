@@ -2,16 +2,10 @@
 // into the address's fragment. The token comes in the answer to a request that only this page can
 // make.
 
-import {
-  decodeBool,
-  decodeResponse,
-  decodeString,
-  decodeToken,
-  HttpError,
-  messageDecoder,
-  type Token,
-} from "../protocol";
+import { decodeBool, decodeString, decodeToken, messageDecoder } from "@frontdesk/client/decode";
+import { fetchJson, type Token } from "@frontdesk/client/staff";
 import { parseWebAddress } from "../ui/links";
+import { getBaseUrl } from "./base-url";
 
 export interface SignInMethods {
   password: boolean;
@@ -24,7 +18,6 @@ interface SignInProvider {
   start: string;
 }
 
-const AUTH_TIMEOUT_MS = 15_000;
 const SIGN_IN_OUTCOME_PATTERN = /^#sign-in=([a-z-]+)$/;
 /** Used when the gateway does not list its sign-in methods. */
 const PASSWORD_SIGN_IN_ONLY: SignInMethods = { password: true, oidc: null };
@@ -50,21 +43,10 @@ const SIGN_IN_OUTCOME_TEXTS: Record<string, string> = {
 };
 const UNKNOWN_SIGN_IN_OUTCOME_TEXT = "Signing in did not work. Please try again.";
 
-async function sendAuthRequest(path: string, init: RequestInit): Promise<Response> {
-  let response: Response;
-  try {
-    response = await fetch(path, { ...init, signal: AbortSignal.timeout(AUTH_TIMEOUT_MS) });
-  } catch {
-    throw new HttpError(0);
-  }
-  if (!response.ok) throw new HttpError(response.status);
-  return response;
-}
-
 export async function fetchSignInMethods(): Promise<SignInMethods> {
   try {
-    const response = await sendAuthRequest("/auth/methods", { credentials: "omit" });
-    const { password, oidc = null } = await decodeResponse(response, decodeSignInMethods);
+    const url = `${getBaseUrl()}/auth/methods`;
+    const { password, oidc = null } = await fetchJson(url, {}, decodeSignInMethods);
     // Always show at least one method, even if the gateway then refuses it.
     return { password: password !== false || !oidc, oidc };
   } catch {
@@ -82,7 +64,7 @@ export function providerSignInUrl(start: string, page: string, site: string | nu
 /** Gets the token after a successful provider sign-in. Rejects with `HttpError`. */
 export async function fetchProviderToken(): Promise<Token> {
   const init: RequestInit = { method: "POST", credentials: "same-origin" };
-  return decodeResponse(await sendAuthRequest("/auth/oidc/token", init), decodeToken);
+  return fetchJson(`${getBaseUrl()}/auth/oidc/token`, init, decodeToken);
 }
 
 /** Returns the outcome of a provider sign-in and removes it from the address. */

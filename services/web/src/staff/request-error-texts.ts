@@ -1,6 +1,11 @@
 // Error messages for the staff when a request fails.
 
-import { ConnectionLostError, type ErrorCode, RequestError, type RequestKind } from "../protocol";
+import {
+  ConnectionLostError,
+  type ErrorCode,
+  Refused,
+  type RequestKind,
+} from "@frontdesk/client/staff";
 
 /** More specific messages for certain requests and error codes. */
 const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode, string>>>> = {
@@ -25,7 +30,7 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
 
 export function requestErrorText(error: unknown, kind?: RequestKind): string {
   if (error instanceof ConnectionLostError) return "Not connected. Please try again in a moment.";
-  const code = error instanceof RequestError ? error.code : "ERROR_CODE_UNSPECIFIED";
+  const code = error instanceof Refused ? error.code : "ERROR_CODE_UNSPECIFIED";
   if (code === "ERROR_CODE_UNSPECIFIED") return "That did not work. Please try again.";
   const specific = kind && SPECIFIC_ERROR_TEXTS[kind]?.[code];
   if (specific) return specific;

@@ -1,7 +1,7 @@
 // The sign-in form.
 
+import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import { HttpError } from "../protocol";
 import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./provider-sign-in";
 import type { SignInDefaults, StaffSession } from "./staff-session";
 

@@ -4,13 +4,13 @@ import {
   type ClientRequest,
   type ConversationState,
   type OutboxRequest,
-  RequestError,
+  Refused,
   type RequestKind,
   retryDelayMs,
   type ServerFrame,
   type Team,
   type TransferTarget,
-} from "../protocol";
+} from "@frontdesk/client/staff";
 import { requestErrorText } from "./request-error-texts";
 
 /** The parts of the store that are used here. */
@@ -65,7 +65,7 @@ export class StaffActions {
       try {
         return await this.#callbacks.sendRequest(request);
       } catch (error) {
-        if (!(error instanceof RequestError)) return undefined;
+        if (!(error instanceof Refused)) return undefined;
         if (!error.retryable) {
           this.showRequestError(getRequestKind(request), error);
           return undefined;

@@ -1,5 +1,5 @@
+import type { ConversationEvent, Participant } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
-import type { ConversationEvent, Participant } from "../protocol";
 import { ada, alex, sam } from "./fake-browser";
 import { StaffChat } from "./staff-chat";
 

@@ -13,8 +13,8 @@ import type {
   Participant,
   ReadReceiptPush,
   TypingPush,
-} from "../protocol";
-import { parseTimestampMs } from "../protocol";
+} from "@frontdesk/client/staff";
+import { parseTimestampMs } from "@frontdesk/client/staff";
 import { TypingIndicator, TypingSender } from "../ui/typing";
 import { UploadList } from "../ui/uploads";
 import type { Colleague } from "./mentions";
@@ -300,5 +300,9 @@ export function isVisitorMessage(event: ConversationEvent): boolean {
 
 /** False for visitors and for Frontdesk itself. */
 export function isStaffMember(by: Participant | undefined): boolean {
-  return by?.kind === "PARTICIPANT_KIND_AGENT" || by?.kind === "PARTICIPANT_KIND_SUPERVISOR";
+  return (
+    by?.kind === "PARTICIPANT_KIND_AGENT" ||
+    by?.kind === "PARTICIPANT_KIND_BOT" ||
+    by?.kind === "PARTICIPANT_KIND_SUPERVISOR"
+  );
 }

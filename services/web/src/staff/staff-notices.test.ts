@@ -1,5 +1,5 @@
+import type { ConversationEvent } from "@frontdesk/client/staff";
 import { expect, it } from "vitest";
-import type { ConversationEvent } from "../protocol";
 import { ada, alex, sam } from "./fake-browser";
 import { signedMinutesText, staffNoticeText } from "./staff-notices";
 

@@ -9,7 +9,7 @@ import type {
   QueuedReason,
   ReleasedEvent,
   TransferredEvent,
-} from "../protocol";
+} from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../ui/format";
 
 const QUEUED_REASON_TEXTS: Record<QueuedReason, string> = {

@@ -1,8 +1,8 @@
 // A page for the staff: the sign-in form, then the content for the signed-in person.
 
+import { HttpError } from "@frontdesk/client/staff";
 import { type ComponentType, render } from "preact";
 import { useState } from "preact/hooks";
-import { HttpError } from "../protocol";
 import { consumeSignInOutcome, signInOutcomeText } from "./provider-sign-in";
 import { SignInForm, type StaffPageName } from "./sign-in-form";
 import { StaffSession } from "./staff-session";

@@ -2,15 +2,9 @@
 // the agent. Each is kept until it is answered or dismissed. The browser remembers dismissed ones,
 // because the server sends them again to every new page.
 
-import {
-  decodeString,
-  getBrowserStorage,
-  type InvitationPush,
-  listDecoder,
-  type MentionPush,
-  readStoredJson,
-  writeStoredJson,
-} from "../protocol";
+import { decodeString, listDecoder } from "@frontdesk/client/decode";
+import type { InvitationPush, MentionPush } from "@frontdesk/client/staff";
+import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
 
 export interface StaffRequest {
   kind: "invitation" | "mention";

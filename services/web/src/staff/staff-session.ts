@@ -1,17 +1,14 @@
 // The agent's token. It is kept only for this tab, so closing the tab signs the agent out.
 
+import { decodeString, decodeToken, messageDecoder } from "@frontdesk/client/decode";
+import { HttpError, requestStaffToken, type TokenSource } from "@frontdesk/client/staff";
 import {
-  decodeString,
-  decodeToken,
   getBrowserStorage,
-  HttpError,
-  messageDecoder,
   readStoredJson,
   removeStoredKey,
-  requestStaffToken,
-  type TokenSource,
   writeStoredJson,
-} from "../protocol";
+} from "../ui/browser-storage";
+import { getBaseUrl } from "./base-url";
 import { fetchProviderToken } from "./provider-sign-in";
 
 /** Values that the next sign-in form is filled with; never the password. */
@@ -33,12 +30,13 @@ const decodeSignInDefaults = messageDecoder(
 );
 
 export class StaffSession implements TokenSource {
-  readonly origin = location.origin;
+  readonly baseUrl = getBaseUrl();
   readonly #storage = getBrowserStorage("sessionStorage");
   #token = readStoredJson(this.#storage, STAFF_TOKEN_KEY, decodeToken);
 
+  /** Only the server decides whether the token has expired, because this clock may be wrong. */
   get isSignedIn(): boolean {
-    return this.#token !== undefined && Date.parse(this.#token.expiresAt) > Date.now();
+    return this.#token !== undefined;
   }
 
   /** The site in the page's address. */
@@ -61,7 +59,7 @@ export class StaffSession implements TokenSource {
     const lastingStorage = getBrowserStorage("localStorage");
     const browserTokenKey = `${BROWSER_TOKEN_KEY_PREFIX}:${site}/${email.trim().toLowerCase()}`;
     const browserToken = readStoredJson(lastingStorage, browserTokenKey, decodeString);
-    const token = await requestStaffToken(this.origin, site, email, password, browserToken);
+    const token = await requestStaffToken(this.baseUrl, { site, email, password, browserToken });
     this.storeToken(token.token, token.expiresAt);
     writeStoredJson(lastingStorage, SIGN_IN_DEFAULTS_KEY, { site, email });
     if (token.browserToken) writeStoredJson(lastingStorage, browserTokenKey, token.browserToken);
@@ -79,7 +77,7 @@ export class StaffSession implements TokenSource {
   }
 
   async getToken(): Promise<string> {
-    if (!this.#token || !this.isSignedIn) throw new HttpError(HTTP_UNAUTHORIZED);
+    if (!this.#token) throw new HttpError(HTTP_UNAUTHORIZED);
     return this.#token.token;
   }
 

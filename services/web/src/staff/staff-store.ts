@@ -4,25 +4,23 @@
 import {
   type AgentState,
   type AgentStatus,
-  BrowserEntryStore,
   ChatClient,
-  type ConnectionStatus,
+  type ConnectionState,
   type ConversationEvent,
   type ConversationState,
   createRandomId,
-  decodeStoredOutboxEntry,
-  getBrowserStorage,
+  FileTransfer,
   isMessageRequest,
+  JsonStore,
   type OfferPush,
   type OutboxEntry,
   type OutboxRequest,
+  OutboxStore,
   type Participant,
-  type RequestError,
-  reconnectWhenPageIsActive,
+  type Refused,
   type ServerFrame,
   type Welcome,
-  webSocketUrl,
-} from "../protocol";
+} from "@frontdesk/client/staff";
 import { ConnectionWarning } from "../ui/connection-warning";
 import { ObservableStore } from "../ui/observable-store";
 import { findMentionedColleagueIds } from "./mentions";
@@ -31,7 +29,6 @@ import { OfferList } from "./offer-list";
 import { OwnAgentStatus } from "./own-agent-status";
 import { getRequestKind, StaffActions } from "./staff-actions";
 import { type ComposerMode, isVisitorMessage, StaffChat } from "./staff-chat";
-import { StaffFileTransfer } from "./staff-file-transfer";
 import { type StaffRequest, StaffRequestList } from "./staff-requests";
 import type { StaffSession } from "./staff-session";
 import type { StatusChoice } from "./status-choice";
@@ -48,7 +45,7 @@ export interface StaffStoreOptions {
   session: StaffSession;
   /** Name and version of the program, for the server's logs. */
   clientVersion: string;
-  outboxKey: string;
+  storagePrefix: string;
   /** Whether to follow a conversation when the server sends its first event. */
   followNewConversations: boolean;
   onSignedOut(reason: string | undefined): void;
@@ -56,7 +53,7 @@ export interface StaffStoreOptions {
 
 export abstract class StaffStore extends ObservableStore {
   readonly notifier = new Notifier();
-  readonly fileTransfer: StaffFileTransfer;
+  readonly fileTransfer: FileTransfer;
   readonly actions: StaffActions;
   protected readonly client: ChatClient;
   protected readonly chats = new Map<string, StaffChat>();
@@ -80,19 +77,15 @@ export abstract class StaffStore extends ObservableStore {
   constructor(options: StaffStoreOptions) {
     super();
     this.#options = options;
-    this.fileTransfer = new StaffFileTransfer(options.session);
+    this.fileTransfer = new FileTransfer(options.session.baseUrl, options.session);
     this.client = new ChatClient({
-      url: webSocketUrl(options.session.origin),
-      clientVersion: options.clientVersion,
+      baseUrl: options.session.baseUrl,
+      program: options.clientVersion,
       tokenSource: options.session,
-      outboxStore: new BrowserEntryStore(
-        getBrowserStorage("sessionStorage"),
-        options.outboxKey,
-        decodeStoredOutboxEntry,
-      ),
+      outboxStore: new OutboxStore(new JsonStore("session", options.storagePrefix)),
       followNewConversations: options.followNewConversations,
       handlers: {
-        onConnectionStatus: (status) => this.#handleConnectionStatus(status),
+        onConnectionState: (status) => this.#handleConnectionState(status),
         onWelcome: (welcome) => this.#handleWelcome(welcome),
         onEvent: (event) => this.#handleEvent(event),
         onConversationState: (state) => this.applyConversationState(state),
@@ -108,7 +101,7 @@ export abstract class StaffStore extends ObservableStore {
       showToast: (text) => this.showToast(text),
       onChange: () => this.notifyChange(),
     });
-    reconnectWhenPageIsActive(this.client);
+    this.client.outbox.restoreEntries();
     document.addEventListener("visibilitychange", () => this.markSelectedChatRead());
     window.addEventListener("focus", () => this.markSelectedChatRead());
     this.client.connect();
@@ -152,6 +145,8 @@ export abstract class StaffStore extends ObservableStore {
     return this.client.serverTimeMs();
   }
 
+  readonly downloadFile = (id: string): Promise<Blob> => this.fileTransfer.downloadAttachment(id);
+
   getOutboxEntries(chat: StaffChat): OutboxEntry[] {
     return this.client.outbox.getConversationEntries(chat.id);
   }
@@ -162,7 +157,7 @@ export abstract class StaffStore extends ObservableStore {
   async setStatus(status: AgentStatus, reason: string): Promise<void> {
     if (status === "AGENT_STATUS_ONLINE") this.notifier.requestNotificationPermission();
     this.#ownStatus.chooseStatus({ status, reason });
-    if (this.client.connectionStatus.state === "online") await this.#sendStatus({ status, reason });
+    if (this.client.state.connection === "online") await this.#sendStatus({ status, reason });
     else this.notifyChange();
   }
 
@@ -354,9 +349,10 @@ export abstract class StaffStore extends ObservableStore {
   /** Called when the connection is open. Pages may override it. */
   protected onConnected(): void {}
 
-  #handleConnectionStatus(status: ConnectionStatus): void {
-    if (status.state === "stopped") {
-      const hasSessionExpired = status.reason !== "protocol";
+  #handleConnectionState(status: ConnectionState): void {
+    if (status.connection === "idle") return;
+    if (status.connection === "stopped") {
+      const hasSessionExpired = status.stopReason !== "protocol";
       this.#endSession(
         hasSessionExpired
           ? "Your session has ended. Please sign in again."
@@ -364,9 +360,9 @@ export abstract class StaffStore extends ObservableStore {
       );
       return;
     }
-    if (status.state === "online") this.#connectionWarning.hide();
+    if (status.connection === "online") this.#connectionWarning.hide();
     else this.#connectionWarning.showAfterDelay();
-    if (status.state !== "online") this.#ownStatus.handleDisconnect();
+    if (status.connection !== "online") this.#ownStatus.handleDisconnect();
     this.notifyChange();
   }
 
@@ -392,7 +388,7 @@ export abstract class StaffStore extends ObservableStore {
     const chat = this.getOrCreateChat(id);
     const seq = headSeq > MAX_FULLY_LOADED_EVENTS ? headSeq - RECENT_EVENTS_TO_LOAD : 0;
     if (chat.events.length === 0) chat.hasEarlierEvents = seq > 0;
-    this.client.followConversation(id, seq);
+    this.client.follower.followConversation(id, seq);
   }
 
   protected getOrCreateChat(id: string): StaffChat {
@@ -402,7 +398,7 @@ export abstract class StaffStore extends ObservableStore {
         me: () => this.me,
         onChange: () => this.notifyChange(),
         sendTyping: (typing) => this.client.sendTyping(id, typing),
-        uploadFile: (file) => this.fileTransfer.uploadFile(id, file),
+        uploadFile: (file) => this.fileTransfer.upload(id, file),
       });
       this.chats.set(id, chat);
     }
@@ -479,7 +475,7 @@ export abstract class StaffStore extends ObservableStore {
     if (chat) chat.events = [];
   }
 
-  #handleRefusedRequest(entry: OutboxEntry, error: RequestError): void {
+  #handleRefusedRequest(entry: OutboxEntry, error: Refused): void {
     // Failed messages stay visible and can be sent again.
     if (isMessageRequest(entry.request)) return;
     this.client.outbox.removeEntry(entry.id);

@@ -65,7 +65,7 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
             attachment={attachment}
             language={PAGE_LANGUAGE}
             label={`Download ${attachment.name ?? "file"}`}
-            downloadFile={store.fileTransfer.downloadFile}
+            downloadFile={store.downloadFile}
           />
         ))}
       </div>

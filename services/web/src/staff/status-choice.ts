@@ -1,17 +1,14 @@
 // The status that the agent has chosen. It survives a reload of the tab and is sent to the server
 // again when the server has lost it.
 
+import { decodeEnumName, decodeString, messageDecoder } from "@frontdesk/client/decode";
+import type { AgentState, AgentStatus } from "@frontdesk/client/staff";
 import {
-  type AgentState,
-  type AgentStatus,
-  decodeEnumName,
-  decodeString,
   getBrowserStorage,
-  messageDecoder,
   readStoredJson,
   removeStoredKey,
   writeStoredJson,
-} from "../protocol";
+} from "../ui/browser-storage";
 
 export interface StatusChoice {
   status: AgentStatus;

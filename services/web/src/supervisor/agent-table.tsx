@@ -1,7 +1,7 @@
 // The table of agents with their status, its duration and their workload.
 
-import type { BoardAgent, BoardPush } from "../protocol";
-import { parseTimestampMs } from "../protocol";
+import type { BoardAgent, BoardPush } from "@frontdesk/client/staff";
+import { parseTimestampMs } from "@frontdesk/client/staff";
 import { agentStatusName } from "../staff/agent-status-menu";
 import { formatElapsedTime } from "../ui/format";
 import { sortAgentsByStatus } from "./board-data";

@@ -1,5 +1,5 @@
+import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
-import type { BoardPush, ConversationState } from "../protocol";
 import { ada, alex, sam } from "../staff/fake-browser";
 import {
   calculateSiteTotals,

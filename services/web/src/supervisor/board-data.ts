@@ -7,7 +7,7 @@ import {
   type BoardQueue,
   type ConversationState,
   parseTimestampMs,
-} from "../protocol";
+} from "@frontdesk/client/staff";
 import { visitorDisplayName } from "../staff/staff-chat";
 
 /** Selects the listed conversations. */

@@ -1,6 +1,6 @@
+import type { ConversationState, Participant } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import type { ConversationState, Participant } from "../protocol";
-import { type FakeChatServer, runPendingPromises } from "../protocol/fake-chat-server";
+import { type FakeChatServer, runPendingPromises } from "../fuzz/client-test-helpers";
 import {
   ada,
   alex,

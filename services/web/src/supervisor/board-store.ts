@@ -1,14 +1,14 @@
 // The state of the supervisor's board: queues, agents and conversations from the server, and the
 // watched conversation. It renders nothing.
 
-import type { BoardPush, ConversationState, ServerFrame } from "../protocol";
+import type { BoardPush, ConversationState, ServerFrame } from "@frontdesk/client/staff";
 import type { StaffChat } from "../staff/staff-chat";
 import type { StaffSession } from "../staff/staff-session";
 import { StaffStore } from "../staff/staff-store";
 import { type ConversationFilter, NO_FILTER } from "./board-data";
 
 const CLIENT_VERSION = "frontdesk-supervisor/0.1.0";
-const OUTBOX_KEY = "frontdesk:supervisor:outbox";
+const STORAGE_PREFIX = "frontdesk:supervisor:";
 
 export class BoardStore extends StaffStore {
   /** The latest push; undefined before the first one. */
@@ -20,7 +20,7 @@ export class BoardStore extends StaffStore {
     super({
       session,
       clientVersion: CLIENT_VERSION,
-      outboxKey: OUTBOX_KEY,
+      storagePrefix: STORAGE_PREFIX,
       followNewConversations: false,
       onSignedOut,
     });

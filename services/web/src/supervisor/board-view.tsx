@@ -81,7 +81,7 @@ function BoardHeader({ store }: { store: BoardStore }) {
           as of {formatTimeOfDay(Date.parse(updatedAt), PAGE_LANGUAGE)}
         </span>
       )}
-      <a class="secondary" href="/console/">
+      <a class="secondary" href="../console/">
         Console
       </a>
       <div class="agent-identity">
@@ -98,7 +98,7 @@ function AccessDeniedNotice({ store }: { store: BoardStore }) {
       <h2>Only for supervisors</h2>
       <p class="muted">You are signed in as an agent. The console has your chats.</p>
       <div class="actions">
-        <a class="primary" href="/console/">
+        <a class="primary" href="../console/">
           To the console
         </a>
         <button type="button" class="secondary" onClick={() => store.signOut()}>

@@ -1,8 +1,8 @@
 // The table of waiting and assigned conversations, with a filter. A click opens a conversation
 // beside it.
 
-import type { BoardPush, ConversationState } from "../protocol";
-import { parseTimestampMs } from "../protocol";
+import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
+import { parseTimestampMs } from "@frontdesk/client/staff";
 import { AlarmBadges } from "../staff/alarm-badges";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { visitorDisplayName } from "../staff/staff-chat";

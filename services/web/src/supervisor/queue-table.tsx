@@ -1,6 +1,6 @@
 // The table of queues: waiting visitors, available agents and the day's statistics.
 
-import type { BoardPush, BoardQueue } from "../protocol";
+import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { useCurrentTime } from "../ui/observable-store";
 import { formatPercent, formatWaitingTime, getLongestWaitStartMs } from "./board-data";

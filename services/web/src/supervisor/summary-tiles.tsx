@@ -1,6 +1,6 @@
 // The most important numbers of the site.
 
-import type { BoardPush } from "../protocol";
+import type { BoardPush } from "@frontdesk/client/staff";
 import { useCurrentTime } from "../ui/observable-store";
 import { calculateSiteTotals, formatWaitingTime } from "./board-data";
 import type { BoardStore } from "./board-store";

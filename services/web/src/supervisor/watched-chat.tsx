@@ -102,7 +102,7 @@ function SupervisorActionButtons({
         </button>
       )}
       {role === "assignee" && (
-        <a class="secondary" href="/console/">
+        <a class="secondary" href="../console/">
           Continue in the console
         </a>
       )}

@@ -1,8 +1,8 @@
 // An attachment in a message: a picture or a file to download. Both are downloaded with a token; a
 // picture is then shown from memory.
 
+import type { Attachment } from "@frontdesk/client";
 import { useEffect, useState } from "preact/hooks";
-import type { Attachment } from "../protocol";
 import { formatFileSize } from "./format";
 import { DownloadIcon, FileIcon } from "./icons";
 import { saveBlob } from "./save-blob";

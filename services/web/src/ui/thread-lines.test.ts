@@ -1,5 +1,6 @@
+import type { ConversationEvent, Participant } from "@frontdesk/client";
+import type { OutboxEntry } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
-import type { ConversationEvent, OutboxEntry, Participant } from "../protocol";
 import { createThreadLines, type MessageLine, type ThreadContent } from "./thread-lines";
 
 const me: Participant = { kind: "PARTICIPANT_KIND_VISITOR", id: "v" };

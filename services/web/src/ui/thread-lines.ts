@@ -1,7 +1,8 @@
 // Converts the events of a conversation and the entries of the outbox to the lines of a page: days,
 // messages grouped by writer, and notices. Pure.
 
-import type { Attachment, ConversationEvent, OutboxEntry, Participant } from "../protocol";
+import type { Attachment, ConversationEvent, Participant } from "@frontdesk/client";
+import type { OutboxEntry } from "@frontdesk/client/staff";
 
 /** Delivery state of an own message. */
 export type DeliveryStatus = "waiting" | "sent" | "read" | "failed";

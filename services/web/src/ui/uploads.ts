@@ -1,6 +1,6 @@
 // Files that will be attached to a message. Each is uploaded as soon as it is chosen.
 
-import { type Attachment, HttpError } from "../protocol";
+import { type Attachment, HttpError } from "@frontdesk/client";
 
 export const MAX_UPLOADS = 10;
 

@@ -1,8 +1,8 @@
 // The widget's app. It renders the panel into the loader's shadow root.
 
 import { render } from "preact";
-import { getBrowserStorage, removeStoredKey, writeStoredJson } from "../protocol";
 import baseStyles from "../ui/base.css?inline";
+import { getBrowserStorage, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 import { firstSupportedLanguage } from "../ui/format";
 import threadStyles from "../ui/messages.css?inline";
 import { ChatPanel } from "./chat-panel";

@@ -1,7 +1,7 @@
 // Asks for the visitor's contact details when nobody can take the chat in time.
 
+import { parseTimestampMs, type UnservedReason } from "@frontdesk/client";
 import { useState } from "preact/hooks";
-import { parseTimestampMs, type UnservedReason } from "../protocol";
 import { formatFutureTime } from "../ui/format";
 import type { VisitorChat } from "./visitor-chat";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";

@@ -1,6 +1,6 @@
 // Shows the messages and the notices between and below them.
 
-import type { QueuePosition } from "../protocol";
+import type { QueuePosition } from "@frontdesk/client";
 import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CheckIcon, ClockIcon, DoubleCheckIcon } from "../ui/icons";

@@ -1,7 +1,7 @@
 // The interface between the loader and the app. The app may be newer than a cached loader, so
 // changes may only add members.
 
-import { type Decoded, decodeBool, decodeId, messageDecoder } from "../protocol/decoder";
+import { type Decoded, decodeBool, decodeId, messageDecoder } from "@frontdesk/client/decode";
 
 /** Settings from the script tag's data attributes. */
 export interface WidgetConfig {

@@ -1,8 +1,8 @@
 // The script that a site includes. It draws only the launcher button and loads the app on the first
 // click, or at once when a chat is still open.
 
-import { getBrowserStorage, readStoredJson } from "../protocol/browser-storage";
-import { decodeBool } from "../protocol/decoder";
+import { decodeBool } from "@frontdesk/client/decode";
+import { getBrowserStorage, readStoredJson } from "../ui/browser-storage";
 import styles from "./launcher.css?inline";
 import {
   decodeStoredConversation,

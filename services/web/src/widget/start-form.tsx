@@ -1,7 +1,7 @@
 // The form before a chat: an optional name and the first message.
 
+import type { ConsentText } from "@frontdesk/client";
 import { useEffect, useState } from "preact/hooks";
-import type { ConsentText } from "../protocol";
 import { parseWebAddress } from "../ui/links";
 import type { VisitorChat } from "./visitor-chat";
 import { chooseLanguage, type WidgetTexts } from "./widget-texts";

@@ -1,39 +1,39 @@
 // The visitor's side of one conversation: the panel's state and actions. It renders nothing.
 
+import type {
+  Attachment,
+  ConnectionState,
+  ConnectionStopReason,
+  ConsentText,
+  ContactDetails,
+  ContactRequest,
+  ConversationEvent,
+  ConversationPhase,
+  ConversationState,
+  Participant,
+  QueuePosition,
+  Refused,
+  Welcome,
+} from "@frontdesk/client";
+import { decodeString } from "@frontdesk/client/decode";
 import {
-  type Attachment,
-  BrowserEntryStore,
   ChatClient,
-  type ConnectionStatus,
-  type ConnectionStopReason,
-  type ConsentText,
-  type ContactDetails,
-  type ContactRequest,
-  type ConversationEvent,
-  type ConversationPhase,
-  type ConversationState,
   createRandomId,
-  createUuidV7,
-  decodeStoredOutboxEntry,
-  decodeString,
-  downloadAttachment,
-  getBrowserStorage,
+  FileTransfer,
+  JsonStore,
   type OutboxEntry,
-  type Participant,
-  type QueuePosition,
-  type RequestError,
-  readStoredJson,
-  reconnectWhenPageIsActive,
-  removeStoredKey,
+  OutboxStore,
   type ServerFrame,
   type StartConversation,
   type TypingPush,
-  uploadAttachment,
-  uuidV7TimeMs,
-  type Welcome,
-  webSocketUrl,
+} from "@frontdesk/client/staff";
+import { createUuidV7, uuidV7TimeMs } from "../../../../proto/clients/typescript/src/ids";
+import {
+  getBrowserStorage,
+  readStoredJson,
+  removeStoredKey,
   writeStoredJson,
-} from "../protocol";
+} from "../ui/browser-storage";
 import { ConnectionWarning } from "../ui/connection-warning";
 import { firstSupportedLanguage } from "../ui/format";
 import { ObservableStore } from "../ui/observable-store";
@@ -90,16 +90,12 @@ export class VisitorChat extends ObservableStore {
     this.#storageKeys = widgetStorageKeys(config.siteKey);
     this.#session = new VisitorSession(config);
     this.#client = new ChatClient({
-      url: webSocketUrl(config.origin),
-      clientVersion: CLIENT_VERSION,
+      baseUrl: config.origin,
+      program: CLIENT_VERSION,
       tokenSource: this.#session,
-      outboxStore: new BrowserEntryStore(
-        getBrowserStorage("localStorage"),
-        this.#storageKeys.outbox,
-        decodeStoredOutboxEntry,
-      ),
+      outboxStore: new OutboxStore(new JsonStore("local", `frontdesk:${config.siteKey}:`)),
       handlers: {
-        onConnectionStatus: (status) => this.#handleConnectionStatus(status),
+        onConnectionState: (status, error) => this.#handleConnectionStatus(status, error),
         onWelcome: (welcome) => this.#handleWelcome(welcome),
         onEvent: (event) => this.#handleEvent(event),
         onConversationState: (state) => this.#handleConversationState(state),
@@ -117,7 +113,7 @@ export class VisitorChat extends ObservableStore {
       (file) => this.#uploadFile(file),
       () => this.notifyChange(),
     );
-    reconnectWhenPageIsActive(this.#client);
+    this.#client.outbox.restoreEntries();
     document.addEventListener("visibilitychange", () => this.#markVisibleEventsRead());
     this.#resumeConversation();
   }
@@ -128,8 +124,8 @@ export class VisitorChat extends ObservableStore {
     if (!storedConversation) return;
     this.conversationId = storedConversation.id;
     const starting = this.#outboxEntries().some((entry) => "start" in entry.request);
-    if (starting) this.#client.expectNewConversation(storedConversation.id);
-    else this.#client.followConversation(storedConversation.id);
+    if (starting) this.#client.follower.expectNewConversation(storedConversation.id);
+    else this.#client.follower.followConversation(storedConversation.id);
     this.#client.connect();
   }
 
@@ -218,8 +214,10 @@ export class VisitorChat extends ObservableStore {
     this.#resetConversation();
     this.conversationId = id;
     this.#session.storedConversation = { id, closed: false };
-    this.#client.expectNewConversation(id);
-    this.#client.addToOutbox(`start-${id}`, id, { start: { ...request, conversationId: id } });
+    this.#client.follower.expectNewConversation(id);
+    this.#client.addToOutbox(request.firstMessage?.clientMsgId ?? id, id, {
+      start: { ...request, conversationId: id },
+    });
     this.#client.connect();
     this.notifyChange();
   }
@@ -317,21 +315,22 @@ export class VisitorChat extends ObservableStore {
   }
 
   readonly downloadFile = async (attachmentId: string): Promise<Blob> =>
-    downloadAttachment(this.config.origin, await this.#session.getToken(), attachmentId);
+    new FileTransfer(this.config.origin, this.#session).downloadAttachment(attachmentId);
 
   async #uploadFile(file: File): Promise<Attachment> {
-    const token = await this.#session.getToken();
-    return uploadAttachment(this.config.origin, token, this.conversationId ?? "", file);
+    return new FileTransfer(this.config.origin, this.#session).upload(
+      this.conversationId ?? "",
+      file,
+    );
   }
 
   // ---- Messages from the server -------------------------------------------
 
-  #handleConnectionStatus(status: ConnectionStatus): void {
-    this.stopReason = status.state === "stopped" ? status.reason : undefined;
+  #handleConnectionStatus(status: ConnectionState, error?: Refused): void {
+    this.stopReason = status.stopReason;
     // For the developers of the page that contains the widget.
-    if (status.state === "stopped" && status.serverMessage)
-      console.error(`Frontdesk: ${status.serverMessage}`);
-    if (status.state === "online" || this.stopReason) this.#connectionWarning.hide();
+    if (error) console.error(`Frontdesk: ${error.message}`);
+    if (status.connection === "online" || this.stopReason) this.#connectionWarning.hide();
     else this.#connectionWarning.showAfterDelay();
     this.notifyChange();
   }
@@ -415,7 +414,7 @@ export class VisitorChat extends ObservableStore {
     this.notifyChange();
   }
 
-  #handleRefusedRequest(entry: OutboxEntry, error: RequestError): void {
+  #handleRefusedRequest(entry: OutboxEntry, error: Refused): void {
     const { request } = entry;
     if ("start" in request) {
       // The id contains the time. The server refuses ids from a clock that is far off.

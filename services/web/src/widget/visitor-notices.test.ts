@@ -1,5 +1,5 @@
+import type { ConversationEvent, QueuePosition } from "@frontdesk/client";
 import { describe, expect, it } from "vitest";
-import type { ConversationEvent, QueuePosition } from "../protocol";
 import en from "./texts/en.json";
 import { expectedWaitText, visitorNoticeText } from "./visitor-notices";
 

@@ -6,7 +6,7 @@ import {
   parseDurationMs,
   parseTimestampMs,
   type QueuePosition,
-} from "../protocol";
+} from "@frontdesk/client";
 import { filledStars, formatFutureTime } from "../ui/format";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 

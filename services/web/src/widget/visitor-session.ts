@@ -1,16 +1,15 @@
 // The visitor's identity and conversation, kept in the browser's storage across reloads.
 
+import { HttpError } from "@frontdesk/client";
+import { decodeToken } from "@frontdesk/client/decode";
+import type { Token, TokenSource } from "@frontdesk/client/staff";
+import { requestVisitorToken } from "../../../../proto/clients/typescript/dist/http/http-api";
 import {
-  decodeToken,
   getBrowserStorage,
-  HttpError,
   readStoredJson,
   removeStoredKey,
-  requestVisitorToken,
-  type Token,
-  type TokenSource,
   writeStoredJson,
-} from "../protocol";
+} from "../ui/browser-storage";
 import {
   decodeStoredConversation,
   type StoredConversation,
@@ -45,13 +44,13 @@ export class VisitorSession implements TokenSource {
     const previous = this.#token?.token;
     let newToken: Token;
     try {
-      newToken = await requestVisitorToken(origin, siteKey, previous);
+      newToken = await requestVisitorToken(origin, { siteKey, previousToken: previous });
     } catch (error) {
       // The token is too old to be renewed. Continue as a new visitor.
       const isRefused =
         error instanceof HttpError && (error.status === 400 || error.status === 401);
       if (!isRefused || previous === undefined) throw error;
-      newToken = await requestVisitorToken(origin, siteKey);
+      newToken = await requestVisitorToken(origin, { siteKey });
     }
     this.storeToken(newToken.token, newToken.expiresAt);
     return newToken.token;

@@ -1,0 +1,246 @@
+// The client of an agent, a supervisor or a bot: sign-in, status, offers and chats.
+
+import { AgentChat } from "./agent-chat.js";
+import type { TokenSource } from "./connection/chat-client-types.js";
+import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
+import { OutboxStore } from "./connection/outbox-store.js";
+import { ConversationSet } from "./conversation-set.js";
+import type { Refused } from "./errors.js";
+import { normalizeBaseUrl, requestStaffToken } from "./http/http-api.js";
+import { Observable } from "./observable.js";
+import { JsonStore, type StorageChoice } from "./storage.js";
+import type { ClientRequest } from "./wire/client-requests.js";
+import type { ConversationEvent, Participant } from "./wire/event-decoders.js";
+import type {
+  AgentState,
+  AgentStatus,
+  BoardPush,
+  OfferPush,
+  ServerFrame,
+  Welcome,
+} from "./wire/frame-decoders.js";
+
+/** A bot's API key, or the password of a person. */
+export type AgentLogin = { key: string } | { site: string; email: string; password: string };
+
+export type AgentOptions = AgentLogin &
+  ConnectionOptions & {
+    /** Keeps unsent messages, but never the key or the token. Default: `none`. */
+    storage?: StorageChoice | undefined;
+  };
+
+/** A snapshot of an `Agent`. Each change creates a new object. */
+export interface AgentSnapshot extends ConnectionState {
+  /** Why the client has stopped. */
+  readonly error?: Refused | undefined;
+  readonly me?: Participant | undefined;
+  /** Status and capacity. */
+  readonly presence?: AgentState | undefined;
+  /** Offers that wait for `accept` or `decline`. */
+  readonly offers: readonly OfferPush[];
+  /** The chats that this client follows. A chat leaves the list when it is closed or handed over. */
+  readonly chats: readonly AgentChat[];
+  /** For supervisors, after `watchBoard`. */
+  readonly board?: BoardPush | undefined;
+}
+
+/** The client of one member of the staff. It connects at once, and stays connected until `close`. */
+export class Agent extends Observable {
+  readonly #set: ConversationSet<AgentChat>;
+  /** Requests whose effect ends with the connection, by kind. Each new connection repeats them. */
+  readonly #standingRequests = new Map<string, ClientRequest>();
+  readonly #watchedIds = new Set<string>();
+  #state: AgentSnapshot = { connection: "idle", offers: [], chats: [] };
+
+  /** `url` is the server's address. It may have a path. */
+  constructor(url: string | URL, options: AgentOptions) {
+    super();
+    const baseUrl = normalizeBaseUrl(url);
+    const outboxStore = new OutboxStore(
+      new JsonStore(options.storage ?? "none", "frontdesk:staff:"),
+    );
+    const tokenSource = createTokenSource(baseUrl, options);
+    this.#set = new ConversationSet(
+      { ...options, baseUrl, tokenSource, outboxStore, followNewConversations: true },
+      { kind: "PARTICIPANT_KIND_AGENT" },
+      {
+        onConnectionState: (state, error) => {
+          this.#update({ transport: undefined, stopReason: undefined, ...state, error });
+          if (error) for (const id of this.#set.chats.keys()) this.#dropChat(id);
+        },
+        onWelcome: (welcome) => this.#handleWelcome(welcome),
+        onConversationState: (summary) => {
+          if (!this.#set.chats.has(summary.conversationId))
+            this.#addChat(summary.conversationId).applySummary(summary);
+          this.#update({});
+        },
+        onEvent: (event) => this.#handleEvent(event),
+        onConversationAccessLost: (id) => this.#dropChat(id),
+        onPush: (frame) => this.#handlePush(frame),
+      },
+    );
+    this.#set.client.outbox.restoreEntries();
+    this.#set.client.connect();
+  }
+
+  /** `subscribe` reports its changes. Changes inside a chat need `chat.subscribe`. */
+  get state(): AgentSnapshot {
+    return this.#state;
+  }
+
+  /**
+   * For bots: goes online, accepts every offer, and yields each chat that is assigned to this agent,
+   * also those of an earlier run. It ends after `close`, and throws `Refused` if the client stops.
+   */
+  async *chats(): AsyncGenerator<AgentChat, void> {
+    const seen = new WeakSet<AgentChat | OfferPush>();
+    await this.setStatus("AGENT_STATUS_ONLINE");
+    while (this.#state.connection !== "idle") {
+      const { error, offers, chats, me } = this.#state;
+      if (error) throw error;
+      // An offer may end before the answer arrives. The next one is then accepted instead.
+      for (const offer of offers)
+        if (!seen.has(offer) && seen.add(offer)) this.accept(offer).catch(() => {});
+      const isOwn = ({ state }: AgentChat) =>
+        state.phase === "assigned" && state.agent?.id === me?.id;
+      const chat = chats.find((one) => !seen.has(one) && isOwn(one));
+      if (chat && seen.add(chat)) yield chat;
+      else await this.nextChange();
+    }
+  }
+
+  /** Sets the status, now and after each reconnect. Rejects with `Refused`. */
+  setStatus(status: AgentStatus, reason = ""): Promise<void> {
+    return this.#requestOnEachConnection({ setStatus: { status, reason } });
+  }
+
+  /** For supervisors: turns the updates of `state.board` on or off. Rejects with `Refused`. */
+  watchBoard(enabled = true): Promise<void> {
+    return this.#requestOnEachConnection({ watchBoard: { enabled } });
+  }
+
+  /** Rejects with `Refused` if the offer has ended. */
+  async accept({ conversationId, offerId }: OfferPush): Promise<AgentChat> {
+    await this.request({ acceptOffer: { conversationId, offerId } }).finally(() =>
+      this.#removeOffer(offerId),
+    );
+    return this.#addChat(conversationId);
+  }
+
+  /** Rejects with `Refused` if the offer has ended. */
+  async decline({ conversationId, offerId }: OfferPush, reason = ""): Promise<void> {
+    this.#removeOffer(offerId);
+    await this.request({ declineOffer: { conversationId, offerId, reason } });
+  }
+
+  /** Follows any chat that this person may read, until `unwatch`. Otherwise it becomes `gone`. */
+  watch(conversationId: string): AgentChat {
+    this.#watchedIds.add(conversationId);
+    return this.#addChat(conversationId);
+  }
+
+  unwatch(conversationId: string): void {
+    this.#dropChat(conversationId);
+  }
+
+  /**
+   * Sends any request of chat.proto, such as `{ takeOver: { conversationId } }`, and resolves with
+   * the reply. It waits for a connection, and repeats the request after a lost connection or a
+   * temporary error. Rejects with `Refused`.
+   */
+  request(request: ClientRequest): Promise<ServerFrame> {
+    return this.#set.request(request);
+  }
+
+  /** Ends the connection and all timers. The server keeps the agent's chats for a short time. */
+  close(): void {
+    this.#set.unload();
+    this.#update({ offers: [] });
+  }
+
+  async #requestOnEachConnection(request: ClientRequest): Promise<void> {
+    const [kind = ""] = Object.keys(request);
+    this.#standingRequests.delete(kind);
+    this.#handlePush(await this.request(request));
+    this.#standingRequests.set(kind, request);
+  }
+
+  #handleWelcome({ participant, agentState }: Welcome): void {
+    // The server sends the open offers again.
+    this.#update({ me: participant, presence: agentState, offers: [] });
+    // These requests only fail when the client has stopped, which `state` reports.
+    for (const request of this.#standingRequests.values()) this.request(request).catch(() => {});
+    this.request({ listConversations: { limit: 100 } }).then(
+      ({ conversationList }) => {
+        for (const { conversationId } of conversationList?.conversations ?? [])
+          this.#addChat(conversationId);
+      },
+      () => {},
+    );
+  }
+
+  #handlePush({ offer, offerRemoved, agentState, board }: ServerFrame): void {
+    const { offers, me } = this.#state;
+    if (offer && !offers.some((one) => one.offerId === offer.offerId))
+      this.#update({ offers: [...offers, offer] });
+    if (offerRemoved) this.#removeOffer(offerRemoved.offerId);
+    if (agentState && agentState.agent?.id === me?.id) this.#update({ presence: agentState });
+    if (board) this.#update({ board });
+  }
+
+  #handleEvent({ conversationId: id, message }: ConversationEvent): void {
+    const chat = this.#set.chats.get(id);
+    if (!chat || this.#watchedIds.has(id)) return;
+    const { loaded, phase, agent, events } = chat.state;
+    const myId = this.#set.me.id;
+    const asGuest = events.findLast(
+      (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
+    );
+    if (loaded && (phase === "closed" || (agent?.id !== myId && !asGuest?.guestJoined)))
+      this.#dropChat(id);
+    else if (!message) this.#update({});
+  }
+
+  #addChat(id: string): AgentChat {
+    const chat = this.#set.chats.get(id) ?? new AgentChat(this.#set, id, "loading");
+    this.#set.chats.set(id, chat);
+    this.#set.client.follower.followConversation(id);
+    this.#update({});
+    return chat;
+  }
+
+  #dropChat(id: string): void {
+    this.#watchedIds.delete(id);
+    this.#set.drop(id);
+    this.#update({});
+  }
+
+  #removeOffer(offerId: string): void {
+    this.#update({ offers: this.#state.offers.filter((offer) => offer.offerId !== offerId) });
+  }
+
+  #update(change: Partial<AgentSnapshot>): void {
+    this.#state = { ...this.#state, ...change, chats: [...this.#set.chats.values()] };
+    this.notify();
+  }
+}
+
+/** Signs in again whenever the server no longer accepts the token. */
+function createTokenSource(baseUrl: string, login: AgentLogin): TokenSource {
+  let token: string | undefined;
+  const renewToken = async () => {
+    const request =
+      "key" in login
+        ? { apiKey: login.key }
+        : { site: login.site, email: login.email, password: login.password };
+    token = (await requestStaffToken(baseUrl, request)).token;
+    return token;
+  };
+  return {
+    getToken: async () => token ?? renewToken(),
+    renewToken,
+    storeToken(newToken) {
+      token = newToken;
+    },
+  };
+}

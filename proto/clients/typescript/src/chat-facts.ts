@@ -1,0 +1,39 @@
+// Derives the state of a chat from the server's summaries and from the events. Pure.
+
+import type { ChatState } from "./chat-types.js";
+import type { ConversationEvent } from "./wire/event-decoders.js";
+import type { ConversationPhase, ConversationState } from "./wire/frame-decoders.js";
+
+/** A change of the members of `ChatState` that are not computed from others. */
+export type ChatFacts = Partial<Omit<ChatState, "events" | "unread" | "loaded">>;
+
+const PHASES: Partial<Record<ConversationPhase, ChatState["phase"]>> = {
+  CONVERSATION_PHASE_ASSIGNED: "assigned",
+  CONVERSATION_PHASE_CLOSED: "closed",
+};
+
+export function factsOfSummary(summary: ConversationState): ChatFacts {
+  const phase = (summary.phase && PHASES[summary.phase]) ?? "waiting";
+  const { queue, agent, queuePosition } = summary;
+  // The summary of a closed chat does not name its last agent.
+  return { phase, queue, queuePosition, ...(phase !== "closed" && { agent }) };
+}
+
+/** The facts that a summary also contains. An event that is older than the summary skips them. */
+export function summaryFactsOfEvent({ queued, assigned, ...event }: ConversationEvent): ChatFacts {
+  if (queued) return { phase: "waiting", queue: queued.queue, agent: undefined };
+  if (assigned) return { phase: "assigned", agent: assigned.agent, queuePosition: undefined };
+  if (event.closed) return { phase: "closed", queuePosition: undefined };
+  return event.released || event.reopened ? { phase: "waiting", agent: undefined } : {};
+}
+
+/** The facts that only events contain. */
+export function otherFactsOfEvent(event: ConversationEvent): ChatFacts {
+  if (event.contactRequested) return { contactRequest: event.contactRequested };
+  if (event.contactProvided) return { contactRequest: undefined, contact: event.contactProvided };
+  if (event.assigned) return { contactRequest: undefined };
+  if (event.rated) return { rating: event.rated.score };
+  if (event.closed) return { closedReason: event.closed.reason };
+  if (event.queued) return { closedReason: undefined };
+  return event.reopened ? { contactRequest: undefined, rating: undefined } : {};
+}

@@ -1,0 +1,107 @@
+// The public types of a chat. This file contains no code.
+
+import type { Refused } from "./errors.js";
+import type {
+  Attachment,
+  ClosedReason,
+  ContactDetails,
+  ContactRequest,
+  ConversationEvent,
+  Participant,
+} from "./wire/event-decoders.js";
+import type { QueuePosition } from "./wire/frame-decoders.js";
+
+/** A message as a page shows it. An own message appears before the server has stored it. */
+export interface Message {
+  /** Unique in the chat. It stays the same from sending to reading, so it can be a list's key. */
+  readonly id: string;
+  /** The position among the chat's events; `undefined` until the message's event has arrived. */
+  readonly seq: number | undefined;
+  /** Milliseconds since 1970. */
+  readonly timeMs: number;
+  readonly by: Participant;
+  /** Whether the connected person wrote it, perhaps in another tab or on another device. */
+  readonly own: boolean;
+  /** Only the staff sees notes and whispers. */
+  readonly kind: "message" | "note" | "whisper";
+  /** Empty if the message has only files or was erased. */
+  readonly text: string;
+  /** Until `seq` is set, a file may lack its name, and its `id` is empty before the upload. */
+  readonly attachments: readonly Attachment[];
+  /** `read` means that the other side has read an own message. `failed` needs `retry` or `discard`. */
+  readonly status: "sending" | "stored" | "read" | "failed";
+  /** Why the message failed. */
+  readonly error: Refused | undefined;
+}
+
+/** A snapshot of a chat. Each change creates a new object. */
+export interface ChatState {
+  /**
+   * `starting`: the server has not stored the start yet. `loading`: an existing chat is being
+   * fetched. `gone`: this client no longer follows the chat, for example after a logout.
+   */
+  readonly phase: "starting" | "loading" | "waiting" | "assigned" | "closed" | "gone";
+  /** All events that this person may see, in order. Each has one body, such as `assigned`. */
+  readonly events: readonly ConversationEvent[];
+  /** Whether `events` has reached the end that the server reported when the chat was opened. */
+  readonly loaded: boolean;
+  readonly queue?: string | undefined;
+  /** Set while the chat waits. */
+  readonly queuePosition?: QueuePosition | undefined;
+  readonly visitor?: Participant | undefined;
+  /** The agent who has the chat, or who had it when it was closed. */
+  readonly agent?: Participant | undefined;
+  /** The other participant who is typing. It ends by itself after 6 s. */
+  readonly typing?: Participant | undefined;
+  /** This side has read up to this event. */
+  readonly readSeq: number;
+  /** The other side has read up to this event. */
+  readonly peerReadSeq: number;
+  /** The number of messages from the other side after `readSeq`. */
+  readonly unread: number;
+  /** Set while the visitor is asked for contact details. */
+  readonly contactRequest?: ContactRequest | undefined;
+  /** The contact details that the server has stored. */
+  readonly contact?: ContactDetails | undefined;
+  /** The stored rating, 1 to 5. Reopening the chat removes it. */
+  readonly rating?: number | undefined;
+  /** Set while the chat is closed. */
+  readonly closedReason?: ClosedReason | undefined;
+}
+
+/** A message to send. It needs a text or a file. */
+export interface Draft {
+  /** At most 32 KiB of UTF-8. */
+  text?: string;
+  /** Files to upload first. Later messages wait for them. A reload during the upload loses them. */
+  files?: Iterable<File>;
+  /** Files that `upload` has returned. A message has at most 10 files. */
+  attachments?: readonly Attachment[];
+  /** 1–64 visible ASCII characters. The server stores a message once for each id. Default: random. */
+  id?: string;
+}
+
+/** A request in the outbox. The client repeats it across reconnects and reloads until it is answered. */
+export interface Delivery {
+  /** For a message, this is `Message.id`. */
+  readonly id: string;
+  /**
+   * Resolves when the request is durable, with the `seq` of a message or else 0. Rejects with
+   * `Refused` when the server refuses it for good or it is discarded. It may be ignored.
+   */
+  readonly stored: Promise<number>;
+}
+
+export interface UploadOptions {
+  /** Receives the share that was sent, 0 to 1. Outside browsers it is only called at the end. */
+  onProgress?: (share: number) => void;
+  /** Cancels the upload. */
+  signal?: AbortSignal;
+}
+
+export interface EventOptions {
+  /** Start after this `seq`. Default: 0, the beginning. */
+  after?: number;
+  /** Ends the iteration. */
+  signal?: AbortSignal;
+}

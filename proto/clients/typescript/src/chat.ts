@@ -1,0 +1,23 @@
+// A visitor's chat.
+
+import type { Delivery } from "./chat-types.js";
+import { Conversation } from "./conversation.js";
+import type { ContactDetails } from "./wire/event-decoders.js";
+
+/** A visitor's chat. `Frontdesk.start` creates one. */
+export class Chat extends Conversation {
+  /** Puts a closed chat back into its queue. */
+  reopen(): Delivery {
+    return this.deliver({ reopen: { conversationId: this.id } });
+  }
+
+  /** Rates the chat from 1 (bad) to 5 (good). The comment has at most 2,000 bytes. */
+  rate(score: number, comment = ""): Delivery {
+    return this.deliver({ rate: { conversationId: this.id, score, comment } });
+  }
+
+  /** Leaves an e-mail address or a telephone number, and optionally a question. */
+  provideContact(contact: ContactDetails): Delivery {
+    return this.deliver({ provideContact: { ...contact, conversationId: this.id } });
+  }
+}

@@ -1,0 +1,52 @@
+// The types that a user of `ChatClient` provides and receives. This file contains no code.
+
+import type { Refused } from "../errors.js";
+import type { ConversationEvent } from "../wire/event-decoders.js";
+import type { ConversationState, ServerFrame, Welcome } from "../wire/frame-decoders.js";
+import type { ConnectionOptions, ConnectionState } from "./connection-types.js";
+import type { OutboxEntry } from "./outbox.js";
+import type { OutboxStore } from "./outbox-store.js";
+
+/** Provides tokens and stores the newest one. */
+export interface TokenSource {
+  /** A token for a new connection or an HTTP call. Rejects with `Refused`. */
+  getToken(): Promise<string>;
+  /** Replaces a token that the server refuses or cannot extend. Rejects with `Refused`. */
+  renewToken(): Promise<string>;
+  /** Stores a newer token that the server sent over the connection. */
+  storeToken(token: string, expiresAt: string): void;
+}
+
+/** Receives everything that happens on a `ChatClient`. */
+export interface ChatClientHandlers {
+  /** `error` is present when the client has stopped. */
+  onConnectionState(state: ConnectionState, error?: Refused): void;
+  onWelcome(welcome: Welcome): void;
+  /** Called once for each event of each followed conversation, in order of seq. */
+  onEvent(event: ConversationEvent): void;
+  onConversationState(state: ConversationState): void;
+  /** The server no longer shows this conversation to this person. */
+  onConversationAccessLost(conversationId: string): void;
+  /** All events will be sent again from the first. Remove those already shown. */
+  onConversationReplay(conversationId: string): void;
+  /** Typing, reads, queue positions, offers and agent states. */
+  onPush(frame: ServerFrame): void;
+  onOutboxChanged(conversationId: string): void;
+  /** The server refused an entry for good. */
+  onRequestRefused(entry: OutboxEntry, error: Refused): void;
+}
+
+export interface ChatClientOptions extends ConnectionOptions {
+  /** The server's address without a slash at its end, such as `https://shop.example/chat`. */
+  baseUrl: string;
+  tokenSource: TokenSource;
+  outboxStore: OutboxStore;
+  handlers: ChatClientHandlers;
+  /**
+   * Follow new conversations when their first event arrives. Agents need this; visitors start
+   * conversations themselves.
+   */
+  followNewConversations?: boolean;
+  /** Replaces `Math.random` in delays. */
+  random?: () => number;
+}

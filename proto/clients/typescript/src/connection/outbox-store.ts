@@ -1,0 +1,39 @@
+// Keeps the outbox in a storage. Each change reads the list first, so that two tabs of the same
+// person do not overwrite each other's entries.
+
+import type { JsonStore } from "../storage.js";
+import { listDecoder } from "../wire/decoder.js";
+import { decodeStoredOutboxEntry } from "../wire/outbox-decoder.js";
+import type { StoredOutboxEntry } from "./outbox.js";
+
+/** The place where an outbox survives a reload. */
+export class OutboxStore {
+  readonly #store: JsonStore;
+
+  /** Uses the key `outbox` of this store. */
+  constructor(store: JsonStore) {
+    this.#store = store;
+  }
+
+  /** Leaves out entries that cannot be decoded. */
+  loadEntries(): StoredOutboxEntry[] {
+    return this.#store.read("outbox", listDecoder(decodeStoredOutboxEntry)) ?? [];
+  }
+
+  putEntry(entry: StoredOutboxEntry): void {
+    const { id, conversationId, order, createdAt, request } = entry;
+    this.#replaceEntry(entry, [{ id, conversationId, order, createdAt, request }]);
+  }
+
+  deleteEntry(entry: StoredOutboxEntry): void {
+    this.#replaceEntry(entry, []);
+  }
+
+  #replaceEntry({ id, conversationId }: StoredOutboxEntry, replacement: StoredOutboxEntry[]): void {
+    const stored = this.loadEntries();
+    const others = stored.filter((one) => one.id !== id || one.conversationId !== conversationId);
+    const entries = [...others, ...replacement];
+    if (replacement[0] || others.length < stored.length)
+      this.#store.write("outbox", entries[0] && entries);
+  }
+}

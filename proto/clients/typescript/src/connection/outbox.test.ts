@@ -1,0 +1,162 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { ConnectionLostError, Refused } from "../errors.js";
+import type { ClientRequest } from "../wire/client-requests.js";
+import type { ErrorCode, ServerFrame } from "../wire/frame-decoders.js";
+import { Outbox, type StoredOutboxEntry } from "./outbox.js";
+
+class MemoryStore {
+  readonly entries = new Map<string, StoredOutboxEntry>();
+  loadEntries = () => [...this.entries.values()].reverse();
+  putEntry = (entry: StoredOutboxEntry) => void this.entries.set(entry.id, entry);
+  deleteEntry = (entry: StoredOutboxEntry) => void this.entries.delete(entry.id);
+}
+
+interface SentRequest {
+  request: ClientRequest;
+  resolve(frame: ServerFrame): void;
+  reject(error: Error): void;
+}
+
+function createOutbox(store = new MemoryStore()) {
+  const sentRequests: SentRequest[] = [];
+  const refused: string[] = [];
+  const outbox = new Outbox({
+    store,
+    sendRequest: (request) =>
+      new Promise((resolve, reject) => sentRequests.push({ request, resolve, reject })),
+    onChanged: () => {},
+    onReply: () => {},
+    onRefused: (entry) => refused.push(entry.id),
+    random: () => 0,
+  });
+  outbox.restoreEntries();
+  const addMessage = (id: string, conversationId = "c") =>
+    outbox.addEntry(id, conversationId, { send: { conversationId, clientMsgId: id, text: id } });
+  const sentIds = () =>
+    sentRequests.map(({ request }) => ("send" in request ? request.send.clientMsgId : undefined));
+  const statuses = (conversationId = "c") =>
+    outbox.getConversationEntries(conversationId).map((entry) => `${entry.id} ${entry.status}`);
+  return { store, outbox, sentRequests, refused, addMessage, sentIds, statuses };
+}
+
+function requestError(code: ErrorCode, retryable: boolean, retryAfter?: string): Refused {
+  return new Refused({ code, retryable, ...(retryAfter && { retryAfter }) });
+}
+
+const runDueTimers = () => vi.advanceTimersByTimeAsync(0);
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+describe("Outbox", () => {
+  it("sends one request at a time per conversation, in order", async () => {
+    const { outbox, sentRequests, addMessage, sentIds } = createOutbox();
+    outbox.resumeSending();
+    for (const id of ["a", "b", "c"]) addMessage(id);
+    addMessage("other", "d");
+    expect(sentIds()).toEqual(["a", "other"]);
+    sentRequests[0]?.resolve({ sent: { seq: 1 } });
+    await runDueTimers();
+    expect(sentIds()).toEqual(["a", "other", "b"]);
+  });
+
+  it("keeps entries while paused and resumes with the oldest", async () => {
+    const { outbox, sentRequests, addMessage, sentIds, statuses } = createOutbox();
+    addMessage("a");
+    addMessage("b");
+    expect(sentIds()).toEqual([]);
+    outbox.resumeSending();
+    outbox.pauseSending();
+    sentRequests[0]?.reject(new ConnectionLostError());
+    await runDueTimers();
+    expect(statuses()).toEqual(["a queued", "b queued"]);
+    outbox.resumeSending();
+    expect(sentIds()).toEqual(["a", "a"]);
+  });
+
+  it("retries with the same id after the server's delay", async () => {
+    const { outbox, sentRequests, addMessage, sentIds } = createOutbox();
+    outbox.resumeSending();
+    addMessage("a");
+    addMessage("b");
+    sentRequests[0]?.reject(requestError("ERROR_CODE_RATE_LIMITED", true, "2s"));
+    await vi.advanceTimersByTimeAsync(1_999);
+    expect(sentIds()).toEqual(["a"]);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(sentIds()).toEqual(["a", "a"]);
+  });
+
+  it("waits at least 500 ms before a retry", async () => {
+    const { outbox, sentRequests, addMessage, sentIds } = createOutbox();
+    outbox.resumeSending();
+    addMessage("a");
+    sentRequests[0]?.reject(requestError("ERROR_CODE_UNAVAILABLE", true));
+    await vi.advanceTimersByTimeAsync(499);
+    expect(sentIds()).toEqual(["a"]);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(sentIds()).toEqual(["a", "a"]);
+  });
+
+  it("marks a refused message as failed and sends the next", async () => {
+    const { outbox, sentRequests, refused, addMessage, sentIds, statuses } = createOutbox();
+    outbox.resumeSending();
+    addMessage("a");
+    addMessage("b");
+    sentRequests[0]?.reject(requestError("ERROR_CODE_FAILED_PRECONDITION", false));
+    await runDueTimers();
+    expect(refused).toEqual(["a"]);
+    expect(statuses()).toEqual(["a failed", "b sending"]);
+    sentRequests[1]?.resolve({ sent: { seq: 2 } });
+    await runDueTimers();
+    outbox.retryEntry("a");
+    expect(sentIds()).toEqual(["a", "b", "a"]);
+  });
+
+  it("retries an internal error once", async () => {
+    const { outbox, sentRequests, addMessage, statuses } = createOutbox();
+    outbox.resumeSending();
+    addMessage("a");
+    sentRequests[0]?.reject(requestError("ERROR_CODE_INTERNAL", true));
+    await vi.advanceTimersByTimeAsync(1_000);
+    sentRequests[1]?.reject(requestError("ERROR_CODE_INTERNAL", true));
+    await runDueTimers();
+    expect(statuses()).toEqual(["a failed"]);
+  });
+
+  it("keeps a message queued when the token has expired", async () => {
+    const { outbox, sentRequests, addMessage, statuses } = createOutbox();
+    outbox.resumeSending();
+    addMessage("a");
+    sentRequests[0]?.reject(requestError("ERROR_CODE_UNAUTHENTICATED", false));
+    await runDueTimers();
+    expect(statuses()).toEqual(["a queued"]);
+  });
+
+  it("keeps a sent message until its event arrives", async () => {
+    const { store, outbox, sentRequests, addMessage, statuses } = createOutbox();
+    outbox.resumeSending();
+    addMessage("a");
+    sentRequests[0]?.resolve({ sent: { seq: 1 } });
+    await runDueTimers();
+    expect(statuses()).toEqual(["a sent"]);
+    expect(store.entries.size).toBe(0);
+    outbox.removeEntry("a");
+    expect(statuses()).toEqual([]);
+  });
+
+  it("restores entries in their order after a reload", () => {
+    const before = createOutbox();
+    for (const id of ["a", "b", "c"]) before.addMessage(id);
+    const after = createOutbox(before.store);
+    expect(after.statuses()).toEqual(["a queued", "b queued", "c queued"]);
+    after.addMessage("d");
+    after.outbox.resumeSending();
+    expect(after.sentIds()).toEqual(["a"]);
+    expect(after.statuses().at(-1)).toBe("d queued");
+  });
+});

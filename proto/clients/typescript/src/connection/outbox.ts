@@ -1,0 +1,289 @@
+// Messages and other requests that the server has not confirmed yet. Each conversation has a queue,
+// which sends one request at a time and in order. A request keeps its id until it is answered. The
+// queues are kept in a storage, so that neither a lost connection nor a reload loses a message.
+//
+// This module does not use the network itself; it calls `sendRequest`.
+
+import { createCancellation, HttpError, Refused } from "../errors.js";
+import { restartTimer, type Timer } from "../times.js";
+import type { ClientRequest, ClientRequestsByKind, ExactlyOneOf } from "../wire/client-requests.js";
+import type { ServerFrame } from "../wire/frame-decoders.js";
+import type { OutboxStore } from "./outbox-store.js";
+
+/** Requests that must reach the server, in the order in which they were made. */
+export type OutboxRequestsByKind = Pick<
+  ClientRequestsByKind,
+  "start" | "send" | "addNote" | "whisper" | "rate" | "reopen" | "provideContact" | "close"
+>;
+
+export type OutboxRequest = ExactlyOneOf<OutboxRequestsByKind>;
+
+export interface StoredOutboxEntry {
+  /** The request's `client_msg_id` if it has one, otherwise a random id. */
+  id: string;
+  conversationId: string;
+  /** Increases with each entry and restores the order after a reload. */
+  order: number;
+  /** Milliseconds since 1970. */
+  createdAt: number;
+  request: OutboxRequest;
+}
+
+export interface OutboxEntry extends StoredOutboxEntry {
+  /**
+   * A `sent` entry is durable and waits only for its event, so that the message stays visible until
+   * then. A `failed` entry was refused for good; the person decides whether to try again.
+   */
+  status: "queued" | "sending" | "sent" | "failed";
+  error?: Refused | undefined;
+  attempts: number;
+  /** An earlier page has added it, and may have sent it. */
+  isRestored?: boolean;
+  /** Completes the request when its turn has come. The entry is stored only afterwards. */
+  prepare?: (() => Promise<OutboxRequest>) | undefined;
+}
+
+interface Waiter {
+  stored: Promise<number>;
+  resolve(seq: number): void;
+  reject(error: Refused): void;
+}
+
+export interface OutboxOptions {
+  store: Pick<OutboxStore, "loadEntries" | "putEntry" | "deleteEntry">;
+  sendRequest(request: ClientRequest): Promise<ServerFrame>;
+  onChanged(conversationId: string): void;
+  onReply(frame: ServerFrame): void;
+  onRefused(entry: OutboxEntry, error: Refused): void;
+  random: () => number;
+}
+
+const MIN_RETRY_DELAY_MS = 500;
+const MAX_RETRY_DELAY_MS = 30_000;
+/** An internal error is retried once. If it happens again, the message itself causes it. */
+const MAX_INTERNAL_ERROR_ATTEMPTS = 2;
+
+/** The requests that the server has not confirmed yet. */
+export class Outbox {
+  readonly #options: OutboxOptions;
+  readonly #entries = new Set<OutboxEntry>();
+  readonly #waiters = new WeakMap<OutboxEntry, Waiter>();
+  readonly #retryTimers = new Map<string, Timer>();
+  /** The times before which the server does not want a retry. They outlast a reconnect. */
+  readonly #retryTimes = new WeakMap<OutboxEntry, number>();
+  #lastOrder = 0;
+  /** A different object for each connection; `undefined` while there is none. */
+  #connection: object | undefined;
+
+  constructor(options: OutboxOptions) {
+    this.#options = options;
+  }
+
+  /** Adds the entries that an earlier page has left in the storage. */
+  restoreEntries(): void {
+    for (const stored of this.#options.store.loadEntries().sort((a, b) => a.order - b.order)) {
+      this.#lastOrder = Math.max(this.#lastOrder, stored.order);
+      if (!this.#findEntry(stored.id, stored.conversationId))
+        this.#entries.add({ ...stored, status: "queued", attempts: 0, isRestored: true });
+    }
+  }
+
+  /** All entries of a conversation, in order. */
+  getConversationEntries(conversationId: string): OutboxEntry[] {
+    return [...this.#entries].filter((entry) => entry.conversationId === conversationId);
+  }
+
+  /**
+   * Adds a request to the end of its conversation's queue, unless the queue has this id. Resolves
+   * with the `seq` of a stored message, or else 0. The promise may be ignored.
+   */
+  addEntry(
+    id: string,
+    conversationId: string,
+    request: OutboxRequest,
+    prepare?: OutboxEntry["prepare"],
+  ): Promise<number> {
+    const known = this.#findEntry(id, conversationId);
+    if (known) {
+      this.retryEntry(id, conversationId);
+      return this.#waitFor(known);
+    }
+    const createdAt = Date.now();
+    this.#lastOrder = Math.max(createdAt, this.#lastOrder + 1);
+    const stored = { id, conversationId, order: this.#lastOrder, createdAt, request };
+    const entry: OutboxEntry = { ...stored, status: "queued", attempts: 0, prepare };
+    if (!prepare) this.#options.store.putEntry(entry);
+    this.#entries.add(entry);
+    const outcome = this.#waitFor(entry);
+    this.#handleChange(conversationId);
+    return outcome;
+  }
+
+  /** Sends a refused entry again with the same id. */
+  retryEntry(id: string, conversationId?: string): void {
+    const entry = this.#findEntry(id, conversationId);
+    if (entry?.status !== "failed") return;
+    entry.status = "queued";
+    entry.attempts = 0;
+    entry.error = undefined;
+    this.#waiters.delete(entry);
+    this.#handleChange(entry.conversationId);
+  }
+
+  /** Removes an entry whose event has arrived. */
+  confirmEntry(id: string, conversationId: string, seq: number): void {
+    const entry = this.#findEntry(id, conversationId);
+    if (entry) this.#waiters.get(entry)?.resolve(seq);
+    this.removeEntry(id, conversationId);
+  }
+
+  /** Gives an entry up. If it is on its way, the server may still store it. */
+  removeEntry(id: string, conversationId?: string): void {
+    const entry = this.#findEntry(id, conversationId);
+    if (!entry) return;
+    this.#options.store.deleteEntry(entry);
+    this.#dropEntry(entry);
+    this.#handleChange(entry.conversationId);
+  }
+
+  /** Removes all entries of a conversation that no longer exists. */
+  removeConversationEntries(conversationId: string): void {
+    // From the end, so that no entry moves up and is sent.
+    for (const { id } of this.getConversationEntries(conversationId).reverse())
+      this.removeEntry(id, conversationId);
+  }
+
+  /** Drops all entries from the memory, but not from the storage. */
+  unloadEntries(): void {
+    for (const entry of this.#entries) this.#dropEntry(entry);
+  }
+
+  /** Gives another id to a conversation whose start was refused, and sends its entries again. */
+  renameConversation(oldId: string, conversationId: string): void {
+    for (const entry of this.getConversationEntries(oldId)) {
+      this.#options.store.deleteEntry(entry);
+      entry.conversationId = conversationId;
+      for (const body of Object.values(entry.request)) body.conversationId = conversationId;
+      entry.status = "queued";
+      entry.error = undefined;
+      if (!entry.prepare) this.#options.store.putEntry(entry);
+    }
+  }
+
+  /** Call this when the connection is open. Sends all waiting entries. */
+  resumeSending(): void {
+    this.#connection = {};
+    for (const id of new Set([...this.#entries].map((entry) => entry.conversationId)))
+      this.#sendNextEntry(id);
+  }
+
+  /** Call this when the connection is lost. Keeps all entries. */
+  pauseSending(): void {
+    this.#connection = undefined;
+    for (const timer of this.#retryTimers.values()) clearTimeout(timer);
+    this.#retryTimers.clear();
+  }
+
+  #findEntry(id: string, conversationId?: string): OutboxEntry | undefined {
+    return [...this.#entries].find(
+      (entry) =>
+        entry.id === id && entry.conversationId === (conversationId ?? entry.conversationId),
+    );
+  }
+
+  #waitFor(entry: OutboxEntry): Promise<number> {
+    const waiter = this.#waiters.get(entry) ?? ({} as Waiter);
+    waiter.stored ??= new Promise((resolve, reject) => Object.assign(waiter, { resolve, reject }));
+    waiter.stored.catch(() => {});
+    this.#waiters.set(entry, waiter);
+    return waiter.stored;
+  }
+
+  #dropEntry(entry: OutboxEntry): void {
+    this.#entries.delete(entry);
+    this.#waiters.get(entry)?.reject(entry.error ?? createCancellation("the request was given up"));
+  }
+
+  #handleChange(conversationId: string): void {
+    this.#options.onChanged(conversationId);
+    this.#sendNextEntry(conversationId);
+  }
+
+  #sendNextEntry(conversationId: string): void {
+    if (!this.#connection) return;
+    const queue = this.getConversationEntries(conversationId);
+    // Nothing can follow a start that was refused.
+    const isBlocked = queue.some(
+      ({ status, request }) => status === "sending" || (status === "failed" && "start" in request),
+    );
+    const entry = queue.find(({ status }) => status === "queued");
+    if (isBlocked || !entry) return;
+    const timer = this.#retryTimers.get(conversationId);
+    const waitMs = (this.#retryTimes.get(entry) ?? 0) - performance.now();
+    if (waitMs > 0) {
+      const sendAgain = () => this.#sendNextEntry(conversationId);
+      this.#retryTimers.set(conversationId, restartTimer(timer, sendAgain, Math.ceil(waitMs)));
+    } else void this.#sendEntry(entry);
+  }
+
+  async #sendEntry(entry: OutboxEntry): Promise<void> {
+    const connection = this.#connection;
+    entry.status = "sending";
+    entry.attempts += 1;
+    try {
+      if (entry.prepare) {
+        entry.request = await entry.prepare();
+        entry.prepare = undefined;
+        if (!this.#entries.has(entry)) return;
+        this.#options.store.putEntry(entry);
+      }
+      this.#handleReply(entry, await this.#options.sendRequest(entry.request));
+    } catch (error) {
+      entry.status = "queued";
+      if (error instanceof Refused) this.#handleRefusal(entry, error);
+      // Any other error means that the connection was lost. A newer one may be open already.
+      else if (connection === this.#connection) this.pauseSending();
+    }
+    this.#handleChange(entry.conversationId);
+  }
+
+  #handleReply(entry: OutboxEntry, frame: ServerFrame): void {
+    this.#options.store.deleteEntry(entry);
+    this.#waiters.get(entry)?.resolve(frame.sent?.seq ?? 0);
+    entry.status = "sent";
+    const { request } = entry;
+    const hasMessage = "start" in request ? request.start.firstMessage : isMessageRequest(request);
+    if (!hasMessage) this.#entries.delete(entry);
+    this.#options.onReply(frame);
+  }
+
+  #handleRefusal(entry: OutboxEntry, error: Refused): void {
+    if (!this.#entries.has(entry)) return;
+    const isRepeatedInternalError =
+      error.code === "ERROR_CODE_INTERNAL" && entry.attempts >= MAX_INTERNAL_ERROR_ATTEMPTS;
+    // An expired token ends the connection. The next connection sends the entry again.
+    const isTokenExpired = error.code === "ERROR_CODE_UNAUTHENTICATED";
+    // An upload has already used up its own retries.
+    const isTemporary = !(error instanceof HttpError) && (isTokenExpired || error.retryable);
+    if (isTemporary && !isRepeatedInternalError) {
+      const maxJitterMs = Math.min(
+        MAX_RETRY_DELAY_MS,
+        MIN_RETRY_DELAY_MS * 2 ** (entry.attempts - 1),
+      );
+      const delayMs =
+        Math.max(MIN_RETRY_DELAY_MS, error.retryAfterMs) + this.#options.random() * maxJitterMs;
+      this.#retryTimes.set(entry, performance.now() + delayMs);
+      return;
+    }
+    entry.status = "failed";
+    entry.error = error;
+    // The handler may mend the entry or remove it.
+    this.#options.onRefused(entry, error);
+    if (entry.error) this.#waiters.get(entry)?.reject(error);
+  }
+}
+
+/** Whether the request contains a message, which will appear as an event. */
+export function isMessageRequest(request: OutboxRequest): boolean {
+  return "send" in request || "addNote" in request || "whisper" in request;
+}

@@ -1,0 +1,283 @@
+// The part of a chat that visitors and staff have in common: messages, state, typing and files.
+
+import {
+  type ChatFacts,
+  factsOfSummary,
+  otherFactsOfEvent,
+  summaryFactsOfEvent,
+} from "./chat-facts.js";
+import type {
+  ChatState,
+  Delivery,
+  Draft,
+  EventOptions,
+  Message,
+  UploadOptions,
+} from "./chat-types.js";
+import type { ChatClient } from "./connection/chat-client.js";
+import type { OutboxEntry, OutboxRequest } from "./connection/outbox.js";
+import { createCancellation } from "./errors.js";
+import type { FileTransfer } from "./http/file-transfer.js";
+import { createRandomId } from "./ids.js";
+import { isSamePerson, isVisitor, listMessages } from "./messages.js";
+import { Observable } from "./observable.js";
+import { restartTimer, type Timer } from "./times.js";
+import type { ClientRequest } from "./wire/client-requests.js";
+import type { Attachment, ConversationEvent, Participant } from "./wire/event-decoders.js";
+import type { ConversationState, ServerFrame } from "./wire/frame-decoders.js";
+
+/** The services that all conversations of a client share. */
+export interface ConversationHost {
+  readonly client: ChatClient;
+  readonly files: FileTransfer;
+  readonly me: Participant;
+  request(request: ClientRequest): Promise<ServerFrame>;
+}
+
+const TYPING_REPEAT_MS = 3_000;
+const TYPING_IDLE_MS = 4_000;
+const TYPING_EXPIRY_MS = 6_000;
+
+/** The base of `Chat` and `AgentChat`. */
+export class Conversation extends Observable {
+  /** @internal */
+  readonly host: ConversationHost;
+  readonly #pendingFiles = new Map<string, Attachment[]>();
+  #id: string;
+  #events: ConversationEvent[] = [];
+  #facts: ChatFacts & Pick<ChatState, "phase" | "readSeq" | "peerReadSeq">;
+  /** The newest event that the server's first summary named. */
+  #loadedSeq = Infinity;
+  #summarySeq = 0;
+  #state: ChatState | undefined;
+  #messages: readonly Message[] | undefined;
+  #typingSentAt = 0;
+  #ownTypingTimer: Timer;
+  #peerTypingTimer: Timer;
+
+  /** @internal */
+  constructor(host: ConversationHost, id: string, phase: ChatState["phase"]) {
+    super();
+    this.host = host;
+    this.#id = id;
+    this.#facts = { phase, readSeq: 0, peerReadSeq: 0 };
+  }
+
+  /** The conversation's UUID. It can change while the phase is `starting`, but never later. */
+  get id(): string {
+    return this.#id;
+  }
+
+  /** All messages in order, with the unsent ones last. Each change creates a new array. */
+  get messages(): readonly Message[] {
+    this.#messages ??= listMessages({
+      events: this.#events,
+      entries: this.#isGone() ? [] : this.host.client.outbox.getConversationEntries(this.#id),
+      me: this.host.me,
+      peerReadSeq: this.#facts.peerReadSeq,
+      pendingFiles: this.#pendingFiles,
+    });
+    return this.#messages;
+  }
+
+  get state(): ChatState {
+    const isUnread = ({ seq, message, by }: ConversationEvent) =>
+      seq > this.#facts.readSeq && message && !this.#isOwnSide(by);
+    this.#state ??= {
+      ...this.#facts,
+      events: [...this.#events],
+      loaded: this.#lastSeq() >= this.#loadedSeq,
+      unread: this.#events.filter(isUnread).length,
+    };
+    return this.#state;
+  }
+
+  /**
+   * Yields the past and the future events, each once and in order, across reconnects. It ends when
+   * the phase is `gone`. If the server has lost events, their numbers come again with new events.
+   */
+  async *events({ after = 0, signal }: EventOptions = {}): AsyncGenerator<ConversationEvent, void> {
+    const yielded = new Map<number, string>();
+    let events = this.#events;
+    let index = 0;
+    while (!signal?.aborted && !this.#isGone()) {
+      if (events !== this.#events) [events, index] = [this.#events, 0];
+      const event = events[index];
+      if (!event) await this.nextChange(signal);
+      else {
+        index += 1;
+        if (event.seq <= after || yielded.get(event.seq) === event.at) continue;
+        yielded.set(event.seq, event.at);
+        yield event;
+      }
+    }
+  }
+
+  /** Sends a message. It appears in `messages` at once, survives a reload and is stored once. */
+  send(draft: string | Draft): Delivery {
+    const {
+      text = "",
+      id = createRandomId(),
+      ...rest
+    }: Draft = typeof draft === "string" ? { text: draft } : draft;
+    const files = [...(rest.files ?? [])];
+    const uploaded = [...(rest.attachments ?? [])];
+    const createRequest = () => ({
+      send: {
+        conversationId: this.#id,
+        clientMsgId: id,
+        text,
+        attachmentIds: uploaded.map((one) => one.id),
+      },
+    });
+    const uploadFiles = async () => {
+      // A retry continues with the file that failed.
+      for (; files[0]; files.shift()) uploaded.push(await this.upload(files[0]));
+      return createRequest();
+    };
+    const shown = [...uploaded, ...files.map(({ name, size }) => ({ id: "", name, size }))];
+    if (shown[0]) this.#pendingFiles.set(id, shown);
+    this.setTyping(false);
+    return this.deliver(createRequest(), id, files[0] && uploadFiles);
+  }
+
+  /** Sends a failed message again. */
+  retry(messageId: string): void {
+    this.host.client.outbox.retryEntry(messageId, this.#id);
+  }
+
+  /** Gives up a message that is not stored yet. If it is on its way, it may still arrive. */
+  discard(messageId: string): void {
+    this.host.client.outbox.removeEntry(messageId, this.#id);
+  }
+
+  /** Ends the chat, after all earlier messages are stored. */
+  close(): Delivery {
+    return this.deliver({ close: { conversationId: this.#id } });
+  }
+
+  /** Call this with `true` after each input. The hint ends by itself after a pause or a message. */
+  setTyping(typing: boolean): void {
+    clearTimeout(this.#ownTypingTimer);
+    if (this.#isGone() || this.#facts.phase === "starting") return;
+    if (typing) this.#ownTypingTimer = setTimeout(() => this.setTyping(false), TYPING_IDLE_MS);
+    if (typing ? Date.now() - this.#typingSentAt < TYPING_REPEAT_MS : !this.#typingSentAt) return;
+    this.#typingSentAt = typing ? Date.now() : 0;
+    this.host.client.sendTyping(this.#id, typing);
+  }
+
+  /** Reports that the person has seen all events so far. */
+  markRead(): void {
+    const readSeq = this.#lastSeq();
+    if (readSeq <= this.#facts.readSeq) return;
+    this.host.client.markRead(this.#id, readSeq);
+    this.update({ readSeq });
+  }
+
+  /**
+   * Uploads a file for `Draft.attachments`, and retries after temporary errors. Rejects with
+   * `HttpError`: status 413 means too large, and 415 that the site does not accept this kind.
+   */
+  async upload(file: File, options: UploadOptions = {}): Promise<Attachment> {
+    while (this.#facts.phase === "starting" && !options.signal?.aborted)
+      await this.nextChange(options.signal);
+    return this.host.files.upload(this.#id, file, options);
+  }
+
+  /** Downloads a file of this chat. Rejects with `HttpError`. */
+  download(attachmentId: string): Promise<Blob> {
+    return this.host.files.downloadAttachment(attachmentId);
+  }
+
+  /** Downloads the whole chat. Rejects with `HttpError`. */
+  transcript(format: "text" | "json" = "text"): Promise<Blob> {
+    return this.host.files.downloadTranscript(this.#id, format);
+  }
+
+  /** @internal */
+  deliver(
+    request: OutboxRequest,
+    id = createRandomId(),
+    prepare?: OutboxEntry["prepare"],
+  ): Delivery {
+    const stored = this.#isGone()
+      ? Promise.reject(createCancellation("the client no longer has this chat"))
+      : this.host.client.addToOutbox(id, this.#id, request, prepare);
+    stored.catch(() => {});
+    return { id, stored };
+  }
+
+  /** @internal */
+  update(facts: ChatFacts, id = this.#id): void {
+    this.#id = id;
+    this.#facts = { ...this.#facts, ...facts };
+    this.#state = this.#messages = undefined;
+    this.notify();
+  }
+
+  /** @internal */
+  applySummary(summary: ConversationState): void {
+    const { headSeq = 0, visitor, visitorReadSeq = 0, agentReadSeq = 0 } = summary;
+    if (this.#loadedSeq === Infinity) this.#loadedSeq = headSeq;
+    this.#applyReadSeq(isVisitor(this.host.me), visitorReadSeq);
+    this.#applyReadSeq(!isVisitor(this.host.me), agentReadSeq);
+    // A reply is handled after the events of its batch, which may be newer.
+    const isCurrent = headSeq >= Math.max(this.#summarySeq, this.#lastSeq());
+    if (isCurrent) this.#summarySeq = headSeq;
+    this.update({ visitor, ...(isCurrent && factsOfSummary(summary)) });
+  }
+
+  /** @internal */
+  applyEvent(event: ConversationEvent): void {
+    const { phase, typing } = this.#facts;
+    this.#events.push(event);
+    this.update({
+      ...(phase === "starting" && { phase: "waiting" }),
+      ...(event.seq > this.#summarySeq && summaryFactsOfEvent(event)),
+      ...(event.assigned && phase === "closed" && { agent: event.assigned.agent }),
+      ...otherFactsOfEvent(event),
+      ...(event.message && event.by?.id === typing?.id && { typing: undefined }),
+    });
+  }
+
+  /** @internal */
+  applyPush({ typing, readReceipt, queuePosition }: ServerFrame): void {
+    if (queuePosition && this.#facts.phase === "waiting") this.update({ queuePosition });
+    if (readReceipt) this.#applyReadSeq(this.#isOwnSide(readReceipt.by), readReceipt.seq ?? 0);
+    if (!typing || isSamePerson(typing.by, this.host.me)) return;
+    const stopTyping = () => this.update({ typing: undefined });
+    if (typing.typing) {
+      this.#peerTypingTimer = restartTimer(this.#peerTypingTimer, stopTyping, TYPING_EXPIRY_MS);
+      this.update({ typing: typing.by ?? {} });
+      // One person's pause must not hide another person who is still typing.
+    } else if (typing.by?.id === this.#facts.typing?.id) stopTyping();
+  }
+
+  /** Drops all that the server has sent. @internal */
+  clear(phase: "loading" | "gone"): void {
+    clearTimeout(this.#ownTypingTimer);
+    clearTimeout(this.#peerTypingTimer);
+    this.#events = [];
+    this.#summarySeq = 0;
+    this.#loadedSeq = Infinity;
+    this.#facts = { phase, readSeq: 0, peerReadSeq: 0 };
+    this.update({});
+  }
+
+  #applyReadSeq(isOwnSide: boolean, seq: number): void {
+    const name = isOwnSide ? "readSeq" : "peerReadSeq";
+    if (seq > this.#facts[name]) this.update({ [name]: seq });
+  }
+
+  #isOwnSide(by: Participant | undefined): boolean {
+    return isVisitor(by) === isVisitor(this.host.me);
+  }
+
+  #isGone(): boolean {
+    return this.#facts.phase === "gone";
+  }
+
+  #lastSeq(): number {
+    return this.#events.at(-1)?.seq ?? 0;
+  }
+}

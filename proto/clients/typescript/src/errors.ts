@@ -1,0 +1,54 @@
+// The errors that a request can fail with.
+
+import type { ErrorCodeJson } from "./generated/schema.js";
+import { parseDurationMs } from "./times.js";
+import type { ServerError } from "./wire/frame-decoders.js";
+
+/** A request was not carried out. `message` is in English and meant for developers. */
+export class Refused extends Error {
+  override name = "Refused";
+  /** The kind of the error, such as `ERROR_CODE_NOT_FOUND`. */
+  readonly code: ErrorCodeJson;
+  /** A stable word with more detail, such as `identity_expired`. It may be empty. */
+  readonly reason: string;
+  /** Whether the same request may succeed later. */
+  readonly retryable: boolean;
+  /** Milliseconds to wait before a retry; 0 when the server gave no time. */
+  readonly retryAfterMs: number;
+
+  constructor(error: ServerError, retryAfterMs = parseDurationMs(error.retryAfter, 0)) {
+    super(error.message ?? error.code ?? "the request failed");
+    this.code = error.code ?? "ERROR_CODE_UNSPECIFIED";
+    this.reason = error.reason ?? "";
+    this.retryable = error.retryable ?? false;
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+/** An HTTP call was refused or failed. */
+export class HttpError extends Refused {
+  override name = "HttpError";
+  /** 0 when there was no readable answer. */
+  readonly status: number;
+
+  constructor(status: number, retryAfterMs = 0, error?: ServerError) {
+    const message = status ? `HTTP status ${status}` : "no answer";
+    const retryable = !status || status === 408 || status === 429 || status >= 500;
+    super({ message, ...error, retryable }, retryAfterMs);
+    this.status = status;
+  }
+}
+
+/** The connection ended before the answer. The request may or may not have been executed. */
+export class ConnectionLostError extends Error {
+  override name = "ConnectionLostError";
+
+  constructor() {
+    super("the connection ended before the answer");
+  }
+}
+
+/** The client itself has given a request up. */
+export function createCancellation(message: string): Refused {
+  return new Refused({ code: "ERROR_CODE_FAILED_PRECONDITION", reason: "cancelled", message });
+}

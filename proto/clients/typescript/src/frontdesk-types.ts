@@ -1,0 +1,84 @@
+// The public types of a visitor's client. This file contains no code.
+
+import type { Chat } from "./chat.js";
+import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
+import type { Refused } from "./errors.js";
+import type { StorageChoice } from "./storage.js";
+import type { Customer, Participant } from "./wire/event-decoders.js";
+import type { ConsentText, Welcome } from "./wire/frame-decoders.js";
+
+/**
+ * The customer who is signed in to the shop: a JWT from the shop's back end, or a function that
+ * returns one. The client calls the function again before the JWT ends. `null` or an empty text
+ * means that nobody is signed in. If the function throws, the client tries again later.
+ */
+export type Identity = string | null | (() => MaybeJwt | Promise<MaybeJwt>);
+type MaybeJwt = string | null | undefined;
+
+export interface FrontdeskOptions extends ConnectionOptions {
+  /** The site's public key, `pk_…`. */
+  siteKey: string;
+  /** Without it, the visitor is anonymous unless another open tab has identified them. */
+  identity?: Identity | undefined;
+  /** Keeps the token, the chat's id and unsent messages. Default: `local`. */
+  storage?: StorageChoice | undefined;
+}
+
+/** A snapshot of the client. Each change creates a new object. */
+export interface FrontdeskState extends ConnectionState {
+  /** False until the client knows the person. Until then, `chat` is not set. */
+  readonly ready: boolean;
+  /** The current chat. It comes back after a reload, and all tabs have the same one. */
+  readonly chat?: Chat | undefined;
+  /** The visitor, after the first connection. */
+  readonly me?: Participant | undefined;
+  /** Whether the server has accepted a JWT for this visitor. */
+  readonly identified: boolean;
+  /** The customer's data from the accepted JWT. */
+  readonly customer?: Customer | undefined;
+  /** The text that the visitor must accept before a chat starts. Call `connect` to load it. */
+  readonly consent?: ConsentText | undefined;
+  /** The longest text of a message, in bytes of UTF-8. */
+  readonly maxTextBytes: number;
+  /** The server's last greeting, with all its settings for this site. */
+  readonly welcome?: Welcome | undefined;
+}
+
+export interface StartOptions {
+  /** The first message. */
+  text?: string | undefined;
+  /** Default: the site's routes choose the queue. */
+  queue?: string | undefined;
+  /** The visitor's display name. It is cut to 80 characters. */
+  name?: string | undefined;
+  /** Details for the agent: at most 32, with values of at most 1,024 bytes. */
+  attributes?: Record<string, string> | undefined;
+  /** The address of the page. The client never reads it from `location` by itself. */
+  page?: string | undefined;
+  /** A BCP 47 tag, such as `de-CH`. */
+  language?: string | undefined;
+  /** How the visitor came, such as `web`: 1–32 characters of `a-z0-9-`. */
+  channel?: string | undefined;
+  /** `state.consent.version`, after the visitor has accepted that text. */
+  consentVersion?: string | undefined;
+}
+
+export interface Warning {
+  /**
+   * `identity-refused`: the JWT was refused or could not be fetched. `storage`: the storage is full
+   * or forbidden. `server`: the server has corrected a mistake, such as an unknown queue.
+   */
+  readonly code: "identity-refused" | "storage" | "server";
+  /** For developers, in English. */
+  readonly message: string;
+}
+
+/** The events of `Frontdesk.on`, with the value that a listener receives. */
+export interface FrontdeskEvents {
+  /** A problem that does not stop the chat. Without a listener it goes to `console.warn`. */
+  warning: Warning;
+  /** The client has stopped and does not reconnect by itself. See `state.stopReason`. */
+  error: Refused;
+  /** The person has logged out or changed, here or in another tab. Delete drafts and the like. */
+  reset: undefined;
+}

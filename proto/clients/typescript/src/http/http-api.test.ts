@@ -1,0 +1,35 @@
+// Tests how HTTP calls handle a refusal by a limit.
+
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { requestStaffToken } from "./http-api.js";
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+/** Signs in at a server that refuses so many times. Returns the outcome and the number of calls. */
+async function signInWithRefusals(refusals: number, retryAfter: string) {
+  let calls = 0;
+  vi.stubGlobal("fetch", async () => {
+    calls += 1;
+    if (calls > refusals) return Response.json({ token: "t", expiresAt: "2030-01-01T00:00:00Z" });
+    return new Response("", { status: 429, headers: { "Retry-After": retryAfter } });
+  });
+  const signIn = requestStaffToken("http://host", { apiKey: "key" }).catch((e) => e);
+  await vi.advanceTimersByTimeAsync(60_000);
+  return { outcome: await signIn, calls };
+}
+
+it("waits and tries again after a short refusal", async () => {
+  expect(await signInWithRefusals(2, "1")).toMatchObject({ outcome: { token: "t" }, calls: 3 });
+});
+
+it("gives up after a long refusal, or after several short ones", async () => {
+  expect(await signInWithRefusals(9, "60")).toMatchObject({ outcome: { status: 429 }, calls: 1 });
+  expect(await signInWithRefusals(9, "1")).toMatchObject({ outcome: { status: 429 }, calls: 4 });
+});

@@ -1,0 +1,130 @@
+// HTTP calls besides the live connection, and the calls that issue tokens.
+
+import { HttpError } from "../errors.js";
+import type { IssueVisitorTokenRequestJson, SignInRequestJson } from "../generated/schema.js";
+import { sleep } from "../times.js";
+import { type Decoder, decodeJson } from "../wire/decoder.js";
+import {
+  decodeChallenge,
+  decodeServerError,
+  decodeToken,
+  type Token,
+} from "../wire/frame-decoders.js";
+import { solveChallenge } from "./proof-of-work.js";
+
+/** In characters. Answers contain only tokens and file descriptions. */
+const MAX_RESPONSE_LENGTH = 256 * 1024;
+const HTTP_TIMEOUT_MS = 15_000;
+/** A person would rather read an error than wait longer than this for each retry. */
+const MAX_RETRY_WAIT_MS = 3_000;
+const MAX_ATTEMPTS = 4;
+/** The site requires a proof of work. */
+const HTTP_CONFLICT = 409;
+
+/** Makes an address absolute and removes the slash at its end. */
+export function normalizeBaseUrl(url: string | URL): string {
+  const { origin, pathname } = new URL(url, globalThis.location?.href);
+  return origin + pathname.replace(/\/+$/, "");
+}
+
+/**
+ * Repeats a call when a limit refuses it for a short time. With `defaultWaitMs`, it also repeats a
+ * call that failed without naming a time.
+ */
+export async function withRetries<T>(call: () => Promise<T>, defaultWaitMs = 0): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await call();
+    } catch (error) {
+      const isTemporary = error instanceof HttpError && error.retryable;
+      const waitMs = isTemporary ? error.retryAfterMs || defaultWaitMs * attempt : 0;
+      if (waitMs === 0 || waitMs > MAX_RETRY_WAIT_MS || attempt === MAX_ATTEMPTS) throw error;
+      await sleep(waitMs * (1 + Math.random() / 2));
+    }
+  }
+}
+
+/** Sends a request and reads its answer within the time limit. Rejects with `HttpError`. */
+export async function fetchAndRead<T>(
+  url: string,
+  init: RequestInit,
+  read: (response: Response) => Promise<T>,
+  timeoutMs = HTTP_TIMEOUT_MS,
+): Promise<T> {
+  const controller = new AbortController();
+  const abort = () => controller.abort();
+  const timer = setTimeout(abort, timeoutMs);
+  init.signal?.addEventListener("abort", abort);
+  try {
+    const response = await fetch(url, { credentials: "omit", ...init, signal: controller.signal });
+    if (response.ok) return await read(response);
+    const body = await response.text().catch(() => "");
+    throw createHttpError(response.status, response.headers.get("Retry-After"), body);
+  } catch (error) {
+    throw error instanceof HttpError ? error : new HttpError(0);
+  } finally {
+    clearTimeout(timer);
+    init.signal?.removeEventListener("abort", abort);
+  }
+}
+
+export function createHttpError(
+  status: number,
+  retryAfter: string | null,
+  body: string,
+): HttpError {
+  const waitMs = Number(retryAfter) * 1000;
+  // An error page from a proxy contains no error of ours.
+  const error = decodeJson(body, decodeServerError, MAX_RESPONSE_LENGTH);
+  return new HttpError(status, Number.isFinite(waitMs) && waitMs > 0 ? waitMs : 0, error);
+}
+
+/** Throws `HttpError` when the answer is something else, such as a public network's sign-in page. */
+export function decodeBody<T>(body: string, decoder: Decoder<T>): T {
+  const decodedBody = decodeJson(body, decoder, MAX_RESPONSE_LENGTH);
+  if (decodedBody === undefined) throw new HttpError(0);
+  return decodedBody;
+}
+
+/** Calls the server once and decodes its JSON answer. Rejects with `HttpError`. */
+export function fetchJson<T>(
+  url: string,
+  init: RequestInit,
+  decoder: Decoder<T>,
+  timeoutMs?: number,
+): Promise<T> {
+  const read = async (response: Response) => decodeBody(await response.text(), decoder);
+  return fetchAndRead(url, init, read, timeoutMs);
+}
+
+function postJson<T>(url: string, body: unknown, decoder: Decoder<T>): Promise<T> {
+  const headers = { "Content-Type": "application/json" };
+  return withRetries(() =>
+    fetchJson(url, { method: "POST", headers, body: JSON.stringify(body) }, decoder),
+  );
+}
+
+/** Gets a visitor's token. It solves a proof of work if the site requires one. */
+export async function requestVisitorToken(
+  baseUrl: string,
+  request: IssueVisitorTokenRequestJson,
+): Promise<Token> {
+  const url = `${baseUrl}/v1/visitor/`;
+  try {
+    return await postJson(`${url}token`, request, decodeToken);
+  } catch (error) {
+    if ((error as HttpError).status !== HTTP_CONFLICT) throw error;
+    const task = await postJson(`${url}challenge`, { siteKey: request.siteKey }, decodeChallenge);
+    const nonce = await solveChallenge(task.seed, task.difficultyBits ?? 0);
+    const proof = { challenge: task.challenge, nonce };
+    return postJson(`${url}token`, { ...request, proof }, decodeToken).catch((last: HttpError) => {
+      // The challenge has expired, so the next attempt may succeed.
+      throw last.status === HTTP_CONFLICT ? new HttpError(0) : last;
+    });
+  }
+}
+
+/** Signs in with a password or an API key. Rejects with `HttpError`. */
+export function requestStaffToken(baseUrl: string, request: SignInRequestJson): Promise<Token> {
+  return postJson(`${baseUrl}/v1/agent/sign-in`, request, decodeToken);
+}

@@ -1,0 +1,42 @@
+/**
+ * The client for visitors.
+ *
+ * @module @frontdesk/client
+ */
+
+export { Chat } from "./chat.js";
+export type * from "./chat-types.js";
+export type * from "./connection/connection-types.js";
+export type { Conversation } from "./conversation.js";
+export { HttpError, Refused } from "./errors.js";
+export { Frontdesk } from "./frontdesk.js";
+export type * from "./frontdesk-types.js";
+export type { KeyValueStorage, StorageChoice } from "./storage.js";
+export { parseDurationMs, parseTimestampMs } from "./times.js";
+export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";
+export type {
+  AlarmKind,
+  AlarmRaisedEvent,
+  Attachment,
+  ClosedReason,
+  Consent,
+  ContactDetails,
+  ContactRequest,
+  ConversationEvent,
+  Customer,
+  OfferOutcome,
+  Participant,
+  QueuedEvent,
+  QueuedReason,
+  ReleasedEvent,
+  TransferredEvent,
+  UnservedReason,
+} from "./wire/event-decoders.js";
+export type {
+  ConsentText,
+  ConversationPhase,
+  ConversationState,
+  ErrorCode,
+  QueuePosition,
+  Welcome,
+} from "./wire/frame-decoders.js";

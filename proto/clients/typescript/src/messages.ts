@@ -1,0 +1,76 @@
+// Merges the events of a conversation and the entries of its outbox into a list of messages. Pure.
+
+import type { Message } from "./chat-types.js";
+import type { OutboxEntry } from "./connection/outbox.js";
+import type { Attachment, ConversationEvent, Participant } from "./wire/event-decoders.js";
+
+export function isVisitor(participant: Participant | undefined): boolean {
+  return participant?.kind === "PARTICIPANT_KIND_VISITOR";
+}
+
+/** A conversation has one visitor, whose id changes when they sign in. */
+export function isSamePerson(
+  one: Participant | undefined,
+  other: Participant | undefined,
+): boolean {
+  return isVisitor(one) ? isVisitor(other) : one?.id === other?.id;
+}
+
+export interface MessageSources {
+  events: readonly ConversationEvent[];
+  entries: readonly OutboxEntry[];
+  me: Participant;
+  peerReadSeq: number;
+  /** The files of unconfirmed messages, by the message's id. An entry has only their ids. */
+  pendingFiles: ReadonlyMap<string, readonly Attachment[]>;
+}
+
+export function listMessages(sources: MessageSources): Message[] {
+  const { me, peerReadSeq, pendingFiles } = sources;
+  const messages = new Map<string, Message>();
+  for (const { seq, at, by = {}, message, note, whisper } of sources.events) {
+    const body = message ?? note ?? whisper;
+    if (!body) continue;
+    const own = isSamePerson(by, me);
+    const { clientMsgId } = body;
+    const id = own && clientMsgId && !messages.has(clientMsgId) ? clientMsgId : `event ${seq}`;
+    messages.set(id, {
+      id,
+      seq,
+      timeMs: Date.parse(at),
+      by,
+      own,
+      kind: message ? "message" : note ? "note" : "whisper",
+      text: body.text ?? "",
+      attachments: message?.attachments ?? [],
+      status: own && seq <= peerReadSeq ? "read" : "stored",
+      error: undefined,
+    });
+  }
+  for (const { id, request, status, error, createdAt } of sources.entries) {
+    const body = getMessageBody(request);
+    if (!body || messages.has(id)) continue;
+    messages.set(id, {
+      id,
+      seq: undefined,
+      timeMs: createdAt,
+      by: me,
+      own: true,
+      kind: "addNote" in request ? "note" : "whisper" in request ? "whisper" : "message",
+      text: body.text ?? "",
+      attachments: pendingFiles.get(id) ?? (body.attachmentIds ?? []).map((id) => ({ id })),
+      status: status === "failed" ? status : status === "sent" ? "stored" : "sending",
+      error,
+    });
+  }
+  return [...messages.values()];
+}
+
+function getMessageBody(
+  request: OutboxEntry["request"],
+): { text?: string; attachmentIds?: string[] } | undefined {
+  if ("start" in request) return request.start.firstMessage;
+  if ("send" in request) return request.send;
+  if ("addNote" in request) return request.addNote;
+  return "whisper" in request ? request.whisper : undefined;
+}
