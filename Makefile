@@ -10,7 +10,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test fuzz soak shift attack bad-day bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -51,6 +51,9 @@ fix: ## Format the code and apply the fixes of the linters.
 
 test: pages ## Install what the tests need and run all tests.
 	tests/run.sh
+
+recipes: pages ## Run all recipes for web sites in a browser, also the one for WordPress.
+	tests/recipes.sh
 
 fuzz: ## Fuzz the decoders, 60 s each: make fuzz SECONDS=60 TARGETS="token voter-request"
 	tests/fuzz/run.sh $(or $(SECONDS),60) $(TARGETS)

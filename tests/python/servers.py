@@ -36,7 +36,8 @@ class Frontdesk:
 
     def kill(self):
         self.process.kill()
-        self.process.communicate()
+        self.process.wait()
+        self.process.stdout.close()
 
     def ctl(self, *arguments):
         command = [BINARY, "ctl", "--target", self.url, "--email", "supervisor@demo.example"]

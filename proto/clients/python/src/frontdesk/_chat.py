@@ -28,11 +28,15 @@ class IncomingMessage:
     """A message from the other side of a chat."""
 
     chat: "Chat"
+    """The chat in which it was written."""
     seq: int
     """The position of the message among the events of the chat."""
     sender: schema.Participant
+    """The visitor, if you are an agent. Otherwise an agent, a bot or Frontdesk itself."""
     text: str
+    """May be empty if the message has attachments."""
     attachments: Sequence[schema.Attachment]
+    """Read them with `Chat.download`."""
 
     def reply(
         self, text: str, *, attachments: Sequence[schema.Attachment] = ()

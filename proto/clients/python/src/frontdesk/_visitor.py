@@ -96,7 +96,7 @@ class Visitor(Client[VisitorChat]):
 
     async def logout(self) -> None:
         """Closes the client, and removes the token and all unsent messages from the storage."""
-        await self.close()
+        await self._session.close()
         for key in list(self._storage):
             if key == TOKEN_KEY or key.startswith(KEY_PREFIX):
                 del self._storage[key]
