@@ -17,6 +17,8 @@ BUILT_IN_TYPES = {
     "bool": ("bool", "False"),
     "int32": ("int", "0"),
     "uint32": ("int", "0"),
+    "int64": ("int", "0"),
+    "uint64": ("int", "0"),
     "double": ("float", "0.0"),
     "google.protobuf.Timestamp": ("datetime", "None"),
     "google.protobuf.Duration": ("timedelta", "None"),

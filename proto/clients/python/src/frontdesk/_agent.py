@@ -136,7 +136,7 @@ class Agent(Client[AgentChat]):
         # Another connection of this agent may have accepted an offer.
         event = frame.event.event if frame.event else None
         if event and event.assigned and is_assigned_to(event.assigned, self._session.participant):
-            self._serve_chat(event.conversation_id)
+            self._serve_chat(event.conversation_id, None)
 
     def _handle_end(self, end: ConnectionEnded) -> None:
         super()._handle_end(end)
@@ -158,7 +158,7 @@ class Agent(Client[AgentChat]):
             if state.offer:
                 await self._accept_offer(state.offer)
             elif is_assigned_to(state, self._session.participant):
-                self._serve_chat(state.conversation_id)
+                self._serve_chat(state.conversation_id, state)
 
     async def _accept_offer(self, offer: schema.OfferPush) -> None:
         request = schema.AcceptOffer(conversation_id=offer.conversation_id, offer_id=offer.offer_id)
@@ -167,22 +167,26 @@ class Agent(Client[AgentChat]):
         except Refused as refusal:
             log.info("missed the offer of chat %s: %s", offer.conversation_id, refusal)
             return
-        if reply.conversation:
-            self.chat(offer.conversation_id)._handle_state(reply.conversation)
-        self._serve_chat(offer.conversation_id)
+        self._serve_chat(offer.conversation_id, reply.conversation)
 
-    def _serve_chat(self, conversation_id: str) -> None:
-        self._session.spawn(self._hand_out_chat(self.chat(conversation_id)))
+    def _serve_chat(self, conversation_id: str, state: schema.ConversationState | None) -> None:
+        was_followed = conversation_id in self._chats
+        chat = self.chat(conversation_id)
+        if state:
+            chat._handle_state(state)
+        self._session.spawn(self._hand_out_chat(chat, was_followed))
 
-    async def _hand_out_chat(self, chat: AgentChat) -> None:
-        """The hint that led here may be outdated, so only the chat's own state decides."""
+    async def _hand_out_chat(self, chat: AgentChat, was_followed: bool) -> None:
+        """An old event may have led here, so only the chat's newest state decides."""
         await chat._changed.wait_until(lambda: chat._is_finished or chat._is_up_to_date())
-        if not chat._is_served and not chat._is_finished:
+        if chat._is_served or chat._is_finished:
+            return
+        if is_assigned_to(chat.state, self._session.participant):
             chat._is_served = True
-            chat._handle_change()
-            if not chat._is_finished:
-                self._new_chats.append(chat)
-                self._changed.notify()
+            self._new_chats.append(chat)
+            self._changed.notify()
+        elif not was_followed:
+            chat.unfollow()
 
 
 def is_assigned_to(
