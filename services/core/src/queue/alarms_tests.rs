@@ -203,6 +203,8 @@ fn visitor_connection_is_checked_only_when_due() {
         single_action("visitor_lost since 200")
     );
     rules[0].actions = vec![AlarmAction::Close];
+    observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Requested;
+    assert_ne!(assess_at(&observed, &alarm_settings(&rules), true, 999), no_action(None));
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Provided;
     assert_eq!(
         assess_at(&observed, &alarm_settings(&rules), true, 999),
