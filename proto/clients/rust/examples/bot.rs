@@ -11,7 +11,7 @@ async fn main() -> Result<(), ClientError> {
     let mut tasks = tokio::task::JoinSet::new();
     loop {
         tokio::select! {
-            chat = chats.next() => _ = tasks.spawn(serve(chat?)),
+            chat = chats.next() => drop(tasks.spawn(serve(chat?))),
             Some(Ok(Err(error))) = tasks.join_next() => eprintln!("a chat has failed: {error}"),
         }
     }
