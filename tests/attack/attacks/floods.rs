@@ -2,7 +2,7 @@
 
 use crate::clients::Refusal;
 use crate::suite::{Attacker, Pace};
-use frontdesk_client::TypedRequest as _;
+use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{MarkRead, Typing};
 use futures::future::try_join_all;
 use http::Method;
@@ -68,7 +68,7 @@ pub(super) async fn flood_with_hints(attacker: &Attacker) -> Result<(), Refusal>
         let hints = (0..8).flat_map(|seq| {
             let typing = Typing { conversation_id: chat.id.clone(), typing: seq % 2 == 0 };
             let read = MarkRead { conversation_id: chat.id.clone(), seq };
-            [typing.into_request(), read.into_request()]
+            [Request::Typing(typing), Request::MarkRead(read)]
         });
         let hints = hints.collect();
         chat.connection.send_batch(hints).await
