@@ -1,6 +1,11 @@
 // The right column: the visitor's details, the tags and the transcript.
 
-import { type Consent, type Participant, parseTimestampMs } from "@frontdesk/client/staff";
+import {
+  type Consent,
+  type Customer,
+  type Participant,
+  parseTimestampMs,
+} from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CloseIcon, DownloadIcon, TagIcon } from "../ui/icons";
@@ -38,10 +43,13 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
           ))}
         </ul>
       )}
-      <section>
-        <h2>Visitor</h2>
+      {chat.customer && <VerifiedCustomer customer={chat.customer} />}
+      <section aria-label="Visitor">
+        <h2>{chat.customer ? "Not verified" : "Visitor"}</h2>
         <dl>
-          <VisitorDetailRow name="Name" value={chat.visitor.name || "not given"} />
+          {!chat.customer?.name && (
+            <VisitorDetailRow name="Name" value={chat.visitor.name || "not given"} />
+          )}
           <VisitorDetailRow name="E-mail" value={chat.contactDetails?.email ?? ""} />
           <VisitorDetailRow name="Telephone" value={chat.contactDetails?.phone ?? ""} />
           <VisitorDetailRow name="Language" value={languageName(chat.language)} />
@@ -62,7 +70,7 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
               chat.extraPriorityMinutes === 0 ? "" : signedMinutesText(chat.extraPriorityMinutes)
             }
           />
-          {Object.entries(chat.attributes).map(([name, value]) => (
+          {unverifiedAttributes(chat).map(([name, value]) => (
             <VisitorDetailRow key={name} name={name} value={value} />
           ))}
         </dl>
@@ -82,6 +90,28 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
       </section>
     </aside>
   );
+}
+
+/** Has a section of its own, because a visitor can give an attribute any name. */
+function VerifiedCustomer({ customer }: { customer: Customer }) {
+  return (
+    <section aria-label="Verified customer">
+      <h2>Verified customer</h2>
+      <dl>
+        <VisitorDetailRow name="Name" value={customer.name ?? ""} />
+        <VisitorDetailRow name="E-mail" value={customer.email ?? ""} />
+        <VisitorDetailRow name="Customer ID" value={customer.id ?? ""} />
+        {Object.entries(customer.attributes ?? {}).map(([name, value]) => (
+          <VisitorDetailRow key={name} name={name} value={value} />
+        ))}
+      </dl>
+    </section>
+  );
+}
+
+function unverifiedAttributes({ attributes, customer }: StaffChat): [string, string][] {
+  const verified = customer?.attributes ?? {};
+  return Object.entries(attributes).filter(([name]) => !Object.hasOwn(verified, name));
 }
 
 /** The version of the consent text and the time of the consent. */

@@ -10,6 +10,7 @@ import type {
   ConversationEvent,
   ConversationPhase,
   ConversationState,
+  Customer,
   Participant,
   ReadReceiptPush,
   TypingPush,
@@ -52,7 +53,10 @@ export class StaffChat {
   alarms: AlarmKind[] = [];
   extraPriorityMinutes = 0;
   tags: string[] = [];
+  /** The visitor or the page has chosen these. */
   attributes: Record<string, string> = {};
+  /** The site's back end has signed these. */
+  customer: Customer | undefined;
   language = "";
   channel = "";
   consent: Consent | undefined;
@@ -171,6 +175,7 @@ export class StaffChat {
     this.extraPriorityMinutes = state.extraPriorityMinutes ?? 0;
     this.tags = state.tags ?? [];
     this.attributes = state.attributes ?? {};
+    this.customer = state.customer;
     this.language = state.language ?? "";
     this.channel = state.channel ?? "";
     this.consent = state.consent;
@@ -213,7 +218,8 @@ export class StaffChat {
     const { id } = this.#me();
     if (event.started) {
       this.startPageUrl = event.started.page ?? "";
-      this.visitor = event.by ?? this.visitor;
+      // A customer may have started the chat anonymously.
+      if (!this.customer) this.visitor = event.by ?? this.visitor;
     } else if (event.contactProvided) this.contactDetails = event.contactProvided;
     else if (event.agentInvited?.agent?.id === id) this.isObserving = true;
     else if (event.note?.mentions?.some((agent) => agent.id === id)) this.isObserving = true;
@@ -248,6 +254,10 @@ export class StaffChat {
     } else if (event.tagsChanged) this.tags = event.tagsChanged.tags ?? [];
     else if (event.priorityChanged)
       this.extraPriorityMinutes = event.priorityChanged.extraPriorityMinutes ?? 0;
+    else if (event.customerIdentified) {
+      this.customer = event.customerIdentified.customer;
+      this.visitor = event.by ?? this.visitor;
+    } else if (event.erased) this.customer = undefined;
     else if (event.alarmRaised) this.#addAlarm(event.alarmRaised);
     else if (event.message && isStaffMember(event.by)) this.#removeAlarm("ALARM_KIND_UNANSWERED");
   }

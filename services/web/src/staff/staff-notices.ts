@@ -99,6 +99,7 @@ function lifecycleEventText(event: ConversationEvent): string | undefined {
     const text = event.closed.reason && CLOSED_REASON_TEXTS[event.closed.reason];
     return text ?? `${event.by?.name || "The agent"} ended the chat`;
   }
+  if (event.customerIdentified) return `${event.by?.name || "The visitor"} is signed in`;
   if (event.erased) return "The messages were erased";
   if (event.reopened) return "The visitor reopened the chat";
   if (event.rated) {
