@@ -27,6 +27,18 @@ def start_replica(stage, cluster):
     return url.replace(primary, f"127.0.0.1:{port}")
 
 
+def expect_sound_conversations(cluster):
+    """Every chat has come to its end, with each message stored once and with one agent at a time."""
+    token = cluster.sign_in(cluster.accounts("supervisor")[0])
+    for conversation in (listed["conversationId"] for listed in cluster.list_conversations()):
+        events = cluster.read_events(token, conversation)
+        texts = [event["message"]["text"] for event in events if "message" in event]
+        count = lambda kind: sum(kind in event for event in events)
+        expect(count("closed"), f"{conversation} was never closed")
+        expect(len(set(texts)) == len(texts), f"{conversation} contains a message twice")
+        expect(count("assigned") <= count("released") + 1, f"{conversation} had two agents")
+
+
 def failover(stage, _options):
     """PostgreSQL fails over to a replica that lacks the last second"""
     cluster = Cluster(stage)
@@ -41,12 +53,13 @@ def failover(stage, _options):
     load.wait_for_recovery(repair=lambda: cluster.sql("SELECT pg_promote()", replica_url))
     load.stop()
     load.expect_service_at_end()
-    counters, violations = load.result["counters"], load.result["audit"]["violations"]
+    violations = load.result["audit"]["violations"]
     expect(violations.get("lost"), "the audit did not find the loss")
-    forbidden = violations.keys() & {"misrouted", "two-agents", "over-capacity", "leaked", "unknown-message"}
+    # A reader who starts again sees messages and assignments twice, and the audit counts that too.
+    forbidden = violations.keys() - {"lost", "wrong-seq", "duplicated", "two-agents"}
     expect(not forbidden, f"the audit found more than the loss: {violations}")
-    unanswered = counters["sent"] - counters["acknowledged"] - counters.get("refused", 0)
-    expect(unanswered <= 0, f"{unanswered} messages were never answered")
+    expect_sound_conversations(cluster)
+    wait_until("all agents are free again", lambda: not cluster.ctl("reservations"))
     lost = cluster.sum_metric("frontdesk_sessions_events_lost_total")
     restarted = cluster.sum_metric("frontdesk_gateway_readers_restarted_total")
     expect(lost and cluster.has_logged("sessions.events_lost"), "Frontdesk did not report the loss")

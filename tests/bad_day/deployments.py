@@ -128,22 +128,24 @@ class Deployment:
     def is_healthy(self):
         return all(self.is_ready(name) for name in self.processes)
 
-    def sign_in_as_supervisor(self):
-        account = next(account for account in self.ready["agents"] if account["role"] == "supervisor")
+    def accounts(self, role):
+        return [account for account in self.ready["agents"] if account["role"] == role]
+
+    def sign_in(self, account):
         login = {"site": self.ready["site"], "email": account["email"], "password": account["password"]}
         url, headers = f"{self.targets[0]}/v1/agent/sign-in", {"Content-Type": "application/json"}
         with urllib.request.urlopen(urllib.request.Request(url, json.dumps(login).encode(), headers), timeout=30) as r:
             return json.load(r)["token"]
 
     def list_conversations(self):
-        account = next(account for account in self.ready["agents"] if account["role"] == "supervisor")
+        account = self.accounts("supervisor")[0]
         command = [FRONTDESK, "ctl", "-o", "json", "--target", self.targets[0], "--email", account["email"]]
         listed = run(*command, "conversations", "--limit", 500, env={"FRONTDESK_PASSWORD": account["password"]})
         return json.loads(listed.stdout)["conversations"]
 
     def read_events(self, token, conversation):
         url = f"{self.targets[0]}/v1/conversations/{conversation}/transcript?format=json"
-        return json.loads(http_get(url, token))["events"]
+        return [push["event"] for push in json.loads(http_get(url, token))["events"]]
 
 
 class OneProcess(Deployment):

@@ -4,6 +4,7 @@ import contextlib
 import os
 import shutil
 import time
+import urllib.error
 
 from deployments import Cluster, OneProcess, expect, run, wait_until
 from load import Load
@@ -31,15 +32,25 @@ def full_disk(folder):
         filler.unlink()
 
 
+def can_agent_read_own_chat(deployment, tokens, conversation):
+    for token in tokens:
+        with contextlib.suppress(urllib.error.HTTPError):
+            return deployment.read_events(token, conversation)
+    return False
+
+
 def play_full_store(stage, deployment, folder, logged_error):
-    load, token = Load(stage, deployment), deployment.sign_in_as_supervisor()
-    conversation = deployment.list_conversations()[0]["conversationId"]
+    tokens = [deployment.sign_in(account) for account in deployment.accounts("agent")]
+    load = Load(stage, deployment)
+    # The newest chat stays open longest. A supervisor could not read it: that needs the audit log.
+    chat = max(listed["conversationId"] for listed in deployment.list_conversations() if "ASSIGNED" in listed["phase"])
     with full_disk(folder):
         wait_until(f"the log contains {logged_error!r}", lambda: deployment.has_logged(logged_error), 40)
-        time.sleep(FULL_SECONDS)
-        expect(deployment.read_events(token, conversation), "a conversation cannot be read while the disk is full")
+        time.sleep(FULL_SECONDS / 2)
+        expect(can_agent_read_own_chat(deployment, tokens, chat), "no agent can read a chat while the disk is full")
+        time.sleep(FULL_SECONDS / 2)
     load.wait_for_recovery()
-    return load.finish("the log names the full disk; reads go on; clients repeat their messages")
+    return load.finish("`journal.commit_failed` names the cause; people can read their chats; clients repeat their messages")
 
 
 def full_data_folder(stage, _options):
