@@ -50,7 +50,7 @@ def parse_options():
     parser = argparse.ArgumentParser(prog="make bad-day", description=__doc__)
     parser.add_argument("rows", nargs="*", help=f"{names} (default: all that do not take an hour)")
     parser.add_argument("--minutes", type=int, default=60, help="length of the long rows (default: 60)")
-    parser.add_argument("--rate", type=int, help="messages per second in the long rows (default: 400, cluster 60)")
+    parser.add_argument("--rate", type=int, default=75, help="messages per second (default: 75)")
     parser.add_argument("--keep", action="store_true", help="also keep the logs and results of rows that pass")
     options, known = parser.parse_args(), {row_name(row): row for row in SHORT_ROWS + LONG_ROWS}
     if unknown := set(options.rows) - known.keys():
@@ -66,8 +66,8 @@ def play_row(row, options):
     folder.chmod(0o711)
     print(f"playing {row_name(row)} in {folder}", file=sys.stderr, flush=True)
     try:
-        with Stage(folder) as stage:
-            measured = row(stage, options)
+        with Stage(folder, options) as stage:
+            measured = row(stage)
     except (Unexpected, OSError) as problem:
         return False, ["–", "–", "–", f"FAILED: {' '.join(str(problem).split())} (see {folder})"]
     if not options.keep:

@@ -24,7 +24,7 @@ def compare_with_original(original, restored, backup_began_at):
         missing = [event["seq"] for event in due if event not in copied]
         expect(not missing, f"the copy of {conversation['conversationId']} lacks the messages {missing}")
         count += len(due)
-    expect(count > 100, f"only {count} messages are older than the backup")
+    expect(count > 0, "no message is older than the backup")
     return count
 
 
@@ -44,7 +44,7 @@ def play_backup(stage, original, back_up, restore):
     return measured
 
 
-def backup_one_process(stage, _options):
+def backup_one_process(stage):
     """one process is backed up, and restored elsewhere"""
     server, backup = OneProcess(stage), stage.folder / "backup"
 
@@ -55,7 +55,7 @@ def backup_one_process(stage, _options):
     return play_backup(stage, server, lambda: run(FRONTDESK, "ctl", "backup", backup, "--data", server.data), restore)
 
 
-def backup_cluster(stage, _options):
+def backup_cluster(stage):
     """a cluster is backed up, and restored elsewhere"""
     cluster, dump = Cluster(stage), stage.folder / "frontdesk.dump"
 

@@ -35,7 +35,7 @@ def wait_for_offset(deployment, name, hours):
     wait_until(f"{name} reports a clock offset of {hours} h", has_offset)
 
 
-def clock_of_each_role(stage, _options):
+def clock_of_each_role(stage):
     """the clock of each role in turn jumps 1 h forwards, then 1 h behind"""
     clocks, cluster = FakeClocks(stage), Cluster(stage)
     cluster.restart_all(clocks.environment_of)
@@ -66,14 +66,14 @@ def play_lasting_jumps(stage, deployment, clocks):
     return load.finish("Frontdesk follows each jump after 30 s and logs `clock.jumped`; offers go on")
 
 
-def all_clocks(stage, _options):
+def all_clocks(stage):
     """all clocks of a cluster jump 1 h forwards, and later back"""
     clocks, cluster = FakeClocks(stage), Cluster(stage)
     cluster.restart_all(clocks.environment_of)
     return play_lasting_jumps(stage, cluster, clocks)
 
 
-def clock_of_one_process(stage, _options):
+def clock_of_one_process(stage):
     """the clock of a single machine jumps 1 h forwards, and later back"""
     clocks = FakeClocks(stage)
     return play_lasting_jumps(stage, OneProcess(stage, env=clocks.environment_of("server")), clocks)

@@ -39,7 +39,7 @@ def expect_sound_conversations(cluster):
         expect(count("assigned") <= count("released") + 1, f"{conversation} had two agents")
 
 
-def failover(stage, _options):
+def failover(stage):
     """PostgreSQL fails over to a replica that lacks the last second"""
     cluster = Cluster(stage)
     replica_url = start_replica(stage, cluster)
@@ -67,7 +67,7 @@ def failover(stage, _options):
     return load.measure(f"{lost:.0f} events are reported as lost; {restarted:.0f} readers start again")
 
 
-def redis_flushed(stage, _options):
+def redis_flushed(stage):
     """Redis is flushed, and closes all connections"""
     cluster = Cluster(stage)
     load = Load(stage, cluster)
@@ -119,7 +119,7 @@ class DelayingProxy:
             writer.close()
 
 
-def redis_slow(stage, _options):
+def redis_slow(stage):
     """Redis answers 2 s late for 20 s"""
     cluster = Cluster(stage)
     proxy = DelayingProxy(stage, cluster.settings["redis"]["port"])
@@ -138,7 +138,7 @@ def redis_slow(stage, _options):
     return measured
 
 
-def pgbouncer(stage, _options):
+def pgbouncer(stage):
     """a process starts behind PgBouncer in transaction mode"""
     cluster = Cluster(stage)
     url, folder, port = urlsplit(cluster.settings["postgres"]["url"]), stage.folder / "pgbouncer", free_port()

@@ -72,11 +72,11 @@ def replace_file(path, text):
 
 
 class Stage(contextlib.ExitStack):
-    """The folder of one row, and everything that must be undone at its end."""
+    """The folder and the options of one row, and everything that must be undone at its end."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, options):
         super().__init__()
-        self.folder = folder
+        self.folder, self.options = folder, options
 
     def start(self, command, log, env=None, stdout=None, stop_signal=signal.SIGKILL, **options):
         with open(log, "ab") as output:

@@ -53,14 +53,14 @@ def play_full_store(stage, deployment, folder, logged_error):
     return load.finish("`journal.commit_failed` names the cause; people can read their chats; clients repeat their messages")
 
 
-def full_data_folder(stage, _options):
+def full_data_folder(stage):
     """the data folder is full for 10 s"""
     mount_small_disk(stage, "server", "64m")
     server = OneProcess(stage)
     return play_full_store(stage, server, server.data, "disk is full")
 
 
-def full_postgres(stage, _options):
+def full_postgres(stage):
     """PostgreSQL's disk is full for 10 s"""
     mount_small_disk(stage, "cluster/postgres", "160m")
     cluster = Cluster(stage)
@@ -89,17 +89,17 @@ def play_full_voter(stage, choose_voter):
     return measured
 
 
-def full_follower(stage, _options):
+def full_follower(stage):
     """a voter's disk is full for 20 s"""
     return play_full_voter(stage, lambda leader: "presence-2" if leader == "presence-1" else "presence-1")
 
 
-def full_leader(stage, _options):
+def full_leader(stage):
     """the Raft leader's disk is full for 20 s"""
     return play_full_voter(stage, lambda leader: leader)
 
 
-def lost_voter(stage, _options):
+def lost_voter(stage):
     """the Raft leader's disk is lost, and the voter is replaced"""
     cluster = Cluster(stage)
     load = Load(stage, cluster)

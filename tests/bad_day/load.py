@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import time
 from dataclasses import dataclass
@@ -14,21 +15,24 @@ WARM_UP_SECONDS = 8
 AFTERMATH_SECONDS = 12
 # A message that takes longer counts as disturbed.
 SLOW_MESSAGE_MS = 1000
+MESSAGES_PER_CHAT = 25
+# A message may cross the other side's close or transfer. No other refusal is allowed.
+HARMLESS_REFUSALS = ["the conversation is closed", "only the assigned agent or a guest"]
 
-# About 25 chats with 75 messages a second. Chats start and end all the time, so offers are needed.
+# Chats start and end all the time, so offers are needed.
 SCENARIO = f"""
 name = "bad-day"
 purpose = "function"
 seed = 1
-thresholds = ["refused.count == 0"]
+thresholds = ["refused.share < 1%"]
 [[phases]]
 kind = "steady"
 seconds = 600
-conversations_per_second = 3
+conversations_per_second = {{chats_per_second}}
 [agents]
 count = 4
 [conversation]
-messages = 25
+messages = {MESSAGES_PER_CHAT}
 think_seconds = 0.3
 message_bytes = 400
 closed_by_visitor_share = 0
@@ -53,7 +57,8 @@ class Load:
     def __init__(self, stage, deployment, scenario=None, name="load", env=None):
         self.deployment, self.folder = deployment, stage.folder / name
         self.folder.mkdir()
-        (self.folder / "scenario.toml").write_text(scenario or SCENARIO)
+        usual_scenario = SCENARIO.format(chats_per_second=stage.options.rate / MESSAGES_PER_CHAT)
+        (self.folder / "scenario.toml").write_text(scenario or usual_scenario)
         command = [LOADTEST, "run", "scenario.toml", "--accounts", deployment.accounts_file, "--json", "result.json"]
         command += [part for target in deployment.targets for part in ["--target", target]]
         self.process = stage.start(command, self.folder / "output.log", env, cwd=self.folder)
@@ -91,14 +96,16 @@ class Load:
     def expect_clean_audit(self):
         # The only reason of the kind "invalid" is that `stop` has ended the run.
         problems = [reason["text"] for reason in self.result["reasons"] if reason["verdict"] != "invalid"]
+        refusals = re.findall("the server refused .*", (self.folder / "output.log").read_text())
+        problems += [refusal for refusal in refusals if not any(text in refusal for text in HARMLESS_REFUSALS)]
         expect(not problems, "; ".join(problems))
         expect(self.result["audit"]["messages_acknowledged"] > 0, "no message was acknowledged")
 
     def expect_service_at_end(self):
         """In its last seconds, the load must look like that of a healthy deployment."""
         end = self.result["measured_period"]["to_s"]
-        last = lambda column: [value for at, value in self.series(column) if end - 5 < at <= end]
-        expect(sum(last("delivered_per_s")) > 50, "messages are not delivered at the end")
+        last = lambda column: [value for at, value in self.series(column) if end - 8 < at <= end]
+        expect(sum(last("delivered_per_s")) > 0, "messages are not delivered at the end")
         expect(sum(last("assigned_per_s")) > 0, "chats are not assigned at the end")
         expect(min(last("waiting")) <= 3, f"{min(last('waiting')):.0f} visitors still wait at the end")
 

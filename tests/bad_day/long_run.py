@@ -2,9 +2,11 @@
 
 import json
 import os
+import re
 import statistics
 import sys
 import time
+from pathlib import Path
 
 from deployments import Cluster, OneProcess, expect
 from load import Load
@@ -18,7 +20,7 @@ SCENARIO = """
 name = "long-run"
 purpose = "function"
 seed = 1
-thresholds = ["refused.count == 0"]
+thresholds = ["refused.share < 1%"]
 [[phases]]
 kind = "churn"
 seconds = {seconds}
@@ -26,7 +28,7 @@ connection_seconds = 30
 conversations_per_second = {chats_per_second}
 idle_connections = 100
 [agents]
-count = {agents}
+count = 4
 [supervisors]
 count = 1
 watched_share = 0.05
@@ -47,16 +49,18 @@ visitors = {{ ws-json = 8, ws-proto = 1, grpc = 1 }}
 
 def sample_process(deployment, name):
     tasks = json.loads(deployment.read_page(name, "debug/tasks"))
+    process = Path(f"/proc/{deployment.processes[name]['pid']}")
     return {
-        "MiB": deployment.sum_metric("process_resident_memory_bytes", name) / 2**20,
-        "file handles": len(os.listdir(f"/proc/{deployment.processes[name]['pid']}/fd")),
+        # Without the pages of the program file, which the kernel loads and drops as it likes.
+        "MiB": int(re.search(r"RssAnon:\s*(\d+) kB", (process / "status").read_text())[1]) // 1024,
+        "file handles": len(os.listdir(process / "fd")),
         "tasks": sum(group["alive"] for group in tasks),
     }
 
 
-def play_long_run(stage, deployment, seconds, rate):
-    chats_per_second = rate / MESSAGES_PER_CHAT
-    scenario = SCENARIO.format(seconds=seconds, chats_per_second=chats_per_second, messages=MESSAGES_PER_CHAT, agents=4)
+def play_long_run(stage, deployment):
+    seconds, chats_per_second = stage.options.minutes * 60, stage.options.rate / MESSAGES_PER_CHAT
+    scenario = SCENARIO.format(seconds=seconds, chats_per_second=chats_per_second, messages=MESSAGES_PER_CHAT)
     load, started_at, samples = Load(stage, deployment, scenario), time.monotonic(), []
     for number in range(1, SAMPLE_COUNT + 1):
         time.sleep(max(0, started_at + number * seconds / SAMPLE_COUNT - time.monotonic()))
@@ -84,11 +88,11 @@ def compare_samples(samples):
     return ", ".join(changes)
 
 
-def hour_one_process(stage, options):
+def hour_one_process(stage):
     """an hour of work, one process"""
-    return play_long_run(stage, OneProcess(stage), options.minutes * 60, options.rate or 400)
+    return play_long_run(stage, OneProcess(stage))
 
 
-def hour_cluster(stage, options):
+def hour_cluster(stage):
     """an hour of work, cluster"""
-    return play_long_run(stage, Cluster(stage), options.minutes * 60, options.rate or 60)
+    return play_long_run(stage, Cluster(stage))

@@ -54,7 +54,7 @@ def expect_only_new_secrets(cluster, folder):
         expect(json.loads(base64.urlsafe_b64decode(header + "=="))["kid"] == "new", "the old key still signs tokens")
 
 
-def certificates(stage, _options):
+def certificates(stage):
     """the authority, all certificates and the token key are replaced"""
     cluster, key_file = Cluster(stage), stage.folder / "token-keys"
     old_key, new_key = use_tls_and_key_file(cluster, key_file), ("new", base64.b64encode(os.urandom(32)).decode())
@@ -78,7 +78,7 @@ def certificates(stage, _options):
     return measured
 
 
-def passwords(stage, _options):
+def passwords(stage):
     """the passwords of PostgreSQL and Redis are replaced"""
     cluster = Cluster(stage, owners=2)
     load = Load(stage, cluster)
