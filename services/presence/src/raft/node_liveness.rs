@@ -33,7 +33,8 @@ impl NodeLiveness {
     }
 
     /// Returns the `members` without a heartbeat for longer than `ttl`. This voter must have been
-    /// the leader all that time. Heartbeats of other nodes are dropped.
+    /// the leader all that time. Other nodes may be about to join, so their heartbeats are kept
+    /// for `ttl`, too.
     pub(crate) fn silent_nodes(
         &self,
         members: &[NodeId],
@@ -42,7 +43,9 @@ impl NodeLiveness {
     ) -> Vec<NodeId> {
         let mut heartbeats = self.lock_heartbeats();
         let Some(since) = heartbeats.leading_since else { return vec![] };
-        heartbeats.last_heartbeats.retain(|node, _| members.contains(node));
+        heartbeats
+            .last_heartbeats
+            .retain(|node, at| members.contains(node) || now.duration_since(*at) <= ttl);
         let last_seen = |node: &NodeId| {
             heartbeats.last_heartbeats.get(node).copied().unwrap_or(since).max(since)
         };
@@ -62,6 +65,17 @@ mod tests {
 
     fn node_id(name: &str) -> NodeId {
         name.parse().unwrap()
+    }
+
+    #[test]
+    fn heartbeat_before_a_slow_join_counts() {
+        let (liveness, start) = (NodeLiveness::default(), Instant::now());
+        let (members, now) = ([node_id("a")], start + TTL * 9);
+        liveness.reset_for_leadership(true, start);
+        liveness.record_heartbeat(&members[0], now);
+        assert!(liveness.silent_nodes(&[], TTL, now + TTL / 3).is_empty());
+        assert!(liveness.silent_nodes(&members, TTL, now + TTL / 2).is_empty());
+        assert_eq!(liveness.silent_nodes(&members, TTL, now + TTL * 2), members);
     }
 
     #[test]
