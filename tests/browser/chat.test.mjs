@@ -71,7 +71,7 @@ test("a chat from start to rating", async (t) => {
     await openWidget(visitor, frontdesk.demo);
     await saveScreenshot(visitor.page, "widget-welcome");
     await submitStartForm(visitor, "Ada Byron", firstMessage);
-    await visitor.page.locator(".queue-position").waitFor();
+    await visitor.page.getByText("Nobody is here right now.").waitFor();
     await expectMessages(visitor.page, expectedMessages);
     await saveScreenshot(visitor.page, "widget-waiting");
   });
@@ -129,13 +129,13 @@ test("a chat from start to rating", async (t) => {
     await sendAgentMessage(agent, "One moment, please");
     expectedMessages.push("One moment, please");
     await expectMessages(visitor.page, expectedMessages);
-    assert.ok(!(await visitor.page.locator("#frontdesk-widget").innerHTML()).includes(note));
+    assert.ok(!(await visitor.page.getByRole("dialog").innerHTML()).includes(note));
     assert.equal((await getMessageTexts(agent.page)).includes(note), true);
   });
 
   await t.test("the agent downloads a file from the visitor unchanged", async () => {
     await visitor.page
-      .locator("#frontdesk-widget input[type=file]")
+      .locator("frontdesk-chat input[type=file]")
       .setInputFiles({ name: "Beleg № 7.png", mimeType: "image/png", buffer: PICTURE });
     const send = visitor.page.getByRole("button", { name: "Send", exact: true });
     await retryUntilPassing(async () => assert.ok(await send.isEnabled()));

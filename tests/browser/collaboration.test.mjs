@@ -35,7 +35,7 @@ setUpFixture(async (fixture) => {
 });
 
 async function expectHiddenFromVisitor(text) {
-  const widgetHtml = await visitor.page.locator("#frontdesk-widget [role=dialog]").innerHTML();
+  const widgetHtml = await visitor.page.locator("frontdesk-chat [role=dialog]").innerHTML();
   assert.ok(!widgetHtml.includes(text), text);
 }
 

@@ -92,7 +92,7 @@ test("the widget works on a page of another origin", async () => {
   const [download] = await Promise.all([visitor.page.waitForEvent("download"), file.click()]);
   assert.deepEqual(await readFile(await download.path()), PICTURE.buffer);
   await saveScreenshot(visitor.page, "widget-cross-origin");
-  const host = visitor.page.locator("#frontdesk-widget");
+  const host = visitor.page.locator("frontdesk-chat");
   const padding = await host.evaluate((element) => getComputedStyle(element).padding);
   assert.equal(padding, "0px", "CSS rules of the page must not change the widget");
 

@@ -106,7 +106,7 @@ test("a whisper reaches the agent and never the visitor", async () => {
     .waitFor();
   await sendAgentMessage(agent, "You get your money back");
   await visitor.page.locator(".message-bubble", { hasText: "money back" }).waitFor();
-  const widgetHtml = await visitor.page.locator("#frontdesk-widget [role=dialog]").innerHTML();
+  const widgetHtml = await visitor.page.locator("frontdesk-chat [role=dialog]").innerHTML();
   assert.ok(!widgetHtml.includes(WHISPER_TEXT));
   await saveScreenshot(supervisor.page, "board-whisper");
   await saveScreenshot(agent.page, "console-whispered");

@@ -71,7 +71,7 @@ test("only the colleague gets the next messages", async () => {
   await expectMessages(secondAgent.page, expectedMessages);
   await expectMessages(visitor.page, expectedMessages);
   await expectMessages(firstAgent.page, ["I need an invoice"]);
-  const widgetHtml = await visitor.page.locator("#frontdesk-widget [role=dialog]").innerHTML();
+  const widgetHtml = await visitor.page.locator("frontdesk-chat [role=dialog]").innerHTML();
   assert.ok(!widgetHtml.includes(TRANSFER_NOTE));
 });
 

@@ -1,28 +1,43 @@
 // Builds everything that the binary embeds into `dist`:
-//   widget/loader.js, widget/app.js   classic scripts with fixed names
+//   widget/loader.js                  a classic script for the tag
+//   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   console/, supervisor/, demo/      pages with hashed assets
+// The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
-import { rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { build } from "vite";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const target = "es2022";
 
-/** Builds one self-contained script, which any page can load with a plain script tag. */
-function buildScript(name, entry) {
+/** Builds one self-contained script of the widget. */
+function buildScript(name, entry, format) {
   return build({
     configFile: false,
     root,
     logLevel: "warn",
     json: { stringify: false },
     build: {
-      target,
+      target: [target, "safari15.4", "chrome100", "firefox100"],
       outDir: "dist/widget",
       emptyOutDir: false,
-      lib: { entry, formats: ["iife"], name: "frontdeskScript", fileName: () => `${name}.js` },
+      lib: { entry, formats: [format], name: "frontdeskScript", fileName: () => `${name}.js` },
+      // Vite keeps the white space of a module, because it expects another build to follow.
+      rolldownOptions: { output: { minify: true } },
     },
   });
+}
+
+/** Writes a module for each language but English, which is part of the app. */
+async function buildTexts() {
+  await mkdir(`${root}/dist/widget/texts`);
+  for (const file of await readdir(`${root}/src/widget/texts`)) {
+    if (!file.endsWith(".json") || file === "en.json") continue;
+    const texts = JSON.parse(await readFile(`${root}/src/widget/texts/${file}`, "utf8"));
+    const target = `${root}/dist/widget/texts/${file.replace(/json$/, "js")}`;
+    await writeFile(target, `export default ${JSON.stringify(texts)};\n`);
+  }
 }
 
 /** Builds one page with its styles and scripts. The server offers it under `/NAME/`. */
@@ -30,7 +45,8 @@ function buildPage(name) {
   return build({
     configFile: false,
     root: `${root}/src/${name}`,
-    base: `/${name}/`,
+    // Relative addresses also work when a proxy serves Frontdesk below a path.
+    base: "./",
     logLevel: "warn",
     build: {
       target,
@@ -44,8 +60,9 @@ function buildPage(name) {
 }
 
 await rm(`${root}/dist`, { recursive: true, force: true });
-await buildScript("loader", "src/widget/loader.ts");
-await buildScript("app", "src/widget/app.tsx");
+await buildScript("loader", "src/widget/loader/main.ts", "iife");
+await buildScript("app", "src/widget/app.tsx", "es");
+await buildTexts();
 await buildPage("console");
 await buildPage("supervisor");
 await buildPage("demo");

@@ -5,8 +5,8 @@ import { gzipSync } from "node:zlib";
 
 /** By file or folder. The limit of a folder applies to the sum of its scripts. */
 const MAX_GZIPPED_BYTES = {
-  "widget/loader.js": 10 * 1024,
-  "widget/app.js": 60 * 1024,
+  "widget/loader.js": 10_000,
+  "widget/app.js": 60_000,
   "console/assets/": 60 * 1024,
   "supervisor/assets/": 60 * 1024,
 };

@@ -98,6 +98,8 @@ export async function expectAccessible(...users) {
   for (const colorScheme of ["dark", "light"]) {
     for (const { page } of users) {
       await page.emulateMedia({ colorScheme });
+      // The widget follows the scheme by an event, which comes with the next frame.
+      await page.evaluate(() => new Promise(requestAnimationFrame));
       assert.deepEqual(await findAccessibilityProblems(page), [], `${page.url()} ${colorScheme}`);
     }
   }

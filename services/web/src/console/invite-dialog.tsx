@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { ColleaguePicker, useAvailableTeam } from "../staff/colleague-picker";
 import { FormDialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";
+import { countExcessCharacters, ExcessNotice, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
 
 interface InviteDialogProps {
@@ -16,6 +17,7 @@ export function InviteDialog({ store, chat, close }: InviteDialogProps) {
   const team = useAvailableTeam(store, close);
   const [agentId, setAgentId] = useState<string>();
   const [note, setNote] = useState("");
+  const excess = countExcessCharacters(note, MAX_TEXT_BYTES.invitationNote);
   const submit = async () => {
     if (!agentId || !(await store.actions.inviteColleague(chat.id, agentId, note.trim())))
       return false;
@@ -27,7 +29,7 @@ export function InviteDialog({ store, chat, close }: InviteDialogProps) {
       title={`Invite to the chat with ${chat.visitorName}`}
       close={close}
       submitLabel="Invite"
-      canSubmit={Boolean(agentId)}
+      canSubmit={Boolean(agentId) && excess === 0}
       submit={submit}
     >
       <ColleaguePicker
@@ -42,11 +44,12 @@ export function InviteDialog({ store, chat, close }: InviteDialogProps) {
         Note for your colleague
         <textarea
           rows={3}
-          maxLength={330}
+          dir="auto"
           value={note}
           onInput={(event) => setNote(event.currentTarget.value)}
         />
       </label>
+      <ExcessNotice excess={excess} />
     </FormDialog>
   );
 }

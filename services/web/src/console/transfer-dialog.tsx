@@ -6,6 +6,7 @@ import { useState } from "preact/hooks";
 import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../staff/colleague-picker";
 import { FormDialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";
+import { countExcessCharacters, ExcessNotice, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
 
 interface TransferDialogProps {
@@ -21,6 +22,7 @@ export function TransferDialog({ store, chat, close }: TransferDialogProps) {
   const team = useAvailableTeam(store, close);
   const [target, setTarget] = useState<TransferTarget>();
   const [note, setNote] = useState("");
+  const excess = countExcessCharacters(note, MAX_TEXT_BYTES.transferNote);
   const [warm, setWarm] = useState(false);
   const submit = async () =>
     target !== undefined && (await store.transferChat(chat, target, note.trim(), warm));
@@ -29,7 +31,7 @@ export function TransferDialog({ store, chat, close }: TransferDialogProps) {
       title={`Transfer ${chat.visitorName}`}
       close={close}
       submitLabel="Transfer"
-      canSubmit={target !== undefined}
+      canSubmit={target !== undefined && excess === 0}
       submit={submit}
     >
       <ColleaguePicker
@@ -61,11 +63,12 @@ export function TransferDialog({ store, chat, close }: TransferDialogProps) {
         Note for the next agent
         <textarea
           rows={3}
-          maxLength={1300}
+          dir="auto"
           value={note}
           onInput={(event) => setNote(event.currentTarget.value)}
         />
       </label>
+      <ExcessNotice excess={excess} />
       <label class="checkbox-option">
         <input
           type="checkbox"

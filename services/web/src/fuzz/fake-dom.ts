@@ -66,6 +66,9 @@ export class FakeElement extends FakeNode {
   querySelector(): null {
     return null;
   }
+  getRootNode(): FakeElement {
+    return this;
+  }
   contains(): boolean {
     return false;
   }

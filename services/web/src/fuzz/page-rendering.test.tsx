@@ -10,11 +10,12 @@ import {
   createFakeSession,
   installFakeBrowser,
   uninstallFakeBrowser,
+  waitForSocket,
 } from "../staff/fake-browser";
 import { ChatPanel } from "../widget/chat-panel";
+import { PanelStore } from "../widget/panel-store";
 import { StartForm } from "../widget/start-form";
 import en from "../widget/texts/en.json";
-import { VisitorChat } from "../widget/visitor-chat";
 import {
   acceptClient,
   anyDamagedValue,
@@ -26,7 +27,7 @@ import {
   runPendingPromises,
 } from "./client-test-helpers";
 import { FakeElement } from "./fake-dom";
-import { WIDGET_CONFIG } from "./widget-config";
+import { WIDGET_HOST } from "./widget-host";
 
 const ELEMENTS = new Set(
   (
@@ -37,8 +38,8 @@ const ELEMENTS = new Set(
 );
 const ATTRIBUTES = new Set(
   (
-    "autocomplete class cx cy d dateTime dir disabled fill focusable height hidden href id " +
-    "maxLength multiple placeholder r rel required role rows rx scope stroke stroke-linecap " +
+    "autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable height hidden href id " +
+    "inputMode maxLength multiple noValidate part placeholder r rel required role rows rx scope stroke stroke-linecap " +
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
   ).split(" "),
 );
@@ -124,18 +125,19 @@ describe("the widget", () => {
       fc.asyncProperty(anyBatchTexts, async (texts) => {
         const server = installFakeBrowser();
         localStorage.setItem("frontdesk:pk:conversation", '{"id":"c1","closed":false}');
-        const chat = new VisitorChat(WIDGET_CONFIG);
-        const panel = () => <ChatPanel chat={chat} texts={en} language="en" close={() => {}} />;
-        for (let turn = 0; turn < 50 && server.sockets.length === 0; turn += 1)
-          await runPendingPromises();
+        const store = new PanelStore(WIDGET_HOST);
+        const panel = () => <ChatPanel store={store} />;
+        await waitForSocket(server);
         await acceptClient(server.lastSocket, { resumedConversations: [{ conversationId: "c1" }] });
         for (const text of texts) {
           server.lastSocket.onmessage?.({ data: text } as never);
           await runPendingPromises();
           expect(renderToText(panel())).not.toBe("");
         }
-        chat.prepareNewConversation();
-        expect(renderToText(panel())).toContain(en.greetingTitle);
+        store.desk.forgetChat();
+        await runPendingPromises();
+        if (!store.desk.state.stopReason) expect(renderToText(panel())).toContain(en.greetingTitle);
+        store.close();
         vi.clearAllTimers();
       }),
       options,
@@ -150,11 +152,12 @@ describe("the consent text", () => {
     fc.assert(
       fc.property(welcomes, anyText, fc.boolean(), (value, link, replaced) => {
         const welcome = decodeServerBatch({ frames: [{ welcome: value }] })?.frames?.[0]?.welcome;
-        const chat = new VisitorChat(WIDGET_CONFIG);
-        chat.consent = welcome?.consent && { ...welcome.consent, ...(replaced && { link }) };
-        expect(renderToText(<StartForm chat={chat} texts={en} language="en" />)).toContain(
-          en.greetingTitle,
-        );
+        const store = new PanelStore(WIDGET_HOST);
+        const consent = welcome?.consent && { ...welcome.consent, ...(replaced && { link }) };
+        const state = { ...store.desk.state, consent };
+        vi.spyOn(store.desk, "state", "get").mockReturnValue(state);
+        expect(renderToText(<StartForm store={store} />)).toContain(en.greetingTitle);
+        store.close();
         vi.clearAllTimers();
       }),
       { numRuns: FEWER_FUZZ_RUNS },

@@ -5,15 +5,20 @@ import { HttpError } from "@frontdesk/client";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ConsoleStore } from "../console/console-store";
-import { createFakeSession, installFakeBrowser, uninstallFakeBrowser } from "../staff/fake-browser";
+import {
+  createFakeSession,
+  installFakeBrowser,
+  uninstallFakeBrowser,
+  waitForSocket,
+} from "../staff/fake-browser";
 import { Notifier } from "../staff/notifier";
 import { fetchProviderToken, fetchSignInMethods } from "../staff/provider-sign-in";
 import { StaffRequestList } from "../staff/staff-requests";
 import { StaffSession } from "../staff/staff-session";
 import { StatusChoiceStore } from "../staff/status-choice";
 import { widgetStorageKeys } from "../widget/loader-contract";
-import { VisitorChat } from "../widget/visitor-chat";
-import { VisitorSession } from "../widget/visitor-session";
+import { PanelStore } from "../widget/panel-store";
+import { createVisitorLines } from "../widget/visitor-lines";
 import {
   anyDamagedValue,
   anyJson,
@@ -25,9 +30,9 @@ import {
   loadCorpus,
   toExamples,
 } from "./client-test-helpers";
-import { WIDGET_CONFIG } from "./widget-config";
+import { WIDGET_HOST } from "./widget-host";
 
-const keys = widgetStorageKeys(WIDGET_CONFIG.siteKey);
+const keys = widgetStorageKeys(WIDGET_HOST.siteKey);
 const anyId = fc.stringMatching(/^[!-~]{1,20}$/);
 
 beforeEach(() => {
@@ -51,11 +56,11 @@ const corpusEntryTexts = loadCorpus("outbox-entries").map((one) => JSON.stringif
 
 describe("a page with any stored data", () => {
   const storedKeys = [
-    keys.token,
-    keys.conversation,
+    "frontdesk:pk:token",
+    "frontdesk:pk:conversation",
     keys.open,
     keys.draft,
-    keys.outbox,
+    "frontdesk:pk:outbox",
     "frontdesk:console:token",
     "frontdesk:console:sign-in-defaults",
     "frontdesk:console:status",
@@ -80,15 +85,17 @@ describe("a page with any stored data", () => {
     }
   }
 
-  it("loads without an error", () => {
+  it("loads without an error", async () => {
     vi.stubGlobal("fetch", () => new Promise(() => {}));
-    fc.assert(
-      fc.property(stored, (values) => {
+    await fc.assert(
+      fc.asyncProperty(stored, async (values) => {
         writeStorage(values);
-        const chat = new VisitorChat(WIDGET_CONFIG);
-        expect(typeof chat.draft).toBe("string");
-        expect(chat.conversationId ?? "c").toMatch(/^[!-~]+$/);
-        for (const line of chat.threadLines)
+        const store = new PanelStore(WIDGET_HOST);
+        await store.desk.ready;
+        const { chat } = store.desk.state;
+        expect(typeof store.draft).toBe("string");
+        expect(chat?.id ?? "c").toMatch(/^[!-~]+$/);
+        for (const line of chat ? createVisitorLines(chat) : [])
           expect(new Date(line.timeMs).toISOString()).not.toBe("");
         const session = new StaffSession();
         expect(typeof session.isSignedIn).toBe("boolean");
@@ -99,7 +106,7 @@ describe("a page with any stored data", () => {
           new StaffRequestList().addMention({ conversationId: "c", isRepeat: true })?.seq ?? 0,
         ).toBe(0);
         expect(new ConsoleStore(createFakeSession(), () => {}).openChats).toEqual([]);
-        chat.restartAsNewVisitor();
+        store.close();
         vi.clearAllTimers();
       }),
       {
@@ -111,18 +118,17 @@ describe("a page with any stored data", () => {
     );
   });
 
-  it("gets a token or fails with an HttpError", async () => {
+  it("lets the widget connect", async () => {
     await fc.assert(
-      fc.asyncProperty(stored, fc.boolean(), async (values, answers) => {
+      fc.asyncProperty(stored, async (values) => {
+        const server = installFakeBrowser();
         writeStorage(values);
         const issued = { token: "new", expiresAt: "2999-01-01T00:00:00Z" };
-        vi.stubGlobal("fetch", async () => {
-          if (!answers) throw new TypeError("no network");
-          return Response.json(issued);
-        });
-        const outcome = await new VisitorSession(WIDGET_CONFIG).getToken().catch((error) => error);
-        if (outcome instanceof HttpError) expect(answers).toBe(false);
-        else expect(outcome).toMatch(/./);
+        vi.stubGlobal("fetch", async () => Response.json(issued));
+        const store = new PanelStore(WIDGET_HOST);
+        store.desk.connect();
+        await waitForSocket(server);
+        store.close();
       }),
       { numRuns: FEWER_FUZZ_RUNS },
     );

@@ -43,6 +43,14 @@ export function uninstallFakeBrowser(): void {
   vi.unstubAllGlobals();
 }
 
+/** Waits for the connection of a page that must fetch a token first. */
+export async function waitForSocket(server: FakeChatServer): Promise<void> {
+  for (let turn = 0; server.sockets.length === 0; turn += 1) {
+    if (turn === 200) throw new Error("the page did not connect");
+    await runPendingPromises();
+  }
+}
+
 export async function replyToNextRequest(
   server: FakeChatServer,
   kind: Parameters<FakeChatServer["lastSocket"]["takeFrame"]>[0],

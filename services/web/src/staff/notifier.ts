@@ -2,6 +2,7 @@
 
 import { decodeBool } from "@frontdesk/client/decode";
 import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
+import { playTones } from "../ui/tones";
 
 const NOTIFICATIONS_ENABLED_KEY = "frontdesk:console:notifications-enabled";
 
@@ -47,20 +48,7 @@ export class Notifier {
   }
 
   #playTones(frequencies: number[]): void {
-    const audio = this.#audioContext;
-    if (!this.enabled || audio?.state !== "running") return;
-    frequencies.forEach((frequency, index) => {
-      const startTime = audio.currentTime + index * 0.16;
-      const oscillator = audio.createOscillator();
-      const gainNode = audio.createGain();
-      oscillator.frequency.value = frequency;
-      gainNode.gain.setValueAtTime(0.0001, startTime);
-      gainNode.gain.exponentialRampToValueAtTime(0.14, startTime + 0.02);
-      gainNode.gain.exponentialRampToValueAtTime(0.0001, startTime + 0.32);
-      oscillator.connect(gainNode).connect(audio.destination);
-      oscillator.start(startTime);
-      oscillator.stop(startTime + 0.34);
-    });
+    if (this.enabled) playTones(this.#audioContext, frequencies);
   }
 
   #showNotification(title: string, body: string, onClick: () => void): void {

@@ -1,6 +1,7 @@
 // The state of one conversation on the staff's pages, including the reader's role in it. Only the
 // store changes it.
 
+import type { UploadOptions } from "@frontdesk/client";
 import type {
   AlarmKind,
   AlarmRaisedEvent,
@@ -16,8 +17,9 @@ import type {
   TypingPush,
 } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import { TypingIndicator, TypingSender } from "../ui/typing";
-import { UploadList } from "../ui/uploads";
+import { type FileRules, UploadList } from "../ui/uploads";
 import type { Colleague } from "./mentions";
 
 /** The parts of the store that a chat uses. */
@@ -25,7 +27,8 @@ export interface StaffChatCallbacks {
   me(): Participant;
   onChange(): void;
   sendTyping(typing: boolean): void;
-  uploadFile(file: File): Promise<Attachment>;
+  uploadFile(file: File, options: UploadOptions): Promise<Attachment>;
+  fileRules?(): FileRules | undefined;
 }
 
 /**
@@ -92,7 +95,12 @@ export class StaffChat {
     this.#me = callbacks.me;
     this.typingIndicator = new TypingIndicator(callbacks.onChange);
     this.typingSender = new TypingSender(callbacks.sendTyping);
-    this.uploads = new UploadList(callbacks.uploadFile, callbacks.onChange);
+    this.uploads = new UploadList(callbacks.uploadFile, callbacks.onChange, callbacks.fileRules);
+  }
+
+  /** How many characters the draft has too many. */
+  get draftExcess(): number {
+    return countExcessCharacters(this.draft, MAX_TEXT_BYTES.message);
   }
 
   get visitorName(): string {

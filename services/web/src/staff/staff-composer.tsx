@@ -4,6 +4,8 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { LockIcon, SendIcon, WhisperIcon } from "../ui/icons";
+import { ExcessNotice } from "../ui/text-limit";
+import type { UploadList } from "../ui/uploads";
 import { MentionList, useMentionPicker } from "./mention-list";
 import type { ComposerMode, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
@@ -41,14 +43,21 @@ const COMPOSER_MODE_TEXTS: Record<ComposerMode, ComposerModeTexts> = {
   },
 };
 
-const STAFF_UPLOAD_TEXTS: UploadTexts = {
-  removeLabel: (name) => `Remove ${name}`,
-  errorTexts: {
-    "too-large": "too large",
-    "type-refused": "this kind of file is not accepted",
-    failed: "the upload failed",
-  },
-};
+function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
+  const accepted = acceptedExtensions.join(", ").toUpperCase();
+  return {
+    uploadingText: "Uploading",
+    retryText: "Try again",
+    removeLabel: (name) => `Remove ${name}`,
+    errorTexts: {
+      "too-large": "too large",
+      "type-refused": accepted
+        ? `accepted are only: ${accepted}`
+        : "this kind of file is not accepted",
+      failed: "the upload failed",
+    },
+  };
+}
 
 export function StaffComposer({ store, chat }: StaffComposerProps) {
   const field = useRef<HTMLTextAreaElement>(null);
@@ -59,6 +68,7 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
   const acceptsFiles = activeMode === "reply";
   const canSend =
     !uploads.isUploading &&
+    chat.draftExcess === 0 &&
     (chat.draft.trim() !== "" || (acceptsFiles && uploads.uploadedAttachments.length > 0));
   const addFiles = (list: FileList | undefined | null) => {
     if (acceptsFiles) uploads.addFiles(list ?? []);
@@ -93,12 +103,11 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
         ))}
         {texts.hint && <span class="muted">{texts.hint}</span>}
       </fieldset>
-      {acceptsFiles && <UploadListView uploads={uploads} texts={STAFF_UPLOAD_TEXTS} />}
+      {acceptsFiles && <UploadListView uploads={uploads} texts={createUploadTexts(uploads)} />}
       <MentionList picker={mentionPicker} />
       <textarea
         ref={field}
         rows={2}
-        maxLength={8000}
         dir="auto"
         aria-label={texts.label}
         placeholder={texts.placeholder(chat.visitorName)}
@@ -120,6 +129,7 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
         onPaste={(event) => addFiles(event.clipboardData?.files)}
       />
       <div class="composer-buttons">
+        <ExcessNotice excess={chat.draftExcess} />
         {acceptsFiles && <FilePicker label="Attach a file" addFiles={addFiles} />}
         <span class="muted keyboard-hint">Enter to send, Shift + Enter for a new line</span>
         <button type="submit" class="primary" disabled={!canSend}>

@@ -54,6 +54,7 @@ export interface StaffStoreOptions {
 export abstract class StaffStore extends ObservableStore {
   readonly notifier = new Notifier();
   readonly fileTransfer: FileTransfer;
+  #fileRules: Welcome | undefined;
   readonly actions: StaffActions;
   protected readonly client: ChatClient;
   protected readonly chats = new Map<string, StaffChat>();
@@ -267,11 +268,8 @@ export abstract class StaffStore extends ObservableStore {
     const { uploads, activeMode } = chat;
     const attachmentIds =
       activeMode === "reply" ? uploads.uploadedAttachments.map((file) => file.id) : [];
-    if (
-      uploads.isUploading ||
-      (!text && attachmentIds.length === 0) ||
-      chat.allowedModes.length === 0
-    )
+    const isEmpty = !text && attachmentIds.length === 0;
+    if (uploads.isUploading || isEmpty || chat.draftExcess > 0 || chat.allowedModes.length === 0)
       return;
     const clientMsgId = createRandomId();
     const message = { conversationId: chat.id, clientMsgId, text };
@@ -369,6 +367,7 @@ export abstract class StaffStore extends ObservableStore {
   #handleWelcome(welcome: Welcome): void {
     this.me = welcome.participant ?? this.me;
     this.site = welcome.site ?? this.site;
+    this.#fileRules = welcome;
     this.#staffRequestList.setAgent(this.me.id ?? "");
     this.actions.handleConnect();
     const choice = this.#ownStatus.handleReconnect(welcome.agentState);
@@ -398,7 +397,8 @@ export abstract class StaffStore extends ObservableStore {
         me: () => this.me,
         onChange: () => this.notifyChange(),
         sendTyping: (typing) => this.client.sendTyping(id, typing),
-        uploadFile: (file) => this.fileTransfer.upload(id, file),
+        uploadFile: (file, options) => this.fileTransfer.upload(id, file, options),
+        fileRules: () => this.#fileRules,
       });
       this.chats.set(id, chat);
     }

@@ -40,8 +40,8 @@ export function FilePicker({ label, addFiles }: FilePickerProps) {
 export interface UploadTexts {
   removeLabel(name: string): string;
   errorTexts: Record<NonNullable<Upload["error"]>, string>;
-  /** Read by screen readers during the upload. */
-  uploadingText?: string;
+  retryText: string;
+  uploadingText: string;
 }
 
 export function UploadListView({ uploads, texts }: { uploads: UploadList; texts: UploadTexts }) {
@@ -49,12 +49,7 @@ export function UploadListView({ uploads, texts }: { uploads: UploadList; texts:
   return (
     <ul class="upload-list">
       {uploads.uploads.map((upload) => (
-        <UploadListItem
-          key={upload.id}
-          upload={upload}
-          texts={texts}
-          remove={() => uploads.removeUpload(upload.id)}
-        />
+        <UploadListItem key={upload.id} upload={upload} uploads={uploads} texts={texts} />
       ))}
     </ul>
   );
@@ -62,31 +57,36 @@ export function UploadListView({ uploads, texts }: { uploads: UploadList; texts:
 
 interface UploadListItemProps {
   upload: Upload;
+  uploads: UploadList;
   texts: UploadTexts;
-  remove(): void;
 }
 
-function UploadListItem({ upload, texts, remove }: UploadListItemProps) {
-  const { name, state, error } = upload;
+function UploadListItem({ upload, uploads, texts }: UploadListItemProps) {
+  const { file, state, error, progress } = upload;
   return (
     <li class="upload-item" data-state={state}>
-      {state === "uploading" ? <span class="spinner" /> : <FileIcon />}
-      <span class="file-name">{name}</span>
-      {texts.uploadingText && (
-        <span class="visually-hidden" role="status">
-          {state === "uploading" && texts.uploadingText}
-        </span>
+      <FileIcon />
+      <span class="file-name" dir="auto">
+        {file.name}
+      </span>
+      {state === "uploading" && (
+        <progress aria-label={texts.uploadingText} {...(progress > 0 && { value: progress })} />
       )}
       {error && (
         <span class="error-text" role="alert">
           {texts.errorTexts[error]}
         </span>
       )}
+      {error === "failed" && (
+        <button type="button" class="link-button" onClick={() => uploads.startUpload(upload)}>
+          {texts.retryText}
+        </button>
+      )}
       <button
         type="button"
         class="icon-button"
-        aria-label={texts.removeLabel(name)}
-        onClick={remove}
+        aria-label={texts.removeLabel(file.name)}
+        onClick={() => uploads.removeUpload(upload)}
       >
         <CloseIcon />
       </button>

@@ -26,6 +26,10 @@ function createIcon(children: ComponentChildren) {
 
 export const CloseIcon = createIcon(<path d="M6 6l12 12M18 6L6 18" />);
 export const ChevronDownIcon = createIcon(<path d="M6 9.5l6 6 6-6" />);
+export const MoreIcon = createIcon(<path d="M5.5 12v.01M12 12v.01M18.5 12v.01" stroke-width="3" />);
+export const ChatIcon = createIcon(
+  <path d="M12 4c-4.7 0-8.5 3.3-8.5 7.4 0 2 .9 3.9 2.5 5.2L5.4 20l3.9-1.6c.9.3 1.8.4 2.7.4 4.7 0 8.5-3.3 8.5-7.4S16.7 4 12 4z" />,
+);
 export const SendIcon = createIcon(<path d="M4.5 12L20 4.5 14.5 20l-3-6.5zM11.5 13.5L20 4.5" />);
 export const AttachIcon = createIcon(
   <path d="M20 11.5l-8.2 8.2a5 5 0 01-7.1-7.1l8.5-8.5a3.4 3.4 0 014.8 4.8l-8.5 8.5a1.7 1.7 0 01-2.4-2.4l7.8-7.8" />,

@@ -73,6 +73,11 @@ export function createThreadLines(content: ThreadContent): ThreadLine[] {
       : createOutboxLine(entry, content.me);
     if (line) lines.push(line);
   }
+  return arrangeThreadLines(lines);
+}
+
+/** Groups the messages of one writer, and puts a line before each day. */
+export function arrangeThreadLines(lines: ThreadLine[]): ThreadLine[] {
   return insertDayLines(groupMessages(lines));
 }
 

@@ -1,29 +1,45 @@
 // Files that will be attached to a message. Each is uploaded as soon as it is chosen.
 
-import { type Attachment, HttpError } from "@frontdesk/client";
+import { type Attachment, HttpError, type UploadOptions } from "@frontdesk/client";
 
 export const MAX_UPLOADS = 10;
 
 export interface Upload {
   id: number;
-  name: string;
+  file: File;
   state: "uploading" | "done" | "failed";
+  /** The share that was sent, 0 to 1. */
+  progress: number;
   attachment?: Attachment;
-  /**
-   * Why the upload failed: the file is too large, its type is not accepted, or a temporary error.
-   */
-  error?: "too-large" | "type-refused" | "failed";
+  /** Why the upload failed. Only after "failed" can another attempt help. */
+  error?: "too-large" | "type-refused" | "failed" | undefined;
+  cancellation: AbortController;
 }
 
+/** The site's rules for files, from the server's Welcome. */
+export interface FileRules {
+  /** Lower case, without the dot. Empty means every kind. */
+  fileExtensions?: readonly string[] | undefined;
+  maxFileBytes?: number | undefined;
+}
+
+type UploadFile = (file: File, options: UploadOptions) => Promise<Attachment>;
+
 export class UploadList {
-  readonly #uploadFile: (file: File) => Promise<Attachment>;
+  readonly #uploadFile: UploadFile;
   readonly #onChange: () => void;
+  readonly #getRules: () => FileRules | undefined;
   #lastId = 0;
   uploads: Upload[] = [];
 
-  constructor(uploadFile: (file: File) => Promise<Attachment>, onChange: () => void) {
+  constructor(
+    uploadFile: UploadFile,
+    onChange: () => void,
+    getRules: () => FileRules | undefined = () => undefined,
+  ) {
     this.#uploadFile = uploadFile;
     this.#onChange = onChange;
+    this.#getRules = getRules;
   }
 
   get isUploading(): boolean {
@@ -34,36 +50,67 @@ export class UploadList {
     return this.uploads.flatMap((upload) => upload.attachment ?? []);
   }
 
+  get acceptedExtensions(): readonly string[] {
+    return this.#getRules()?.fileExtensions ?? [];
+  }
+
   addFiles(files: Iterable<File>): void {
     for (const file of files) {
       if (this.uploads.length >= MAX_UPLOADS) return;
-      void this.#startUpload(file);
+      this.#lastId += 1;
+      const cancellation = new AbortController();
+      const upload: Upload = {
+        id: this.#lastId,
+        file,
+        state: "uploading",
+        progress: 0,
+        cancellation,
+      };
+      this.uploads = [...this.uploads, upload];
+      void this.startUpload(upload);
     }
   }
 
-  removeUpload(id: number): void {
-    this.uploads = this.uploads.filter((upload) => upload.id !== id);
+  removeUpload(upload: Upload): void {
+    upload.cancellation.abort();
+    this.uploads = this.uploads.filter((other) => other !== upload);
     this.#onChange();
   }
 
   removeAllUploads(): void {
-    this.uploads = [];
-    this.#onChange();
+    for (const upload of this.uploads) this.removeUpload(upload);
   }
 
-  async #startUpload(file: File): Promise<void> {
-    this.#lastId += 1;
-    const upload: Upload = { id: this.#lastId, name: file.name, state: "uploading" };
-    this.uploads = [...this.uploads, upload];
+  /** Also repeats an upload that failed. */
+  async startUpload(upload: Upload): Promise<void> {
+    upload.error = this.#findBrokenRule(upload.file);
+    upload.state = upload.error ? "failed" : "uploading";
+    upload.progress = 0;
     this.#onChange();
+    if (upload.error) return;
+    const onProgress = (share: number) => {
+      upload.progress = share;
+      this.#onChange();
+    };
     try {
-      upload.attachment = await this.#uploadFile(file);
+      const { signal } = upload.cancellation;
+      upload.attachment = await this.#uploadFile(upload.file, { onProgress, signal });
       upload.state = "done";
     } catch (error) {
       upload.state = "failed";
       upload.error = classifyUploadError(error);
     }
     this.#onChange();
+  }
+
+  /** Spares the person an upload that the server would refuse. */
+  #findBrokenRule(file: File): Upload["error"] {
+    if (file.size > (this.#getRules()?.maxFileBytes || Number.POSITIVE_INFINITY))
+      return "too-large";
+    const name = file.name.toLowerCase();
+    const accepted = this.acceptedExtensions;
+    const isAccepted = accepted.length === 0 || accepted.some((end) => name.endsWith(`.${end}`));
+    return isAccepted ? undefined : "type-refused";
   }
 }
 

@@ -2,22 +2,33 @@
 
 import { useState } from "preact/hooks";
 import { StarIcon } from "../ui/icons";
-import type { VisitorChat } from "./visitor-chat";
-import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
+import type { ChatViewProps } from "./conversation-view";
+import { excessText, FieldError, FormField } from "./form-field";
+import { useDelivery } from "./use-delivery";
+import { fillPlaceholders } from "./widget-texts";
 
 const RATING_SCORES = [1, 2, 3, 4, 5];
 
-export function ChatEndedView({ chat, texts }: { chat: VisitorChat; texts: WidgetTexts }) {
+export function ChatEndedView({ store, chat }: ChatViewProps) {
+  const { texts } = store;
+  const [reopening, watchReopening] = useDelivery();
+  const wasAssigned = chat.state.events.some((event) => event.assigned);
   return (
     <div class="chat-ended">
-      {chat.ratingScore === 0 && chat.wasAssigned && <RatingForm chat={chat} texts={texts} />}
+      {!chat.state.rating && wasAssigned && <RatingForm store={store} chat={chat} />}
+      <FieldError text={reopening === "refused" ? texts.requestFailed : ""} />
       <div class="row">
-        {chat.wasAssigned && (
-          <button type="button" class="secondary" onClick={() => chat.reopenConversation()}>
+        {wasAssigned && (
+          <button
+            type="button"
+            class="secondary"
+            onClick={() => reopening === "sending" || watchReopening(chat.reopen())}
+          >
             {texts.continueChat}
           </button>
         )}
-        <button type="button" class="secondary" onClick={() => chat.prepareNewConversation()}>
+        <button type="button" class="secondary" onClick={() => store.desk.forgetChat()}>
           {texts.newChat}
         </button>
       </div>
@@ -25,15 +36,19 @@ export function ChatEndedView({ chat, texts }: { chat: VisitorChat; texts: Widge
   );
 }
 
-function RatingForm({ chat, texts }: { chat: VisitorChat; texts: WidgetTexts }) {
+function RatingForm({ store, chat }: ChatViewProps) {
+  const { texts, language } = store;
   const [score, setScore] = useState(0);
   const [comment, setComment] = useState("");
+  const [delivery, watchDelivery] = useDelivery();
+  const error = excessText(store, countExcessCharacters(comment, MAX_TEXT_BYTES.ratingComment));
+  const canSend = score > 0 && !error && delivery !== "sending";
   return (
     <form
       class="rating-form"
       onSubmit={(event) => {
         event.preventDefault();
-        if (score > 0) chat.rateConversation(score, comment);
+        if (canSend) watchDelivery(chat.rate(score, comment.trim()));
       }}
     >
       <fieldset>
@@ -46,7 +61,9 @@ function RatingForm({ chat, texts }: { chat: VisitorChat; texts: WidgetTexts }) 
                 name="score"
                 value={value}
                 checked={value === score}
-                aria-label={fillPlaceholders(texts.ratingStars, { score: value })}
+                aria-label={fillPlaceholders(texts.ratingStars, {
+                  score: value.toLocaleString(language),
+                })}
                 onChange={() => setScore(value)}
               />
               <StarIcon />
@@ -56,15 +73,16 @@ function RatingForm({ chat, texts }: { chat: VisitorChat; texts: WidgetTexts }) 
       </fieldset>
       {score > 0 && (
         <>
-          <textarea
-            rows={2}
-            maxLength={600}
-            aria-label={texts.ratingComment}
-            placeholder={texts.ratingComment}
+          <FormField
+            kind="text"
+            label={texts.ratingComment}
+            hint={texts.optional}
+            error={error}
             value={comment}
-            onInput={(event) => setComment(event.currentTarget.value)}
+            onInput={setComment}
           />
-          <button type="submit" class="primary">
+          <FieldError text={delivery === "refused" ? texts.requestFailed : ""} />
+          <button type="submit" class="primary" part="button" disabled={!canSend}>
             {texts.sendRating}
           </button>
         </>

@@ -2,42 +2,48 @@
 // its end.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Avatar } from "../ui/avatar";
-import { ChevronDownIcon, LeaveIcon } from "../ui/icons";
-import { useStore } from "../ui/observable-store";
 import { ChatEndedView } from "./chat-ended";
 import { ContactForm } from "./contact-form";
-import { ConversationView } from "./conversation-view";
+import { type ChatViewProps, ConversationView } from "./conversation-view";
+import { useFullScreenLayout } from "./full-screen-layout";
+import { PanelHeader } from "./panel-header";
+import type { PanelStore } from "./panel-store";
 import { StartForm } from "./start-form";
-import type { VisitorChat } from "./visitor-chat";
 import { VisitorComposer } from "./visitor-composer";
+import { findContactReason } from "./visitor-lines";
 import type { WidgetTexts } from "./widget-texts";
-
-interface ChatPanelProps {
-  chat: VisitorChat;
-  texts: WidgetTexts;
-  language: string;
-  close(): void;
-}
 
 const FOCUSABLE_SELECTOR = "button:not([disabled]), input, textarea, a[href], [tabindex='0']";
 
-export function ChatPanel({ chat, texts, language, close }: ChatPanelProps) {
-  useStore(chat);
+export function ChatPanel({ store }: { store: PanelStore }) {
+  const { chat, texts } = store;
   const [confirmingEnd, setConfirmingEnd] = useState(false);
   const panel = useRef<HTMLElement>(null);
-  const hasConversation = chat.conversationId !== undefined;
+  const isFirstRender = useRef(true);
+  useFullScreenLayout(panel);
 
+  // Moves the focus only when its element has gone, never away from a field in use.
   useLayoutEffect(() => {
-    panel.current?.querySelector<HTMLElement>("[data-autofocus]")?.focus();
-  }, [hasConversation, chat.isClosed, chat.contactRequest]);
+    const root = panel.current?.getRootNode() as ShadowRoot | undefined;
+    const isLost =
+      document.activeElement === document.body || root?.activeElement === panel.current;
+    if (isFirstRender.current || isLost)
+      (panel.current?.querySelector<HTMLElement>("[data-autofocus]") ?? panel.current)?.focus();
+    isFirstRender.current = false;
+  }, [
+    chat,
+    chat?.state.phase === "closed",
+    chat?.state.contact,
+    confirmingEnd,
+    store.awaitsStoredChat,
+  ]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     // The page must not handle these keys as its own shortcuts.
     event.stopPropagation();
-    if (event.key === "Escape") {
+    if (event.key === "Escape" && !event.isComposing) {
       if (confirmingEnd) setConfirmingEnd(false);
-      else close();
+      else store.host.close();
     } else if (event.key === "Tab" && panel.current) trapFocusInPanel(panel.current, event);
   };
 
@@ -45,48 +51,35 @@ export function ChatPanel({ chat, texts, language, close }: ChatPanelProps) {
     <section
       ref={panel}
       class="chat-panel"
+      part="panel"
       role="dialog"
       aria-modal="true"
       aria-label={texts.chatTitle}
+      tabIndex={-1}
       onKeyDown={onKeyDown}
     >
-      <PanelHeader
-        chat={chat}
-        texts={texts}
-        close={close}
-        endChat={
-          hasConversation && !chat.isClosed && !chat.stopReason
-            ? () => setConfirmingEnd(true)
-            : undefined
-        }
-      />
-      {chat.showsConnectionWarning && (
+      <PanelHeader store={store} endChat={() => setConfirmingEnd(true)} />
+      {store.showsConnectionWarning && (
         <p class="connection-warning" role="status">
           <span class="spinner" />
           {texts.reconnecting}
         </p>
       )}
-      {chat.stopReason ? (
-        <ConnectionStoppedNotice chat={chat} texts={texts} />
-      ) : hasConversation ? (
-        <>
-          <ConversationView chat={chat} texts={texts} language={language} />
-          {chat.contactRequest && <ContactForm chat={chat} texts={texts} language={language} />}
-          {chat.isClosed ? (
-            <ChatEndedView chat={chat} texts={texts} />
-          ) : (
-            <VisitorComposer chat={chat} texts={texts} />
-          )}
-        </>
+      {store.desk.state.stopReason ? (
+        <ConnectionStoppedNotice store={store} />
+      ) : chat ? (
+        <ChatView key={chat.id} store={store} chat={chat} />
+      ) : store.awaitsStoredChat ? (
+        <span class="spinner panel-spinner" />
       ) : (
-        <StartForm chat={chat} texts={texts} language={language} />
+        <StartForm store={store} />
       )}
       {confirmingEnd && (
         <EndChatDialog
           texts={texts}
           onAnswer={(yes) => {
             setConfirmingEnd(false);
-            if (yes) chat.endConversation();
+            if (yes) chat?.close();
           }}
         />
       )}
@@ -94,51 +87,28 @@ export function ChatPanel({ chat, texts, language, close }: ChatPanelProps) {
   );
 }
 
-interface PanelHeaderProps {
-  chat: VisitorChat;
-  texts: WidgetTexts;
-  close(): void;
-  endChat: (() => void) | undefined;
-}
-
-function PanelHeader({ chat, texts, close, endChat }: PanelHeaderProps) {
-  const name = chat.agent?.name;
+function ChatView({ store, chat }: ChatViewProps) {
+  const contactReason = findContactReason(chat.state);
   return (
-    <div class="panel-header">
-      {name && <Avatar name={name} />}
-      <div class="panel-title">
-        <h2>{name ?? texts.chatTitle}</h2>
-        {name && !chat.isClosed && <p class="online-status">{texts.agentOnline}</p>}
-      </div>
-      {endChat && (
-        <button
-          type="button"
-          class="icon-button"
-          onClick={endChat}
-          aria-label={texts.endChat}
-          title={texts.endChat}
-        >
-          <LeaveIcon />
-        </button>
+    <>
+      <ConversationView store={store} chat={chat} />
+      {contactReason && <ContactForm store={store} chat={chat} reason={contactReason} />}
+      {chat.state.phase === "closed" ? (
+        <ChatEndedView store={store} chat={chat} />
+      ) : (
+        <VisitorComposer store={store} chat={chat} />
       )}
-      <button
-        type="button"
-        class="icon-button"
-        onClick={close}
-        aria-label={texts.closeChat}
-        title={texts.closeChat}
-      >
-        <ChevronDownIcon />
-      </button>
-    </div>
+    </>
   );
 }
 
-function ConnectionStoppedNotice({ chat, texts }: { chat: VisitorChat; texts: WidgetTexts }) {
-  if (chat.stopReason === "page-refused") {
+function ConnectionStoppedNotice({ store }: { store: PanelStore }) {
+  const { texts } = store;
+  const { stopReason } = store.desk.state;
+  if (stopReason === "page-refused" || stopReason === "identity-required") {
     return (
       <div class="connection-stopped" role="alert">
-        <h3>{texts.pageRefused}</h3>
+        <h3>{stopReason === "page-refused" ? texts.pageRefused : texts.signInRequired}</h3>
       </div>
     );
   }
@@ -146,12 +116,7 @@ function ConnectionStoppedNotice({ chat, texts }: { chat: VisitorChat; texts: Wi
     <div class="connection-stopped" role="alert">
       <h3>{texts.connectionStoppedTitle}</h3>
       <p>{texts.connectionStoppedText}</p>
-      <button
-        type="button"
-        class="primary"
-        data-autofocus
-        onClick={() => chat.restartAsNewVisitor()}
-      >
+      <button type="button" class="primary" onClick={() => store.restartAsNewVisitor()}>
         {texts.startAgain}
       </button>
     </div>
@@ -169,7 +134,7 @@ function EndChatDialog({ texts, onAnswer }: { texts: WidgetTexts; onAnswer(yes: 
           {texts.endChatCancel}
         </button>
         <button ref={confirmButton} type="button" class="primary" onClick={() => onAnswer(true)}>
-          {texts.endChatConfirm}
+          {texts.endChat}
         </button>
       </div>
     </div>

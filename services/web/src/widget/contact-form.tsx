@@ -1,87 +1,94 @@
-// Asks for the visitor's contact details when nobody can take the chat in time.
+// Asks for the visitor's contact details when nobody can take the chat in time. The form stays until
+// the server has stored them.
 
-import { parseTimestampMs, type UnservedReason } from "@frontdesk/client";
+import { parseTimestampMs } from "@frontdesk/client";
 import { useState } from "preact/hooks";
 import { formatFutureTime } from "../ui/format";
-import type { VisitorChat } from "./visitor-chat";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
+import type { ChatViewProps } from "./conversation-view";
+import { excessText, FieldError, FormField } from "./form-field";
+import { useDelivery } from "./use-delivery";
+import type { ContactReason } from "./visitor-lines";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
-interface ContactFormProps {
-  chat: VisitorChat;
-  texts: WidgetTexts;
-  language: string;
-}
-
-const UNSERVED_REASON_TEXT_KEYS = {
+const CONTACT_REASON_TEXT_KEYS = {
+  "nobody-online": "contactNobodyOnline",
   UNSERVED_REASON_OUT_OF_HOURS: "contactOutOfHours",
   UNSERVED_REASON_QUEUE_FULL: "contactQueueFull",
   UNSERVED_REASON_WAITED_TOO_LONG: "contactWaitedTooLong",
-} as const satisfies Record<UnservedReason, keyof WidgetTexts>;
+} as const satisfies Record<ContactReason, keyof WidgetTexts>;
 
-export function ContactForm({ chat, texts, language }: ContactFormProps) {
+/** The server decides in the end. This only catches slips before they are sent. */
+const EMAIL_PATTERN = /^[^\s@]{1,64}@[^\s@]{1,253}$/;
+
+export function ContactForm({ store, chat, reason }: ChatViewProps & { reason: ContactReason }) {
+  const { texts } = store;
   const [email, setEmail] = useState("");
   const [phone, setPhone] = useState("");
   const [text, setText] = useState("");
-  const contactRequest = chat.contactRequest;
-  if (!contactRequest) return null;
-  const opensAt = parseTimestampMs(contactRequest.opensAt, -1);
+  const [wasSubmitted, setWasSubmitted] = useState(false);
+  const [delivery, watchDelivery] = useDelivery();
+  const details = { email: email.trim(), phone: phone.trim(), text: text.trim() };
+  const isEmailWrong = details.email !== "" && !EMAIL_PATTERN.test(details.email);
+  const phoneError = excessText(store, countExcessCharacters(phone, MAX_TEXT_BYTES.phone));
+  const textError = excessText(store, countExcessCharacters(text, MAX_TEXT_BYTES.contactText));
+  const canSend =
+    (details.email || details.phone) && !phoneError && !textError && delivery !== "sending";
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    chat.sendContactDetails(email.trim(), phone.trim(), text.trim());
+    setWasSubmitted(true);
+    if (canSend && !isEmailWrong) watchDelivery(chat.provideContact(details));
   };
   return (
-    <form class="contact-form" aria-label={texts.contactTitle} onSubmit={submit}>
-      <p>
-        <strong>
-          {texts[UNSERVED_REASON_TEXT_KEYS[contactRequest.reason ?? "UNSERVED_REASON_QUEUE_FULL"]]}
-        </strong>{" "}
-        {opensAt > Date.now() &&
-          `${fillPlaceholders(texts.openingTime, { when: formatFutureTime(opensAt, language) })} `}
-        {chat.isClosed ? texts.contactAfterChatText : texts.contactWhileWaitingText}
-      </p>
+    <form class="contact-form" aria-label={texts.contactTitle} noValidate onSubmit={submit}>
+      <ContactExplanation store={store} chat={chat} reason={reason} />
       <div class="field-pair">
-        <label>
-          <span class="field-label">{texts.yourEmail}</span>
-          <input
-            type="email"
-            autocomplete="email"
-            maxLength={254}
-            required={!phone.trim()}
-            data-autofocus
-            value={email}
-            onInput={(event) => setEmail(event.currentTarget.value)}
-          />
-        </label>
-        <label>
-          <span class="field-label">
-            {texts.yourPhone} <span class="optional-hint">{texts.optional}</span>
-          </span>
-          <input
-            type="tel"
-            autocomplete="tel"
-            maxLength={32}
-            pattern="[0-9+\-().\/ ]*[0-9][0-9+\-().\/ ]*"
-            value={phone}
-            onInput={(event) => setPhone(event.currentTarget.value)}
-          />
-        </label>
+        <FormField
+          kind="email"
+          label={texts.yourEmail}
+          error={wasSubmitted && isEmailWrong ? texts.emailInvalid : ""}
+          takesFocus
+          value={email}
+          onInput={setEmail}
+        />
+        <FormField
+          kind="tel"
+          label={texts.yourPhone}
+          hint={texts.optional}
+          error={phoneError}
+          value={phone}
+          onInput={setPhone}
+        />
       </div>
-      {chat.isClosed && (
-        <label>
-          <span class="field-label">
-            {texts.contactMessage} <span class="optional-hint">{texts.optional}</span>
-          </span>
-          <textarea
-            rows={2}
-            maxLength={1000}
-            value={text}
-            onInput={(event) => setText(event.currentTarget.value)}
-          />
-        </label>
+      {chat.state.phase === "closed" && (
+        <FormField
+          kind="text"
+          label={texts.contactMessage}
+          hint={texts.optional}
+          error={textError}
+          value={text}
+          onInput={setText}
+        />
       )}
-      <button type="submit" class="primary" disabled={!email.trim() && !phone.trim()}>
+      <FieldError text={delivery === "refused" ? texts.contactRefused : ""} />
+      <button type="submit" class="primary" part="button" disabled={!canSend}>
         {texts.sendContactDetails}
       </button>
     </form>
+  );
+}
+
+function ContactExplanation({ store, chat, reason }: ChatViewProps & { reason: ContactReason }) {
+  const { texts, language, nowMs } = store;
+  const { contactRequest, queuePosition, phase } = chat.state;
+  const opensAt = parseTimestampMs(contactRequest?.opensAt ?? queuePosition?.opensAt, -1);
+  const when = opensAt > nowMs && formatFutureTime(opensAt, language, nowMs);
+  const isWorthWaiting = phase !== "closed" && reason !== "nobody-online" && !when;
+  return (
+    <p role="status">
+      <strong>{texts[CONTACT_REASON_TEXT_KEYS[reason]]}</strong>{" "}
+      {when && `${fillPlaceholders(texts.openingTime, { when })} `}
+      {isWorthWaiting ? texts.contactWhileWaitingText : texts.contactAfterChatText}
+    </p>
   );
 }

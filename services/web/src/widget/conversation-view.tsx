@@ -1,44 +1,36 @@
 // Shows the messages and the notices between and below them.
 
-import type { QueuePosition } from "@frontdesk/client";
+import type { Chat } from "@frontdesk/client";
 import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CheckIcon, ClockIcon, DoubleCheckIcon } from "../ui/icons";
 import { LinkedText } from "../ui/linked-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
-import type { VisitorChat } from "./visitor-chat";
-import { expectedWaitText, visitorNoticeText } from "./visitor-notices";
+import type { PanelStore } from "./panel-store";
+import { createVisitorLines, findContactReason } from "./visitor-lines";
+import { expectedWaitText, staffName, visitorNoticeText } from "./visitor-notices";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
-interface ConversationViewProps {
-  chat: VisitorChat;
-  texts: WidgetTexts;
-  language: string;
+export interface ChatViewProps {
+  store: PanelStore;
+  chat: Chat;
 }
 
-export function ConversationView({ chat, texts, language }: ConversationViewProps) {
+export function ConversationView({ store, chat }: ChatViewProps) {
+  const { texts } = store;
   const { scrollContainer, onScroll } = useScrollToEnd();
-  const isWaiting =
-    chat.phase === "CONVERSATION_PHASE_WAITING" ||
-    chat.phase === "CONVERSATION_PHASE_OFFERED" ||
-    !chat.phase;
+  const { phase, typing } = chat.state;
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever has no mouse scrolls it by keys.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
       <div class="message-log" role="log" aria-live="polite" aria-label={texts.messageListLabel}>
-        {chat.threadLines.map((line) => (
-          <VisitorThreadLine
-            key={line.key}
-            line={line}
-            chat={chat}
-            texts={texts}
-            language={language}
-          />
+        {createVisitorLines(chat).map((line) => (
+          <VisitorThreadLine key={line.key} line={line} store={store} />
         ))}
       </div>
-      {isWaiting && <QueuePositionNotice chat={chat} texts={texts} language={language} />}
-      {chat.typingParticipant && (
+      {phase === "waiting" && <QueuePositionNotice store={store} chat={chat} />}
+      {typing && (
         <p class="typing" role="status">
           <span class="typing-dots" aria-hidden="true">
             <i />
@@ -46,9 +38,7 @@ export function ConversationView({ chat, texts, language }: ConversationViewProp
             <i />
           </span>
           <span class="visually-hidden">
-            {fillPlaceholders(texts.isTyping, {
-              name: chat.typingParticipant.name || texts.unnamedAgent,
-            })}
+            {fillPlaceholders(texts.isTyping, { name: staffName(typing, texts) })}
           </span>
         </p>
       )}
@@ -56,27 +46,19 @@ export function ConversationView({ chat, texts, language }: ConversationViewProp
   );
 }
 
-function VisitorThreadLine({
-  line,
-  chat,
-  texts,
-  language,
-}: ConversationViewProps & { line: ThreadLine }) {
-  if (line.kind === "day") return <p class="day-line">{formatDay(line.timeMs, language)}</p>;
+function VisitorThreadLine({ line, store }: { line: ThreadLine; store: PanelStore }) {
+  if (line.kind === "day")
+    return <p class="day-line">{formatDay(line.timeMs, store.language, store.nowMs)}</p>;
   if (line.kind === "notice") {
-    const text = visitorNoticeText(line.event, texts);
+    const text = visitorNoticeText(line.event, store.texts);
     return text ? <p class="notice-line">{text}</p> : null;
   }
-  return <VisitorMessageBubble line={line} chat={chat} texts={texts} language={language} />;
+  return <VisitorMessageBubble line={line} store={store} />;
 }
 
-function VisitorMessageBubble({
-  line,
-  chat,
-  texts,
-  language,
-}: ConversationViewProps & { line: MessageLine }) {
-  const name = line.ours ? texts.you : messageWriterName(line, texts);
+function VisitorMessageBubble({ line, store }: { line: MessageLine; store: PanelStore }) {
+  const { texts, language } = store;
+  const name = line.ours ? texts.you : staffName(line.by, texts);
   return (
     <div
       class="message-line"
@@ -84,7 +66,16 @@ function VisitorMessageBubble({
       data-first-in-group={line.firstInGroup}
       data-last-in-group={line.lastInGroup}
     >
-      <div class="message-bubble" data-delivery-status={line.deliveryStatus}>
+      {line.firstInGroup && !line.ours && (
+        <p class="message-writer" aria-hidden="true" dir="auto">
+          {name}
+        </p>
+      )}
+      <div
+        class="message-bubble"
+        part={line.ours ? "message own-message" : "message"}
+        data-delivery-status={line.deliveryStatus}
+      >
         <span class="visually-hidden">{name}: </span>
         {line.text && <LinkedText text={line.text} />}
         {line.erased && <em>{texts.messageErased}</em>}
@@ -94,59 +85,39 @@ function VisitorMessageBubble({
             attachment={attachment}
             language={language}
             label={fillPlaceholders(texts.downloadFile, { name: attachment.name ?? "" })}
-            downloadFile={chat.downloadFile}
+            downloadFile={store.downloadFile}
           />
         ))}
       </div>
-      {(line.lastInGroup ||
-        line.deliveryStatus === "failed" ||
-        line.deliveryStatus === "waiting") && (
-        <p class="message-meta">
-          {line.deliveryStatus === "failed" && line.outboxEntryId !== undefined ? (
-            <VisitorFailedMessageActions
-              outboxEntryId={line.outboxEntryId}
-              chat={chat}
-              texts={texts}
-            />
-          ) : (
-            <time dateTime={new Date(line.timeMs).toISOString()}>
-              {formatTimeOfDay(line.timeMs, language)}
-            </time>
-          )}
-          {line.deliveryStatus && (
-            <VisitorDeliveryStatusIcon status={line.deliveryStatus} texts={texts} />
-          )}
-        </p>
-      )}
+      <VisitorMessageMeta line={line} store={store} />
     </div>
   );
 }
 
-function messageWriterName({ by }: MessageLine, texts: WidgetTexts): string {
+/** The time and the delivery status, or the actions for a message that was refused. */
+function VisitorMessageMeta({ line, store }: { line: MessageLine; store: PanelStore }) {
+  const { texts, chat } = store;
+  const { deliveryStatus, key } = line;
+  if (!line.lastInGroup && deliveryStatus !== "failed" && deliveryStatus !== "waiting") return null;
   return (
-    by.name || (by.kind === "PARTICIPANT_KIND_SYSTEM" ? texts.automaticMessage : texts.unnamedAgent)
-  );
-}
-
-function VisitorFailedMessageActions({
-  outboxEntryId,
-  chat,
-  texts,
-}: {
-  outboxEntryId: string;
-  chat: VisitorChat;
-  texts: WidgetTexts;
-}) {
-  return (
-    <>
-      <span class="send-error">{texts.statusFailed}</span>
-      <button type="button" class="link-button" onClick={() => chat.retryMessage(outboxEntryId)}>
-        {texts.retryMessage}
-      </button>
-      <button type="button" class="link-button" onClick={() => chat.discardMessage(outboxEntryId)}>
-        {texts.removeMessage}
-      </button>
-    </>
+    <p class="message-meta">
+      {deliveryStatus === "failed" ? (
+        <>
+          <span class="send-error">{texts.statusFailed}</span>
+          <button type="button" class="link-button" onClick={() => chat?.retry(key)}>
+            {texts.retryMessage}
+          </button>
+          <button type="button" class="link-button" onClick={() => store.discardMessage(line)}>
+            {texts.removeMessage}
+          </button>
+        </>
+      ) : (
+        <time dateTime={new Date(line.timeMs).toISOString()}>
+          {formatTimeOfDay(line.timeMs, store.language)}
+        </time>
+      )}
+      {deliveryStatus && <VisitorDeliveryStatusIcon status={deliveryStatus} texts={texts} />}
+    </p>
   );
 }
 
@@ -173,25 +144,28 @@ function VisitorDeliveryStatusIcon({
   );
 }
 
-function QueuePositionNotice({ chat, texts, language }: ConversationViewProps) {
-  const { queuePosition } = chat;
+/** Shows no place in the queue while nobody serves the queue. */
+function QueuePositionNotice({ store, chat }: ChatViewProps) {
+  const { texts, language } = store;
+  const { queuePosition, contact } = chat.state;
+  if (findContactReason(chat.state)) return null;
+  const position = queuePosition?.position ?? 0;
+  let title = fillPlaceholders(texts.queuePosition, {
+    position: position.toLocaleString(language),
+  });
+  if (queuePosition && !queuePosition.hasAgentsOnline) title = texts.contactNobodyOnline;
+  else if (position < 2) title = position === 1 ? texts.nextInLine : texts.waitingTitle;
   return (
     <div class="queue-position" role="status">
       <span class="waiting-pulse" aria-hidden="true" />
       <div>
-        <strong>{queuePositionTitle(queuePosition, texts)}</strong>
+        <strong>{title}</strong>
         <p>
-          {chat.contactDetails
+          {contact
             ? texts.contactDetailsSaved
-            : expectedWaitText(queuePosition, texts, language)}
+            : expectedWaitText(queuePosition, texts, language, store.nowMs)}
         </p>
       </div>
     </div>
   );
-}
-
-function queuePositionTitle(queuePosition: QueuePosition | undefined, texts: WidgetTexts): string {
-  const position = queuePosition?.position ?? 0;
-  if (position === 0) return texts.waitingTitle;
-  return position === 1 ? texts.nextInLine : fillPlaceholders(texts.queuePosition, { position });
 }

@@ -1,57 +1,80 @@
-// The interface between the loader and the app. The app may be newer than a cached loader, so
-// changes may only add members.
+// The interface between the loader and the app. A page that stays open during an upgrade loads a
+// newer app into its older loader, so changes may only add members.
 
-import { type Decoded, decodeBool, decodeId, messageDecoder } from "@frontdesk/client/decode";
+import type { WidgetTexts } from "./widget-texts";
 
-/** Settings from the script tag's data attributes. */
-export interface WidgetConfig {
-  /** Scheme, host and port from which the loader was loaded. */
-  origin: string;
-  siteKey: string;
+/** Gives the JWT of the signed-in customer, or undefined when nobody is signed in. */
+export type CustomerJwtSource = () => Promise<string | undefined>;
+
+/** The page's values for the next chat. */
+export interface StartDetails {
   queue: string | undefined;
-  /** The chosen language, such as "en". */
-  language: string;
-  /** The visitor's name; prefills the form. */
-  visitorName: string | undefined;
-  /** From `data-attribute-…`: the page's information about the visitor. */
+  /** Prefills the form. */
+  name: string | undefined;
   attributes: Record<string, string>;
 }
 
-/** The launcher functions that the app can call. */
-export interface Launcher {
-  button: HTMLButtonElement;
-  showUnreadCount(count: number): void;
-  showPanelOpen(open: boolean): void;
+/** The argument of each event of `frontdesk("on", …)`. WIDGET.md describes them. */
+export interface PageEvents {
+  ready: Record<string, never>;
+  open: Record<string, never>;
+  close: Record<string, never>;
+  start: { conversationId: string };
+  message: {
+    conversationId: string;
+    from: "visitor" | "agent" | "system";
+    name: string;
+    text: string;
+  };
+  unread: { count: number };
+  end: { conversationId: string };
+  identity: { signedIn: boolean; name: string };
+  error: { code: string; message: string };
 }
 
-export interface WidgetHandle {
-  open(): void;
+/** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */
+export interface WidgetHost {
+  /** The address of Frontdesk with its path, without a slash at the end. */
+  readonly baseUrl: string;
+  readonly siteKey: string;
+  /** The app renders into this element. */
+  readonly container: HTMLElement;
+  readonly isOpen: boolean;
+  readonly startDetails: StartDetails;
+  readonly customerJwtSource: CustomerJwtSource | undefined;
+  /** The tag for dates and numbers, such as "de-CH". */
+  readonly language: string;
+  /** The texts of that language. The app has the English ones. */
+  readonly texts: Partial<WidgetTexts>;
+  addStyles(css: string): void;
   close(): void;
+  showUnreadCount(count: number): void;
+  emit<Name extends keyof PageEvents>(name: Name, detail: PageEvents[Name]): void;
+  /** Writes to the browser's console and emits `error`. */
+  reportProblem(code: string, message: string): void;
 }
 
-/** The object that the app puts on `window` for the loader. */
 export interface WidgetApp {
-  mount(root: ShadowRoot, config: WidgetConfig, launcher: Launcher): WidgetHandle;
+  /** Called when a value of the host has changed. */
+  update(): void;
+  /** Puts a text into the field, unless the visitor has typed something. */
+  prefill(text: string): void;
+  /** Called when another customer may have signed in. */
+  checkIdentity(): void;
+  /** Ends the connection and removes the panel. The app stores nothing afterwards. */
+  unmount(): void;
 }
 
-declare global {
-  interface Window {
-    frontdeskWidget?: WidgetApp;
-  }
+/** The exports of `app.js`. */
+export interface WidgetAppModule {
+  mountApp(host: WidgetHost): WidgetApp;
 }
 
-/** Storage keys for data that is kept when the page closes. */
+/** The widget's own storage keys. Logging out removes all keys with their prefix. */
 export const widgetStorageKeys = (siteKey: string) => ({
-  token: `frontdesk:${siteKey}:token`,
-  conversation: `frontdesk:${siteKey}:conversation`,
-  open: `frontdesk:${siteKey}:open`,
+  open: `frontdesk:${siteKey}:panel-open`,
+  tracked: `frontdesk:${siteKey}:tracked`,
   draft: `frontdesk:${siteKey}:draft`,
-  outbox: `frontdesk:${siteKey}:outbox`,
+  muted: `frontdesk:${siteKey}:muted`,
+  chimed: `frontdesk:${siteKey}:chimed`,
 });
-
-export const decodeStoredConversation = messageDecoder(
-  { id: decodeId, closed: decodeBool },
-  "id",
-  "closed",
-);
-export type StoredConversation = Decoded<typeof decodeStoredConversation>;

@@ -1,91 +1,96 @@
-// The form before a chat: an optional name and the first message.
+// The form before a chat: an optional name and the first message. The form checks its fields itself,
+// because the browser's messages are not in the page's language.
 
 import type { ConsentText } from "@frontdesk/client";
 import { useEffect, useState } from "preact/hooks";
 import { parseWebAddress } from "../ui/links";
-import type { VisitorChat } from "./visitor-chat";
-import { chooseLanguage, type WidgetTexts } from "./widget-texts";
+import { countExcessCharacters } from "../ui/text-limit";
+import { excessText, FieldError, FormField } from "./form-field";
+import type { PanelStore } from "./panel-store";
+import { chooseLanguage, fillPlaceholders } from "./widget-texts";
 
-interface StartFormProps {
-  chat: VisitorChat;
-  texts: WidgetTexts;
-  language: string;
-}
+const MAX_NAME_CHARACTERS = 80;
 
-export function StartForm({ chat, texts, language }: StartFormProps) {
-  const [name, setName] = useState(chat.config.visitorName ?? "");
-  const [text, setText] = useState(chat.draft);
-  useEffect(() => chat.connect(), [chat]);
+export function StartForm({ store }: { store: PanelStore }) {
+  const { texts, draft, customerName, desk } = store;
+  const { consent, maxTextBytes } = desk.state;
+  const [typedName, setTypedName] = useState<string>();
+  const [agreedVersion, setAgreedVersion] = useState<string>();
+  const [wasSubmitted, setWasSubmitted] = useState(false);
+  // The connection brings the consent text.
+  useEffect(() => desk.connect(), [desk]);
+
+  const name = customerName || (typedName ?? store.host.startDetails.name ?? "");
+  const nameError = excessText(store, Array.from(name.trim()).length - MAX_NAME_CHARACTERS);
+  const textError = excessText(store, countExcessCharacters(draft, maxTextBytes));
+  const lacksConsent = consent !== undefined && consent.version !== agreedVersion;
+  const canStart = draft.trim() !== "" && !nameError && !textError;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    if (!text.trim()) return;
-    chat.saveDraft("");
-    chat.startConversation(name, text.trim());
+    setWasSubmitted(true);
+    if (canStart && !lacksConsent) void store.startChat(name);
   };
   return (
-    <form class="start-form" onSubmit={submit}>
+    <form class="start-form" noValidate onSubmit={submit}>
       <div class="greeting">
-        <h3>{texts.greetingTitle}</h3>
+        <h3>
+          {customerName
+            ? fillPlaceholders(texts.greetingByName, { name: customerName })
+            : texts.greetingTitle}
+        </h3>
         <p>{texts.greetingText}</p>
       </div>
-      <label>
-        <span class="field-label">
-          {texts.yourName} <span class="optional-hint">{texts.optional}</span>
-        </span>
-        <input
-          type="text"
-          autocomplete="name"
-          maxLength={80}
+      {!customerName && (
+        <FormField
+          kind="name"
+          label={texts.yourName}
+          hint={texts.optional}
+          error={nameError}
           value={name}
-          onInput={(event) => setName(event.currentTarget.value)}
+          onInput={setTypedName}
         />
-      </label>
-      <label>
-        <span class="field-label">{texts.yourMessage}</span>
-        <textarea
-          rows={4}
-          required
-          maxLength={8000}
-          data-autofocus
-          value={text}
-          onInput={(event) => {
-            setText(event.currentTarget.value);
-            chat.saveDraft(event.currentTarget.value);
-          }}
-        />
-      </label>
-      {chat.consent && <ConsentCheckbox consent={chat.consent} texts={texts} language={language} />}
-      <button type="submit" class="primary" disabled={!text.trim()}>
+      )}
+      <FormField
+        kind="text"
+        label={texts.yourMessage}
+        error={textError}
+        takesFocus
+        value={draft}
+        onInput={(text) => store.setDraft(text)}
+      />
+      {consent && (
+        <div>
+          <label class="consent-checkbox">
+            <input
+              type="checkbox"
+              checked={!lacksConsent}
+              onChange={() => setAgreedVersion(lacksConsent ? consent.version : undefined)}
+            />
+            <ConsentLabel consent={consent} store={store} />
+          </label>
+          <FieldError text={wasSubmitted && lacksConsent ? texts.consentMissing : ""} />
+        </div>
+      )}
+      <button type="submit" class="primary" part="button" disabled={!canStart}>
         {texts.startChat}
       </button>
     </form>
   );
 }
 
-/** The browser checks that the box is ticked. */
-function ConsentCheckbox({
-  consent,
-  texts,
-  language,
-}: Omit<StartFormProps, "chat"> & { consent: ConsentText }) {
-  const textsByLanguage = consent.text ?? {};
-  const tags = Object.keys(textsByLanguage).map((tag) => tag.toLowerCase());
-  const tag = chooseLanguage([language], tags);
-  const consentText =
-    Object.entries(textsByLanguage).find(([textLanguage]) => textLanguage.toLowerCase() === tag) ??
-    Object.entries(textsByLanguage)[0];
+function ConsentLabel({ consent, store }: { consent: ConsentText; store: PanelStore }) {
+  const translations = Object.entries(consent.text ?? {});
+  const tags = translations.map(([tag]) => tag.toLowerCase());
+  const index = tags.indexOf(chooseLanguage([store.language], tags));
   const link = parseWebAddress(consent.link ?? "");
   return (
-    <label class="consent-checkbox">
-      <input type="checkbox" required />
-      <span>
-        {consentText?.[1]}{" "}
-        {link && (
-          <a href={link} target="_blank" rel="noopener noreferrer">
-            {texts.consentReadMore}
-          </a>
-        )}
-      </span>
-    </label>
+    <span dir="auto">
+      {translations[Math.max(0, index)]?.[1]}{" "}
+      {link && (
+        <a href={link} target="_blank" rel="noopener noreferrer">
+          {store.texts.consentReadMore}
+        </a>
+      )}
+    </span>
   );
 }

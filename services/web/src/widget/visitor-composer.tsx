@@ -4,42 +4,31 @@
 import { useState } from "preact/hooks";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { SendIcon } from "../ui/icons";
-import type { VisitorChat } from "./visitor-chat";
-import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
+import { countExcessCharacters } from "../ui/text-limit";
+import type { ChatViewProps } from "./conversation-view";
+import { directionOfField, excessText, FieldError } from "./form-field";
+import type { PanelStore } from "./panel-store";
+import { fillPlaceholders } from "./widget-texts";
 
-interface VisitorComposerProps {
-  chat: VisitorChat;
-  texts: WidgetTexts;
-}
-
-export function VisitorComposer({ chat, texts }: VisitorComposerProps) {
-  const [text, setText] = useState(chat.draft);
+export function VisitorComposer({ store, chat }: ChatViewProps) {
   const [dropping, setDropping] = useState(false);
-  const { uploads } = chat;
-  const canSend =
-    !uploads.isUploading && (text.trim() !== "" || uploads.uploadedAttachments.length > 0);
+  const { uploads, texts, draft } = store;
+  const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
+  const hasContent = draft.trim() !== "" || uploads.uploadedAttachments.length > 0;
+  const canSend = hasContent && !uploads.isUploading && !error;
 
-  const send = () => {
-    if (!canSend) return;
-    chat.sendMessage(text.trim());
-    setText("");
-  };
-  const onKeyDown = (event: KeyboardEvent) => {
-    // Enter also selects a word in an input method. That key press must not send the message.
-    if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
+  const send = (event: Event) => {
     event.preventDefault();
-    send();
+    if (canSend) store.sendDraft();
   };
   const addFiles = (files: FileList | undefined | null) => uploads.addFiles(files ?? []);
 
   return (
     <form
       class="composer"
+      part="composer"
       data-drag-over={dropping}
-      onSubmit={(event) => {
-        event.preventDefault();
-        send();
-      }}
+      onSubmit={send}
       onDragOver={(event) => {
         event.preventDefault();
         setDropping(true);
@@ -51,26 +40,32 @@ export function VisitorComposer({ chat, texts }: VisitorComposerProps) {
         addFiles(event.dataTransfer?.files);
       }}
     >
-      <UploadListView uploads={uploads} texts={createUploadTexts(texts)} />
+      <UploadListView uploads={uploads} texts={createUploadTexts(store)} />
       <div class="row">
         <FilePicker label={texts.attachFile} addFiles={addFiles} />
         <textarea
           rows={1}
-          maxLength={8000}
+          part="field"
+          dir={directionOfField(draft)}
           data-autofocus
           aria-label={texts.writeMessage}
+          aria-invalid={error !== ""}
           placeholder={dropping ? texts.dropFiles : texts.writeMessage}
-          value={text}
-          onInput={(event) => {
-            setText(event.currentTarget.value);
-            chat.handleDraftInput(event.currentTarget.value);
+          value={draft}
+          onInput={({ currentTarget: { value } }) => {
+            store.setDraft(value);
+            chat.setTyping(value.trim() !== "");
           }}
-          onKeyDown={onKeyDown}
+          onKeyDown={(event) => {
+            // Enter also selects a word in an input method. That must not send the message.
+            if (event.key === "Enter" && !event.shiftKey && !event.isComposing) send(event);
+          }}
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />
         <button
           type="submit"
           class="send-button"
+          part="button"
           disabled={!canSend}
           aria-label={texts.send}
           title={texts.send}
@@ -78,17 +73,23 @@ export function VisitorComposer({ chat, texts }: VisitorComposerProps) {
           <SendIcon />
         </button>
       </div>
+      <FieldError text={error} />
     </form>
   );
 }
 
-function createUploadTexts(texts: WidgetTexts): UploadTexts {
+function createUploadTexts({ texts, language, uploads }: PanelStore): UploadTexts {
+  const extensions = uploads.acceptedExtensions.map((extension) => extension.toUpperCase());
+  const kinds = extensions.length > 0 && new Intl.ListFormat(language).format(extensions);
   return {
     uploadingText: texts.uploading,
+    retryText: texts.retryMessage,
     removeLabel: (name) => fillPlaceholders(texts.removeFile, { name }),
     errorTexts: {
       "too-large": texts.fileTooLarge,
-      "type-refused": texts.fileTypeRefused,
+      "type-refused": kinds
+        ? fillPlaceholders(texts.fileTypesAccepted, { kinds })
+        : texts.fileTypeRefused,
       failed: texts.uploadFailed,
     },
   };

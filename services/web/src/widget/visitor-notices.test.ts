@@ -20,6 +20,20 @@ describe("visitorNoticeText", () => {
     );
   });
 
+  it("names the colleague who gets the chat, if there is one", () => {
+    const released = { agent, reason: "RELEASED_REASON_TRANSFERRED" } as const;
+    expect(noticeTextOf({ released })).toBe("Alex is connecting you with a colleague.");
+    expect(noticeTextOf({ released: { ...released, nextAgentName: "Kim" } })).toBe(
+      "Alex is connecting you with Kim.",
+    );
+  });
+
+  it("names a bot as one", () => {
+    expect(
+      noticeTextOf({ assigned: { agent: { kind: "PARTICIPANT_KIND_BOT", name: "Pia" } } }),
+    ).toBe("Pia (Bot) joined the chat");
+  });
+
   it("describes the end, except where a form explains it", () => {
     expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_VISITOR_LOST" } })).toMatch(
       /you were away/,
@@ -40,22 +54,27 @@ describe("expectedWaitText", () => {
 
   it("shows the expected wait as a range when the server sends one", () => {
     expect(expectedWait({ estimatedWait: "120s", estimatedWaitP90: "400s" })).toBe(
-      "about 2 to 7 min to go",
+      "Expected wait: 2–7 minutes",
     );
     expect(expectedWait({ estimatedWait: "10s", estimatedWaitP90: "200s" })).toBe(
-      "about 1 to 3 min to go",
+      "Expected wait: 1–3 minutes",
     );
     expect(expectedWait({ estimatedWait: "120s", estimatedWaitP90: "130s" })).toBe(
-      "about 2 min to go",
+      "Expected wait: 2 minutes",
     );
-    expect(expectedWait({ estimatedWait: "120s" })).toBe("about 2 min to go");
+    expect(expectedWait({ estimatedWait: "120s" })).toBe("Expected wait: 2 minutes");
     expect(expectedWait({ estimatedWait: "5s", estimatedWaitP90: "20s" })).toBe(
-      "less than a minute to go",
+      "Less than a minute to go",
     );
   });
 
-  it("shows when the wait is unknown or no agent is online", () => {
+  it("never shows a range from a number to itself", () => {
+    expect(expectedWait({ estimatedWait: "10s", estimatedWaitP90: "70s" })).toBe(
+      "Expected wait: 1 minute",
+    );
+  });
+
+  it("shows when the wait is unknown", () => {
     expect(expectedWait({})).toBe("Connecting you…");
-    expect(expectedWait({ hasAgentsOnline: false, estimatedWait: "5s" })).toMatch(/Nobody is here/);
   });
 });

@@ -3,11 +3,12 @@
 import {
   type ClosedReason,
   type ConversationEvent,
+  type Participant,
   parseDurationMs,
   parseTimestampMs,
   type QueuePosition,
 } from "@frontdesk/client";
-import { filledStars, formatFutureTime } from "../ui/format";
+import { emptyStars, filledStars, formatFutureTime } from "../ui/format";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
 /** For these reasons the form below shows the explanation. */
@@ -17,28 +18,43 @@ const UNSERVED_REASONS: readonly ClosedReason[] = [
   "CLOSED_REASON_WAITED_TOO_LONG",
 ];
 
+/** The name of somebody who writes to the visitor. A bot is named as one. */
+export function staffName(participant: Participant | undefined, texts: WidgetTexts): string {
+  const { kind, name } = participant ?? {};
+  if (kind === "PARTICIPANT_KIND_BOT") return name ? `${name} (${texts.botLabel})` : texts.botLabel;
+  return name || (kind === "PARTICIPANT_KIND_SYSTEM" ? texts.automaticMessage : texts.unnamedAgent);
+}
+
 /** The notice for an event; undefined when there is none. */
 export function visitorNoticeText(
   event: ConversationEvent,
   texts: WidgetTexts,
 ): string | undefined {
-  const nameOf = (participant: { name?: string } | undefined) => ({
-    name: participant?.name || texts.unnamedAgent,
+  const nameOf = (participant: Participant | undefined) => ({
+    name: staffName(participant, texts),
   });
   if (event.assigned) return fillPlaceholders(texts.agentJoined, nameOf(event.assigned.agent));
   if (event.guestJoined)
     return fillPlaceholders(texts.agentJoined, nameOf(event.guestJoined.agent));
   if (event.guestLeft) return fillPlaceholders(texts.agentLeft, nameOf(event.guestLeft.agent));
   if (event.released) {
+    const { agent, reason, nextAgentName } = event.released;
+    if (reason === "RELEASED_REASON_TRANSFERRED") {
+      const text = nextAgentName ? texts.agentHandsOver : texts.agentHandsOverToTeam;
+      return fillPlaceholders(text, { ...nameOf(agent), next: nextAgentName ?? "" });
+    }
     // When another agent takes over, that agent's assignment follows at once.
-    const replaced = event.released.reason === "RELEASED_REASON_TAKEN_OVER";
+    const replaced = reason === "RELEASED_REASON_TAKEN_OVER";
     return fillPlaceholders(
       replaced ? texts.agentLeft : texts.agentLeftFindingAnother,
-      nameOf(event.released.agent),
+      nameOf(agent),
     );
   }
   if (event.reopened) return texts.chatReopened;
-  if (event.rated) return `${filledStars(event.rated.score ?? 0)} ${texts.ratingThanks}`;
+  if (event.rated) {
+    const { score = 0 } = event.rated;
+    return `${filledStars(score)}${emptyStars(score)} ${texts.ratingThanks}`;
+  }
   if (event.contactProvided) {
     const { email, phone } = event.contactProvided;
     return fillPlaceholders(texts.contactThanks, { address: email || phone || "" });
@@ -51,7 +67,7 @@ function chatEndedText(event: ConversationEvent, texts: WidgetTexts): string | u
   if (reason === "CLOSED_REASON_BY_VISITOR") return texts.endedByYou;
   if (reason === "CLOSED_REASON_VISITOR_LOST") return texts.endedWhileAway;
   if (reason === "CLOSED_REASON_BY_AGENT") {
-    return fillPlaceholders(texts.endedByAgent, { name: event.by?.name || texts.unnamedAgent });
+    return fillPlaceholders(texts.endedByAgent, { name: staffName(event.by, texts) });
   }
   return reason && UNSERVED_REASONS.includes(reason) ? undefined : texts.endedBySystem;
 }
@@ -61,21 +77,23 @@ export function expectedWaitText(
   queuePosition: QueuePosition | undefined,
   texts: WidgetTexts,
   language: string,
-  now = Date.now(),
+  now: number,
 ): string {
   const opensAt = parseTimestampMs(queuePosition?.opensAt, -1);
   if (opensAt > now)
     return fillPlaceholders(texts.openingTime, { when: formatFutureTime(opensAt, language, now) });
-  if (queuePosition && !queuePosition.hasAgentsOnline) return texts.noAgentOnline;
   const waitMs = parseDurationMs(queuePosition?.estimatedWait, -1);
-  return waitMs < 0
-    ? texts.connectingYou
-    : waitRangeText(waitMs, queuePosition?.estimatedWaitP90, texts);
-}
-
-function waitRangeText(waitMs: number, upperWait: string | undefined, texts: WidgetTexts): string {
-  const minutes = Math.round(waitMs / 60_000);
-  const to = Math.round(parseDurationMs(upperWait, waitMs) / 60_000);
-  if (to > minutes) return fillPlaceholders(texts.waitRange, { from: Math.max(1, minutes), to });
-  return minutes < 1 ? texts.waitUnderMinute : fillPlaceholders(texts.waitMinutes, { minutes });
+  if (waitMs < 0) return texts.connectingYou;
+  const upperWaitMs = Math.max(waitMs, parseDurationMs(queuePosition?.estimatedWaitP90, 0));
+  const to = Math.round(upperWaitMs / 60_000);
+  if (to < 1) return texts.waitUnderMinute;
+  const from = Math.max(1, Math.round(waitMs / 60_000));
+  const minutes = new Intl.NumberFormat(language, {
+    style: "unit",
+    unit: "minute",
+    unitDisplay: "long",
+  });
+  const duration =
+    from < to ? `${from.toLocaleString(language)}–${minutes.format(to)}` : minutes.format(to);
+  return fillPlaceholders(texts.expectedWait, { duration });
 }

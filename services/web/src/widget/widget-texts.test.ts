@@ -1,21 +1,23 @@
 import { describe, expect, it } from "vitest";
-import { chooseLanguage, fillPlaceholders } from "./widget-texts";
+import ar from "./texts/ar.json";
+import en from "./texts/en.json";
+import { chooseLanguage, fillCount, fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
-const files = import.meta.glob<Record<string, string>>("./texts/*.json", {
+const files = import.meta.glob<WidgetTexts>("./texts/*.json", {
   eager: true,
   import: "default",
 });
-const english = files["./texts/en.json"] ?? {};
-const placeholders = (text: string) => (text.match(/\{\w+\}/g) ?? []).sort();
+const placeholders = (text: string | { other: string }) =>
+  ((typeof text === "string" ? text : text.other).match(/\{\w+\}/g) ?? []).sort();
 
 describe.each(Object.entries(files))("%s", (_path, texts) => {
   it("has every text of en.json and no other", () => {
-    expect(Object.keys(texts).sort()).toEqual(Object.keys(english).sort());
+    expect(Object.keys(texts).sort()).toEqual(Object.keys(en).sort());
   });
 
   it("has the same placeholders as en.json", () => {
-    for (const [key, text] of Object.entries(english)) {
-      expect(placeholders(texts[key] ?? ""), key).toEqual(placeholders(text));
+    for (const [key, text] of Object.entries(en)) {
+      expect(placeholders(texts[key as keyof WidgetTexts]), key).toEqual(placeholders(text));
     }
   });
 });
@@ -28,6 +30,15 @@ describe("chooseLanguage", () => {
     expect(chooseLanguage(["pt", "zh"], available)).toBe("zh");
     expect(chooseLanguage(["fr"], available)).toBe("en");
     expect(chooseLanguage([], available)).toBe("en");
+  });
+});
+
+describe("fillCount", () => {
+  it("chooses the plural form of the language", () => {
+    expect(fillCount(en.newMessages, 1, "en")).toBe("1 new message");
+    expect(fillCount(en.newMessages, 1200, "en")).toBe("1,200 new messages");
+    expect(fillCount(ar.newMessages, 2, "ar")).toBe(ar.newMessages.two);
+    expect(fillCount(ar.newMessages, 11, "ar-EG")).toBe("١١ رسالة جديدة");
   });
 });
 

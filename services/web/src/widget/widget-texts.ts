@@ -2,8 +2,12 @@
 
 import type en from "./texts/en.json";
 
-export type WidgetTextKey = keyof typeof en;
-export type WidgetTexts = Record<WidgetTextKey, string>;
+/** A text for each plural category of its language. */
+type PluralText = Partial<Record<Intl.LDMLPluralRule, string>> & { other: string };
+
+export type WidgetTexts = {
+  [Key in keyof typeof en]: (typeof en)[Key] extends string ? string : PluralText;
+};
 
 /** Parts of a language tag that are compared. Our languages do not differ in later parts. */
 const MAX_TAG_PARTS = 8;
@@ -20,12 +24,13 @@ export function chooseLanguage(wanted: readonly string[], available: readonly st
   return "en";
 }
 
-/** `./texts/pt-br.json` is "pt-br". */
-export function languageFromPath(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1, -".json".length);
-}
-
 /** Replaces the `{placeholders}` in a text. */
 export function fillPlaceholders(text: string, values: Record<string, string | number>): string {
   return text.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));
+}
+
+/** The text in the plural form for `count`, with `{count}` filled in. */
+export function fillCount(text: PluralText, count: number, language: string): string {
+  const form = text[new Intl.PluralRules(language).select(count)] ?? text.other;
+  return fillPlaceholders(form, { count: count.toLocaleString(language) });
 }

@@ -1,0 +1,93 @@
+// Announces what is new in the chat: as events to the page, and to the visitor with the badge, the
+// tab's title and a sound. The history of a chat is never announced.
+
+import type { Chat, ConversationEvent } from "@frontdesk/client";
+import { playTones } from "../ui/tones";
+import { widgetStorageKeys } from "./loader-contract";
+import type { PanelStore } from "./panel-store";
+import { readStoredText, storeText } from "./widget-storage";
+import { fillCount } from "./widget-texts";
+
+export class ChatAnnouncer {
+  readonly #store: PanelStore;
+  #chat: Chat | undefined;
+  /** Undefined while the chat's history loads. */
+  #announcedSeq: number | undefined;
+  #customerId = "";
+  #titlePrefix = "";
+  #audio: AudioContext | undefined;
+
+  constructor(store: PanelStore) {
+    this.#store = store;
+  }
+
+  /** Call this in a click or key press. Browsers allow sound only after one. */
+  allowSound(): void {
+    if (this.#store.isMuted || typeof AudioContext === "undefined") return;
+    this.#audio ??= new AudioContext();
+    void this.#audio.resume();
+  }
+
+  /** Call this after each change of the store. */
+  announceChanges(): void {
+    const { chat, host, desk, customerName } = this.#store;
+    const customerId = desk.state.customer?.id ?? "";
+    if (customerId !== this.#customerId)
+      host.emit("identity", { signedIn: customerId !== "", name: customerName });
+    this.#customerId = customerId;
+
+    if (chat !== this.#chat) this.#announcedSeq = chat?.state.phase === "starting" ? 0 : undefined;
+    this.#chat = chat;
+    if (chat) this.#announceEvents(chat);
+    this.#showUnreadCount(chat?.state.unread ?? 0);
+  }
+
+  close(): void {
+    if (this.#customerId) this.#store.host.emit("identity", { signedIn: false, name: "" });
+    this.#showUnreadCount(0);
+    void this.#audio?.close();
+  }
+
+  #announceEvents(chat: Chat): void {
+    const { events, loaded } = chat.state;
+    const lastSeq = events.at(-1)?.seq ?? 0;
+    const announcedSeq = this.#announcedSeq ?? (loaded ? lastSeq : undefined);
+    if (announcedSeq === undefined) return;
+    this.#announcedSeq = Math.max(announcedSeq, lastSeq);
+    for (const event of events) if (event.seq > announcedSeq) this.#announceEvent(event);
+  }
+
+  #announceEvent({ conversationId, seq, by, message, closed }: ConversationEvent): void {
+    const { host } = this.#store;
+    if (closed) host.emit("end", { conversationId });
+    if (!message) return;
+    const isOwn = by?.kind === "PARTICIPANT_KIND_VISITOR";
+    const from = isOwn ? "visitor" : by?.kind === "PARTICIPANT_KIND_SYSTEM" ? "system" : "agent";
+    host.emit("message", { conversationId, from, name: by?.name ?? "", text: message.text ?? "" });
+    if (!isOwn && !(host.isOpen && document.hasFocus())) this.#chime(`${conversationId} ${seq}`);
+  }
+
+  #chime(messageKey: string): void {
+    const { host, isMuted } = this.#store;
+    const storageKey = widgetStorageKeys(host.siteKey).chimed;
+    // All tabs receive the message. One sound is enough.
+    if (isMuted || readStoredText("localStorage", storageKey) === messageKey) return;
+    if (this.#audio?.state !== "running") return;
+    storeText("localStorage", storageKey, messageKey);
+    playTones(this.#audio, [660, 880]);
+  }
+
+  #showUnreadCount(count: number): void {
+    const { host, texts, language } = this.#store;
+    host.showUnreadCount(count);
+    const prefix = count > 0 ? `${fillCount(texts.newMessages, count, language)} ·` : "";
+    if (prefix === this.#titlePrefix) return;
+    // The page may have set another title in the meantime.
+    const { title } = document;
+    const pageTitle = title.startsWith(this.#titlePrefix)
+      ? title.slice(this.#titlePrefix.length)
+      : title;
+    document.title = `${prefix} ${pageTitle.trim()}`.trim();
+    this.#titlePrefix = prefix;
+  }
+}

@@ -1,0 +1,75 @@
+// A labelled field with its error. Each field takes its direction from its first strong letter.
+
+import type { PanelStore } from "./panel-store";
+import { fillCount } from "./widget-texts";
+
+interface FormFieldProps {
+  /** "text" has several lines. The others are values of `autocomplete`. */
+  kind: "text" | "name" | "email" | "tel";
+  label: string;
+  hint?: string;
+  /** Empty when the value is fine. */
+  error: string;
+  takesFocus?: boolean;
+  value: string;
+  onInput(value: string): void;
+}
+
+export function FormField({
+  kind,
+  label,
+  hint,
+  error,
+  takesFocus,
+  value,
+  onInput,
+}: FormFieldProps) {
+  const attributes = {
+    part: "field",
+    dir: directionOfField(value),
+    "aria-invalid": error !== "",
+    "data-autofocus": takesFocus,
+    value,
+    onInput: (event: { currentTarget: { value: string } }) => onInput(event.currentTarget.value),
+  };
+  return (
+    <div class="form-field" data-kind={kind}>
+      {/* biome-ignore lint/a11y/noLabelWithoutControl: both branches are controls. */}
+      <label>
+        <span class="field-label">
+          {label} {hint && <span class="optional-hint">{hint}</span>}
+        </span>
+        {kind === "text" ? (
+          <textarea rows={2} {...attributes} />
+        ) : (
+          <input
+            type="text"
+            autocomplete={kind}
+            {...(kind !== "name" && { inputMode: kind, autocapitalize: "none" })}
+            {...attributes}
+          />
+        )}
+      </label>
+      <FieldError text={error} />
+    </div>
+  );
+}
+
+/** An empty field follows the panel; with "auto" its placeholder would be left to right. */
+export function directionOfField(value: string): "auto" | undefined {
+  return value ? "auto" : undefined;
+}
+
+export function FieldError({ text }: { text: string }) {
+  if (!text) return null;
+  return (
+    <p class="error-text field-error" role="alert">
+      {text}
+    </p>
+  );
+}
+
+/** The error for a text that has `excess` characters too many; empty if it has none. */
+export function excessText({ texts, language }: PanelStore, excess: number): string {
+  return excess > 0 ? fillCount(texts.textTooLong, excess, language) : "";
+}

@@ -1,0 +1,244 @@
+// The widget as the page sees it: its settings, the customer, and whether the panel is open. The app
+// loads when the panel opens, or at once when a chat is still open.
+
+import { forgetVisitor, hasOpenChat } from "@frontdesk/client";
+import {
+  type CustomerJwtSource,
+  type PageEvents,
+  type StartDetails,
+  type WidgetApp,
+  type WidgetHost,
+  widgetStorageKeys,
+} from "../loader-contract";
+import { readStoredText, storeText } from "../widget-storage";
+import type { WidgetTexts } from "../widget-texts";
+import { AppFiles } from "./app-files";
+import { PageEventEmitter } from "./page-events";
+import { choosePageLanguage } from "./page-language";
+import { changeAttributes, changeSettings, DEFAULT_PAGE_SETTINGS } from "./page-settings";
+import { type ElementState, WidgetElement } from "./widget-element";
+
+export class WidgetController implements WidgetHost {
+  readonly baseUrl: string;
+  readonly siteKey: string;
+  readonly events = new PageEventEmitter();
+  readonly #element: WidgetElement;
+  readonly #files: AppFiles;
+  readonly #storageKeys: ReturnType<typeof widgetStorageKeys>;
+  /** Announces a logout to the loaders of other tabs, which may hold the customer's JWT. */
+  readonly #otherTabs: BroadcastChannel;
+  readonly #reportMistake = (message: string) => this.reportProblem("invalid-setting", message);
+  #settings = DEFAULT_PAGE_SETTINGS;
+  #tracked: Record<string, string> = {};
+  #queueOfOpenCall: string | undefined;
+  #prefillText: string | undefined;
+  #jwtFromCall: CustomerJwtSource | undefined;
+  #jwtFromUrl: CustomerJwtSource | undefined;
+  #app: WidgetApp | undefined;
+  #appState: ElementState["appState"] = "absent";
+  #textsLanguage = "en";
+  #requestedTextsLanguage = "";
+  #unreadCount = 0;
+  #isStarted = false;
+  #focusBeforeOpen: Element | null = null;
+  isOpen = false;
+  language = "en";
+  texts: Partial<WidgetTexts> = {};
+
+  constructor(baseUrl: string, siteKey: string, nonce: string | undefined) {
+    this.baseUrl = baseUrl;
+    this.siteKey = siteKey;
+    this.#element = new WidgetElement(nonce);
+    this.#files = new AppFiles(baseUrl);
+    this.#storageKeys = widgetStorageKeys(siteKey);
+    this.#otherTabs = new BroadcastChannel(`frontdesk-loader:${siteKey}`);
+    this.#otherTabs.onmessage = () => this.#forgetPerson();
+    this.isOpen = readStoredText("sessionStorage", this.#storageKeys.open) !== "";
+    const tracked = new URLSearchParams(
+      readStoredText("sessionStorage", this.#storageKeys.tracked),
+    );
+    this.#tracked = Object.fromEntries(tracked);
+  }
+
+  /** Shows the widget. The page's queued calls have been applied by now. */
+  start(): void {
+    this.#isStarted = true;
+    this.#element.attach(() => this.#refresh());
+    this.#element.launcher.addEventListener("click", () => this.open());
+    // Another tab may start a chat.
+    addEventListener("storage", () => this.#loadAppIfNeeded());
+    this.#loadAppIfNeeded();
+    this.#refresh();
+    this.emit("ready", {});
+  }
+
+  // ---- Calls of the page ---------------------------------------------------
+
+  set(changes: Record<string, unknown>): void {
+    this.#settings = changeSettings(this.#settings, changes, this.#reportMistake);
+    this.#refresh();
+  }
+
+  track(name: string, value: unknown): void {
+    this.#tracked = changeAttributes(this.#tracked, { [name]: value }, this.#reportMistake);
+    storeText("sessionStorage", this.#storageKeys.tracked, `${new URLSearchParams(this.#tracked)}`);
+  }
+
+  identify(source: CustomerJwtSource): void {
+    this.#jwtFromCall = source;
+    this.#app?.checkIdentity();
+  }
+
+  setIdentityUrl(source: CustomerJwtSource): void {
+    this.#jwtFromUrl = source;
+    this.#app?.checkIdentity();
+  }
+
+  /** Finishes before it returns, because pages often navigate next. */
+  logout(): void {
+    this.#forgetPerson();
+    forgetVisitor(this.siteKey);
+    this.#otherTabs.postMessage("logout");
+  }
+
+  open(text?: string, queue?: string): void {
+    this.#queueOfOpenCall = queue ?? this.#queueOfOpenCall;
+    this.#prefillText = text ?? this.#prefillText;
+    if (!this.isOpen) this.#focusBeforeOpen = document.activeElement;
+    this.#setOpen(true);
+    this.#loadAppIfNeeded();
+    this.#refresh();
+  }
+
+  close(): void {
+    const hadFocus = this.isOpen && this.#element.hasFocus;
+    this.#setOpen(false);
+    this.#refresh();
+    if (!hadFocus) return;
+    this.#element.launcher.focus();
+    if (this.#focusBeforeOpen instanceof HTMLElement) this.#focusBeforeOpen.focus();
+  }
+
+  // ---- Calls of the app ----------------------------------------------------
+
+  get container(): HTMLElement {
+    return this.#element.container;
+  }
+
+  get startDetails(): StartDetails {
+    const { queue, name, attributes } = this.#settings;
+    return {
+      queue: this.#queueOfOpenCall ?? queue,
+      name,
+      attributes: { ...this.#tracked, ...attributes },
+    };
+  }
+
+  get customerJwtSource(): CustomerJwtSource | undefined {
+    return this.#jwtFromCall ?? this.#jwtFromUrl;
+  }
+
+  addStyles(css: string): void {
+    this.#element.addStyles(css);
+  }
+
+  showUnreadCount(count: number): void {
+    if (count === this.#unreadCount) return;
+    this.#unreadCount = count;
+    this.#showElement();
+    this.emit("unread", { count });
+  }
+
+  emit<Name extends keyof PageEvents>(name: Name, detail: PageEvents[Name]): void {
+    if (name === "start") this.#queueOfOpenCall = undefined;
+    this.events.emit(name, detail);
+  }
+
+  reportProblem(code: string, message: string): void {
+    this.events.reportProblem(code, message);
+  }
+
+  // ---- Internals -----------------------------------------------------------
+
+  #setOpen(isOpen: boolean): void {
+    if (isOpen === this.isOpen) return;
+    this.isOpen = isOpen;
+    storeText("sessionStorage", this.#storageKeys.open, isOpen ? "1" : "");
+    this.emit(isOpen ? "open" : "close", {});
+  }
+
+  /** The app stays away until the next click: the shop may not have ended its session yet. */
+  #forgetPerson(): void {
+    this.close();
+    this.#app?.unmount();
+    this.#app = this.#jwtFromCall = this.#prefillText = this.#queueOfOpenCall = undefined;
+    if (this.#appState === "mounted") this.#appState = "absent";
+    this.#settings = { ...this.#settings, name: undefined, attributes: {} };
+    this.#tracked = {};
+    storeText("sessionStorage", this.#storageKeys.tracked, "");
+    this.#refresh();
+  }
+
+  get #needsApp(): boolean {
+    return this.#isStarted && (this.isOpen || hasOpenChat(this.siteKey));
+  }
+
+  #loadAppIfNeeded(): void {
+    if (this.#app || this.#appState === "loading" || !this.#needsApp) return;
+    this.#appState = "loading";
+    // Both files travel at the same time, so the field is usable after one round trip.
+    Promise.all([this.#files.loadApp(), this.#loadTexts()])
+      .then(([{ mountApp }]) => {
+        this.#app = this.#needsApp ? mountApp(this) : undefined;
+        this.#appState = this.#app ? "mounted" : "absent";
+      })
+      .catch((error) => {
+        this.#appState = this.isOpen ? "failed" : "absent";
+        this.#setOpen(false);
+        const advice = `A content security policy needs "script-src ${new URL(this.baseUrl).origin}".`;
+        this.reportProblem("load-failed", `The chat could not be loaded (${error}). ${advice}`);
+      })
+      .then(() => this.#refresh());
+  }
+
+  /** If the file does not load, the panel keeps the texts that it has. */
+  async #loadTexts(): Promise<void> {
+    const wanted = choosePageLanguage(this.#settings.language).textsLanguage;
+    if (wanted === this.#requestedTextsLanguage) return;
+    this.#requestedTextsLanguage = wanted;
+    try {
+      const texts = await this.#files.loadTexts(wanted);
+      if (wanted === this.#requestedTextsLanguage) this.texts = texts;
+      this.#app?.update();
+    } catch (error) {
+      if (!this.#app) this.#requestedTextsLanguage = "";
+      this.reportProblem(
+        "load-failed",
+        `The texts for "${wanted}" could not be loaded (${error}).`,
+      );
+    }
+  }
+
+  #refresh(): void {
+    if (!this.#isStarted) return;
+    const { language, textsLanguage } = choosePageLanguage(this.#settings.language);
+    this.language = language;
+    this.#textsLanguage = textsLanguage;
+    this.#showElement();
+    if (!this.#app) return;
+    void this.#loadTexts();
+    if (this.#prefillText) this.#app.prefill(this.#prefillText);
+    this.#prefillText = undefined;
+    this.#app.update();
+  }
+
+  #showElement(): void {
+    this.#element.show({
+      settings: this.#settings,
+      textsLanguage: this.#textsLanguage,
+      isOpen: this.isOpen,
+      appState: this.#appState,
+      unreadCount: this.#unreadCount,
+    });
+  }
+}

@@ -1,0 +1,109 @@
+// The top of the panel: who is in the chat, the menu, and the one button that closes the panel.
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { Avatar } from "../ui/avatar";
+import { ChatIcon, ChevronDownIcon, MoreIcon } from "../ui/icons";
+import { saveBlob } from "../ui/save-blob";
+import type { ChatViewProps } from "./conversation-view";
+import type { PanelStore } from "./panel-store";
+import { writeTranscript } from "./visitor-lines";
+
+export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): void }) {
+  const { chat, texts } = store;
+  const { agent, phase } = chat?.state ?? {};
+  const isBot = agent?.kind === "PARTICIPANT_KIND_BOT";
+  return (
+    <div class="panel-header" part="header">
+      {agent?.name ? (
+        <Avatar name={agent.name} />
+      ) : (
+        <span class="avatar">
+          <ChatIcon />
+        </span>
+      )}
+      <div class="panel-title">
+        <h2>{agent?.name || texts.chatTitle}</h2>
+        {agent && phase === "assigned" && (
+          <p class="online-status">{isBot ? texts.botLabel : texts.agentOnline}</p>
+        )}
+      </div>
+      {chat && !store.desk.state.stopReason && (
+        <ChatMenu store={store} chat={chat} endChat={endChat} />
+      )}
+      <button
+        type="button"
+        class="icon-button"
+        onClick={() => store.host.close()}
+        aria-label={texts.closeChat}
+        title={texts.closeChat}
+      >
+        <ChevronDownIcon />
+      </button>
+    </div>
+  );
+}
+
+function ChatMenu({ store, chat, endChat }: ChatViewProps & { endChat(): void }) {
+  const { texts } = store;
+  const [isOpen, setOpen] = useState(false);
+  const menu = useRef<HTMLDivElement>(null);
+  const toggle = useRef<HTMLButtonElement>(null);
+  useEffect(() => {
+    const element = menu.current;
+    if (!isOpen || !element) return;
+    const listeners = new AbortController();
+    const options = { capture: true, signal: listeners.signal };
+    const closeIfOutside = (event: Event) =>
+      event.composedPath().includes(element) || setOpen(false);
+    const closeOnEscape = (event: KeyboardEvent) => {
+      if (event.key !== "Escape") return;
+      event.stopPropagation();
+      choose(() => {});
+    };
+    addEventListener("pointerdown", closeIfOutside, options);
+    element.getRootNode().addEventListener("focusin", closeIfOutside, options);
+    addEventListener("keydown", closeOnEscape, options);
+    return () => listeners.abort();
+  }, [isOpen]);
+
+  function choose(action: () => void) {
+    setOpen(false);
+    toggle.current?.focus();
+    action();
+  }
+  const saveTranscript = () => {
+    const text = writeTranscript(chat, texts, store.language);
+    const day = new Date(store.nowMs).toISOString().slice(0, "2000-01-01".length);
+    saveBlob(new Blob([text], { type: "text/plain;charset=utf-8" }), `chat-${day}.txt`);
+  };
+  return (
+    <div ref={menu} class="chat-menu">
+      <button
+        ref={toggle}
+        type="button"
+        class="icon-button"
+        aria-label={texts.chatOptions}
+        title={texts.chatOptions}
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <MoreIcon />
+      </button>
+      {isOpen && (
+        <div class="menu-items">
+          <button type="button" onClick={() => choose(() => store.toggleMuted())}>
+            {store.isMuted ? texts.turnSoundOn : texts.turnSoundOff}
+          </button>
+          <button type="button" onClick={() => choose(saveTranscript)}>
+            {texts.downloadTranscript}
+          </button>
+          {chat.state.phase !== "closed" && (
+            <button type="button" class="end-chat" onClick={() => choose(endChat)}>
+              {texts.endChat}
+            </button>
+          )}
+        </div>
+      )}
+    </div>
+  );
+}

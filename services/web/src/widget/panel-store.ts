@@ -1,0 +1,210 @@
+// The panel's own state beside the client's: the draft, the chosen files and the texts. It renders
+// nothing.
+
+import {
+  type Attachment,
+  type Chat,
+  Frontdesk,
+  hasOpenChat,
+  type UploadOptions,
+} from "@frontdesk/client";
+import { ConnectionWarning } from "../ui/connection-warning";
+import { ObservableStore } from "../ui/observable-store";
+import type { MessageLine } from "../ui/thread-lines";
+import { UploadList } from "../ui/uploads";
+import { type WidgetHost, widgetStorageKeys } from "./loader-contract";
+import en from "./texts/en.json";
+import { readStoredText, storeText } from "./widget-storage";
+import type { WidgetTexts } from "./widget-texts";
+
+const PROGRAM = "frontdesk-widget/0.1.0";
+const CONNECTION_WARNING_DELAY_MS = 3_000;
+/** The server keeps 2,048 bytes, after it has removed the parameters that the site does not name. */
+const MAX_PAGE_URL_LENGTH = 4_096;
+
+export class PanelStore extends ObservableStore {
+  readonly host: WidgetHost;
+  readonly desk: Frontdesk;
+  readonly uploads: UploadList;
+  readonly #storageKeys: ReturnType<typeof widgetStorageKeys>;
+  readonly #connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
+    this.notifyChange(),
+  );
+  #unsubscribeFromChat: (() => void) | undefined;
+  #isClosed = false;
+  #knowsPerson = false;
+  #draftOwner: string | undefined;
+  chat: Chat | undefined;
+  draft = "";
+  isMuted: boolean;
+  /** Counts the changes of the person. Forms forget their content when it changes. */
+  personNumber = 0;
+
+  constructor(host: WidgetHost) {
+    super();
+    this.host = host;
+    this.#storageKeys = widgetStorageKeys(host.siteKey);
+    this.isMuted = readStoredText("localStorage", this.#storageKeys.muted) !== "";
+    this.desk = new Frontdesk(host.baseUrl, {
+      siteKey: host.siteKey,
+      identity: host.customerJwtSource && this.#askForJwt,
+      program: PROGRAM,
+    });
+    this.uploads = new UploadList(
+      (file, options) => this.#uploadFile(file, options),
+      () => this.notifyChange(),
+      () => this.desk.state.welcome,
+    );
+    this.desk.on("warning", ({ code, message }) => host.reportProblem(code, message));
+    this.desk.on("error", ({ message }) =>
+      host.reportProblem(this.desk.state.stopReason ?? "stopped", message),
+    );
+    this.desk.on("reset", () => this.#forgetInput());
+    this.desk.subscribe(() => this.#handleClientChange());
+    this.#handleClientChange();
+  }
+
+  get texts(): WidgetTexts {
+    return { ...en, ...this.host.texts };
+  }
+
+  get language(): string {
+    return this.host.language;
+  }
+
+  /** By the server's clock: the computer's may be wrong. */
+  get nowMs(): number {
+    return this.desk.serverTimeMs();
+  }
+
+  /** Whether the connection has been lost for long enough to show a message. */
+  get showsConnectionWarning(): boolean {
+    return this.#connectionWarning.visible;
+  }
+
+  /** The name from the customer's JWT. */
+  get customerName(): string {
+    return this.desk.state.customer?.name ?? "";
+  }
+
+  /** Whether a stored chat will come back as soon as the shop has said who is signed in. */
+  get awaitsStoredChat(): boolean {
+    return !this.#knowsPerson && hasOpenChat(this.host.siteKey);
+  }
+
+  checkIdentity(): void {
+    // The client reports a failure as a warning or an error.
+    this.desk.identify(this.#askForJwt).catch(() => {});
+  }
+
+  /** Starts a chat with the draft. The visitor has agreed to the consent text, if there is one. */
+  async startChat(name: string): Promise<void> {
+    const { queue, attributes } = this.host.startDetails;
+    const text = this.draft.trim();
+    this.setDraft("");
+    try {
+      const chat = await this.desk.start({
+        text,
+        queue,
+        attributes,
+        name: name.trim(),
+        channel: "web",
+        page: (location.href.split("#")[0] ?? "").slice(0, MAX_PAGE_URL_LENGTH),
+        language: this.language,
+        consentVersion: this.desk.state.consent?.version,
+      });
+      this.host.emit("start", { conversationId: chat.id });
+    } catch (error) {
+      if (this.#isClosed) return;
+      this.host.reportProblem("start-refused", `The chat did not start (${error}).`);
+      // Trying again cannot help when the consent text was missing or has changed.
+      if (this.desk.state.consent) this.#returnToForm(text);
+    }
+  }
+
+  sendDraft(): void {
+    this.chat?.send({ text: this.draft.trim(), attachments: this.uploads.uploadedAttachments });
+    this.uploads.removeAllUploads();
+    this.setDraft("");
+  }
+
+  setDraft(text: string): void {
+    this.draft = text;
+    const stored = new URLSearchParams({ owner: this.#draftOwner ?? "", text });
+    storeText("localStorage", this.#storageKeys.draft, text && `${stored}`);
+    this.notifyChange();
+  }
+
+  discardMessage(line: MessageLine): void {
+    const { chat } = this;
+    if (chat?.state.phase === "starting") this.#returnToForm(line.text);
+    else chat?.discard(line.key);
+  }
+
+  toggleMuted(): void {
+    this.isMuted = !this.isMuted;
+    storeText("localStorage", this.#storageKeys.muted, this.isMuted ? "1" : "");
+    this.notifyChange();
+  }
+
+  /** Starts again as a new visitor after the server has refused this one for good. */
+  async restartAsNewVisitor(): Promise<void> {
+    await this.desk.logout();
+    this.desk.connect();
+  }
+
+  readonly downloadFile = (attachmentId: string): Promise<Blob> =>
+    this.chat?.download(attachmentId) ?? Promise.reject(new Error("no chat"));
+
+  close(): void {
+    this.#isClosed = true;
+    this.uploads.removeAllUploads();
+    this.desk.close();
+    this.#connectionWarning.hide();
+  }
+
+  readonly #askForJwt = () => this.host.customerJwtSource?.();
+
+  #uploadFile(file: File, options: UploadOptions): Promise<Attachment> {
+    return this.chat?.upload(file, options) ?? Promise.reject(new Error("no chat"));
+  }
+
+  #returnToForm(text: string): void {
+    this.desk.forgetChat();
+    this.setDraft(text);
+  }
+
+  #forgetInput(): void {
+    // Input from before the first answer of the shop is that of the new person.
+    if (!this.#knowsPerson) return;
+    this.personNumber += 1;
+    this.uploads.removeAllUploads();
+    this.setDraft("");
+  }
+
+  /** A customer's stored draft comes back only for that customer. */
+  #restoreDraft(owner: string): void {
+    this.#draftOwner = owner;
+    const stored = new URLSearchParams(readStoredText("localStorage", this.#storageKeys.draft));
+    const isOwn = [owner, ""].includes(stored.get("owner") ?? "");
+    const text = this.draft || (isOwn && stored.get("text"));
+    if (text) this.setDraft(text);
+  }
+
+  #handleClientChange(): void {
+    const { chat, connection, ready, customer } = this.desk.state;
+    const owner = customer?.id ?? "";
+    this.#knowsPerson ||= ready;
+    if (ready && owner !== this.#draftOwner) this.#restoreDraft(owner);
+    if (connection === "connecting" || connection === "waiting")
+      this.#connectionWarning.showAfterDelay();
+    else this.#connectionWarning.hide();
+    if (chat !== this.chat) {
+      this.#unsubscribeFromChat?.();
+      this.#unsubscribeFromChat = chat?.subscribe(() => this.notifyChange());
+      this.chat = chat;
+      this.uploads.removeAllUploads();
+    }
+    this.notifyChange();
+  }
+}

@@ -1,0 +1,84 @@
+// Derives what the panel shows from a chat's snapshot: its lines, its transcript, and whether the
+// visitor is asked for an address. Pure.
+
+import type { Chat, ChatState, Message, UnservedReason } from "@frontdesk/client";
+import { arrangeThreadLines, type MessageLine, type ThreadLine } from "../ui/thread-lines";
+import en from "./texts/en.json";
+import { staffName, visitorNoticeText } from "./visitor-notices";
+import type { WidgetTexts } from "./widget-texts";
+
+type ChatSnapshot = Pick<Chat, "messages" | "state">;
+
+const DELIVERY_STATUSES = {
+  sending: "waiting",
+  stored: "sent",
+  read: "read",
+  failed: "failed",
+} as const;
+
+/** The key of a message's line is the message's id. */
+export function createVisitorLines({ messages, state }: ChatSnapshot): ThreadLine[] {
+  const lines = messages.map((message): [number, ThreadLine] => [
+    message.seq ?? Number.MAX_SAFE_INTEGER,
+    createMessageLine(message),
+  ]);
+  for (const event of state.events) {
+    // The same events have a notice in every language.
+    if (visitorNoticeText(event, en) === undefined) continue;
+    const timeMs = Date.parse(event.at);
+    lines.push([event.seq, { kind: "notice", key: `notice ${event.seq}`, timeMs, event }]);
+  }
+  return arrangeThreadLines(lines.sort(([a], [b]) => a - b).map(([, line]) => line));
+}
+
+function createMessageLine(message: Message): MessageLine {
+  const { id, seq, timeMs, by, text, attachments, status } = message;
+  // A visitor who signs in during the chat gets another id, so the kind decides.
+  const ours = message.own || by.kind === "PARTICIPANT_KIND_VISITOR";
+  return {
+    kind: "message",
+    key: id,
+    timeMs,
+    by,
+    ours,
+    messageKind: "message",
+    text: text || (seq === undefined ? "📎".repeat(attachments.length) : ""),
+    attachments: seq === undefined ? [] : [...attachments],
+    erased: !text && attachments.length === 0,
+    deliveryStatus: ours ? DELIVERY_STATUSES[status] : undefined,
+    firstInGroup: true,
+    lastInGroup: true,
+    outboxEntryId: seq === undefined ? id : undefined,
+  };
+}
+
+/** The chat as plain text, in the visitor's language and time zone. */
+export function writeTranscript(chat: ChatSnapshot, texts: WidgetTexts, language: string): string {
+  const time = new Intl.DateTimeFormat(language, { dateStyle: "medium", timeStyle: "short" });
+  const describeMessage = (line: MessageLine) => {
+    const files = line.attachments.map(({ name }) => `[${name}]`);
+    const content = line.erased ? texts.messageErased : [line.text, ...files].join(" ").trim();
+    const name = line.ours ? texts.you : staffName(line.by, texts);
+    return `${name}${line.outboxEntryId ? ` (${texts.statusWaiting})` : ""}: ${content}`;
+  };
+  const entries = createVisitorLines(chat).flatMap((line) => {
+    if (line.kind === "day") return [];
+    const text =
+      line.kind === "notice" ? visitorNoticeText(line.event, texts) : describeMessage(line);
+    // The indent keeps a line of a message from looking like another message.
+    return `${time.format(line.timeMs)}  ${text?.replaceAll("\n", "\n    ")}\n`;
+  });
+  return entries.join("");
+}
+
+export type ContactReason = UnservedReason | "nobody-online";
+
+/** Why the visitor is asked for an address; undefined when there is no reason or an address. */
+export function findContactReason(state: ChatState): ContactReason | undefined {
+  const { contactRequest, contact, phase, queuePosition } = state;
+  const isUnstaffed = phase === "waiting" && queuePosition && !queuePosition.hasAgentsOnline;
+  if (isUnstaffed && !contact && contactRequest?.reason !== "UNSERVED_REASON_OUT_OF_HOURS")
+    return "nobody-online";
+  if (!contactRequest || (contact && phase !== "closed")) return undefined;
+  return contactRequest.reason ?? "UNSERVED_REASON_QUEUE_FULL";
+}
