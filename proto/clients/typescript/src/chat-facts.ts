@@ -15,8 +15,14 @@ const PHASES: Partial<Record<ConversationPhase, ChatState["phase"]>> = {
 export function factsOfSummary(summary: ConversationState): ChatFacts {
   const phase = (summary.phase && PHASES[summary.phase]) ?? "waiting";
   const { queue, agent, queuePosition } = summary;
-  // The summary of a closed chat does not name its last agent.
-  return { phase, queue, queuePosition, ...(phase !== "closed" && { agent }) };
+  return {
+    phase,
+    queue,
+    // A summary can lack the position that a push has already brought.
+    ...((queuePosition || phase !== "waiting") && { queuePosition }),
+    // The summary of a closed chat does not name its last agent.
+    ...(phase !== "closed" && { agent }),
+  };
 }
 
 /** The facts that a summary also contains. An event that is older than the summary skips them. */

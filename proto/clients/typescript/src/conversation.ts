@@ -242,7 +242,9 @@ export class Conversation extends Observable {
 
   /** @internal */
   applyPush({ typing, readReceipt, queuePosition }: ServerFrame): void {
-    if (queuePosition && this.#facts.phase === "waiting") this.update({ queuePosition });
+    // The first position can overtake the reply to the start, and the server sends it only once.
+    if (queuePosition && ["starting", "loading", "waiting"].includes(this.#facts.phase))
+      this.update({ queuePosition });
     if (readReceipt) this.#applyReadSeq(this.#isOwnSide(readReceipt.by), readReceipt.seq ?? 0);
     if (!typing || isSamePerson(typing.by, this.host.me)) return;
     const stopTyping = () => this.update({ typing: undefined });

@@ -28,7 +28,12 @@ export function ChatEndedView({ store, chat }: ChatViewProps) {
             {texts.continueChat}
           </button>
         )}
-        <button type="button" class="secondary" onClick={() => store.desk.forgetChat()}>
+        <button
+          type="button"
+          class="secondary"
+          // This button can appear under the second half of a double click on "Start chat".
+          onClick={(event) => event.detail > 1 || store.desk.forgetChat()}
+        >
           {texts.newChat}
         </button>
       </div>

@@ -33,7 +33,7 @@ export function FormField({
     onInput: (event: { currentTarget: { value: string } }) => onInput(event.currentTarget.value),
   };
   return (
-    <div class="form-field" data-kind={kind}>
+    <div class="form-field">
       {/* biome-ignore lint/a11y/noLabelWithoutControl: both branches are controls. */}
       <label>
         <span class="field-label">
