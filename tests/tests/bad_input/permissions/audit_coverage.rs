@@ -96,7 +96,7 @@ const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 25] = [
     ("ChatService/Chat", NotLogged("each request on the connection has its own entry")),
 ];
 
-const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
+const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 24] = [
     ("GET /", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/methods", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/oidc/callback", LoggedAs("sign_in")),
@@ -118,6 +118,7 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 23] = [
     ("POST /auth/oidc/token", NotLogged("the sign-in is logged at the callback")),
     ("POST /v1/agent/sign-in", LoggedAs("sign_in")),
     ("POST /v1/conversations/{id}/attachments", NOT_LOGGED_PARTICIPANTS_ONLY),
+    ("POST /v1/frames", NotLogged("each request in the body has its own entry")),
     ("POST /v1/visitor/challenge", NOT_LOGGED_NO_EFFECT),
     ("POST /v1/visitor/token", NOT_LOGGED_VISITOR_ACTION),
 ];
