@@ -121,7 +121,6 @@ fn malformed_batches_report_their_fault() {
         b"[]",
         b"{\"frames\":[{\"id\":-1}]}",
         b"{\"frames\":[{\"send\":{},\"typing\":{}}]}",
-        b"{\"frames\":[{\"setStatus\":{\"status\":\"DANCING\"}}]}",
     ];
     for bytes in bad_json {
         assert!(

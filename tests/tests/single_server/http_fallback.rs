@@ -86,12 +86,9 @@ async fn stopping_server_ends_a_stream_and_a_repeated_message_is_stored_once() {
     let message = vec![Request::Send(new_message(&id, "once"))];
     visitor.send_requests(message.clone()).await;
     let mut stream = visitor.open_stream(cursor_at(&id, 0)).await;
-    let leaving = tokio::spawn(async move {
-        read_until(&mut stream, |frame| matches!(frame, Frame::Reconnect(_))).await;
-        drop(visitor);
-    });
     assert!(server.terminate().success());
-    leaving.await.expect("the stream had no Reconnect");
+    read_until(&mut stream, |frame| matches!(frame, Frame::ConnectionClosing(c) if c.code == 4000))
+        .await;
 
     server.start_again().await;
     let mut visitor = FramesClient::connect(server.listen_address(), &token).await;

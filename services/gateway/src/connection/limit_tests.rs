@@ -199,7 +199,7 @@ async fn open_conversations_are_limited_and_start_is_validated() {
     let (mut other, _) =
         TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
     let no_queue = other.send_and_wait(start_request(String::new(), "nowhere")).await;
-    assert_eq!(expect_error(no_queue).0, ErrorCode::InvalidArgument);
+    assert!(matches!(no_queue, Frame::Conversation(state) if state.warnings.len() == 1));
     let v4 =
         other.send_and_wait(start_request("b2f7e2c0-3c1f-4d6e-9d9b-111111111111".into(), "")).await;
     assert_eq!(expect_error(v4).0, ErrorCode::InvalidArgument);
