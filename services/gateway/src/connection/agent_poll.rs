@@ -1,8 +1,9 @@
 //! Opens the poll of an agent. A poll repeats nothing that its client knows, because that would end
 //! it at once, and it must miss nothing that happened since the previous poll.
 
+use super::HttpMode;
 use super::client::ConnectedClient;
-use super::hello::{list_agent_conversations, push_to_client};
+use super::hello::{list_agent_conversations, push_to_client, send_open_invitations_and_mentions};
 use super::requests::RequestReply;
 use crate::gateway_state::{CALL_DEADLINE, with_deadline};
 use crate::outbox::{FollowSignal, FrameDurability};
@@ -14,11 +15,17 @@ use frontdesk_proto::v1::{self, server_frame::Frame};
 use futures::future::BoxFuture;
 use std::sync::Arc;
 
-/// Lets the poll receive the agent's pushes. Returns the agent's state if presence answers.
-pub(super) async fn join_stand_in(
-    client: &ConnectedClient,
+/// Lets a poll receive the agent's pushes, and returns the agent's state if presence answers. Does
+/// nothing for a plain request.
+pub(super) async fn open_if_poll(
+    client: &Arc<ConnectedClient>,
     profile: &AgentProfile,
+    mode: Option<&HttpMode>,
+    startup_tasks: &mut Vec<BoxFuture<'static, RequestReply>>,
 ) -> Option<AgentView> {
+    let HttpMode::Poll { known_offers, .. } = mode? else { return None };
+    startup_tasks.push(send_missed_work(client.clone(), known_offers.clone()));
+    startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
     let (shared, agent) = (&client.shared, client.principal().agent_id()?);
     let stand_in = shared.pollers.find_or_register_stand_in(client, agent, profile).await;
     client.stand_in.get_or_init(|| stand_in);
@@ -28,7 +35,7 @@ pub(super) async fn join_stand_in(
 }
 
 /// Sends the offers and assignments that have changed since the previous poll.
-pub(super) fn send_missed_work(
+fn send_missed_work(
     client: Arc<ConnectedClient>,
     known_offers: Vec<OfferId>,
 ) -> BoxFuture<'static, RequestReply> {

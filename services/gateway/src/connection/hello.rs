@@ -107,18 +107,16 @@ pub(super) async fn open_connection(
         &shared.token_issuer,
     );
     let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
+    // Presence must not know a short request, so its client gets no profile.
     let (profile, short_lived_profile) =
         if origin.is_short_lived() { (None, profile) } else { (profile, None) };
     let client = ConnectedClient::new(shared.clone(), reader, peer, profile, basis, person);
     let mut startup_tasks = Vec::new();
-    let agent_view = match (http_mode, short_lived_profile) {
-        (Some(HttpMode::Poll { known_offers, .. }), Some(profile)) => {
-            startup_tasks.push(agent_poll::send_missed_work(client.clone(), known_offers.clone()));
-            startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
-            agent_poll::join_stand_in(&client, &profile).await
+    let agent_view = match short_lived_profile {
+        Some(profile) => {
+            agent_poll::open_if_poll(&client, &profile, http_mode, &mut startup_tasks).await
         }
-        (_, Some(_)) => None,
-        (_, None) => register_agent_with_presence(&client, &mut startup_tasks).await,
+        None => register_agent_with_presence(&client, &mut startup_tasks).await,
     };
     let (resumed_conversations, resume_errors) =
         resume_conversations(&client, hello.resume_cursors).await;
@@ -342,7 +340,7 @@ fn send_open_offers(client: Arc<ConnectedClient>) -> BoxFuture<'static, RequestR
 }
 
 /// Sends an agent the invitations and mentions from before the connection.
-fn send_open_invitations_and_mentions(
+pub(super) fn send_open_invitations_and_mentions(
     client: Arc<ConnectedClient>,
 ) -> BoxFuture<'static, RequestReply> {
     Box::pin(async move {
