@@ -268,7 +268,7 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             "the conversation was closed because the visitor had left".to_owned()
         }
         EventBody::Closed(_) => format!("{author} closed the conversation"),
-        EventBody::CustomerIdentified(_) => format!("{author} is signed in"),
+        EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         EventBody::Erased(_) => "the messages were erased".to_owned(),
         EventBody::Reopened(_) => format!("{author} reopened the conversation"),
         EventBody::Rated(b) => format!("{author} rated {} of 5: {}", b.score, b.comment),

@@ -85,7 +85,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             ClosedReason::VisitorLost => "closed: the visitor was disconnected".to_owned(),
             _ => format!("{author} closed the chat"),
         },
-        Body::CustomerIdentified(_) => format!("{author} is signed in"),
+        Body::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         Body::Erased(_) => "the messages are erased".to_owned(),
         Body::Reopened(_) => format!("{author} reopened the chat"),
         Body::ContactRequested(_) => {

@@ -99,7 +99,9 @@ function lifecycleEventText(event: ConversationEvent): string | undefined {
     const text = event.closed.reason && CLOSED_REASON_TEXTS[event.closed.reason];
     return text ?? `${event.by?.name || "The agent"} ended the chat`;
   }
-  if (event.customerIdentified) return `${event.by?.name || "The visitor"} is signed in`;
+  // `by` may still have a name that the visitor has typed.
+  if (event.customerIdentified)
+    return `${event.customerIdentified.customer?.name || "The visitor"} is signed in`;
   if (event.erased) return "The messages were erased";
   if (event.reopened) return "The visitor reopened the chat";
   if (event.rated) {
