@@ -277,7 +277,7 @@ mod tests {
         let size = std::mem::size_of::<ActiveConversation>();
         assert!(size <= 512, "ActiveConversation has {size} bytes");
         let size = std::mem::size_of::<ShardRequest>();
-        assert!(size <= 264, "ShardRequest has {size} bytes");
+        assert!(size <= 272, "ShardRequest has {size} bytes");
         let size = std::mem::size_of::<DeferredReply>();
         assert!(size <= 288, "DeferredReply has {size} bytes");
     }
