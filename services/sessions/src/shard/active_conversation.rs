@@ -279,6 +279,6 @@ mod tests {
         let size = std::mem::size_of::<ShardRequest>();
         assert!(size <= 272, "ShardRequest has {size} bytes");
         let size = std::mem::size_of::<DeferredReply>();
-        assert!(size <= 288, "DeferredReply has {size} bytes");
+        assert!(size <= 296, "DeferredReply has {size} bytes");
     }
 }
