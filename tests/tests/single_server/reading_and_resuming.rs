@@ -4,10 +4,11 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    AgentStatus, Cursor, ErrorCode, GetHistory, ListConversations, RefreshToken,
+    AgentStatus, ClientFrame, Cursor, ErrorCode, GetHistory, ListConversations, RefreshToken,
+    Typing,
 };
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, message_text, message_texts};
+use frontdesk_tests::test_connection::{TestConnection, message_text, message_texts, new_uuid};
 
 const MESSAGE_COUNT: u32 = 30;
 
@@ -179,4 +180,15 @@ async fn conversations_survive_an_orderly_restart() {
     agent.wait_for_message("after").await;
     agent.send_message(&id, "still assigned").await;
     visitor.wait_for_message("still assigned").await;
+}
+
+/// Clients take an error with the id 0 and a conversation for the end of that subscription.
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_hint_does_not_look_like_the_end_of_a_subscription() {
+    let server = TestServer::start().await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let typing = Request::Typing(Typing { conversation_id: new_uuid(), typing: true });
+    visitor.send_frames(vec![ClientFrame { id: 0, request: Some(typing) }]).await;
+    let error = visitor.wait_for_reply(0).await.expect_err("the conversation does not exist");
+    assert_eq!((error.code(), error.conversation_id.as_str()), (ErrorCode::NotFound, ""));
 }

@@ -36,6 +36,15 @@ pub(super) enum OrderedRequestResult {
     HelloRefused(HelloRefusal),
 }
 
+/// The conversation that the error of this request names. An error with the id 0 and a conversation
+/// means that the subscription has ended, so a refused hint without an id names none.
+fn conversation_for_error(id: u32, request: &Request) -> Option<String> {
+    if id == 0 && matches!(request, Request::Typing(_) | Request::MarkRead(_)) {
+        return None;
+    }
+    request_handlers::request_conversation_id(request).map(str::to_owned)
+}
+
 impl<C: ClientTransport> ClientConnection<C> {
     /// Starts the next request of the backlog. `Some` ends the connection.
     pub(super) fn start_next_request(&mut self) -> Option<ConnectionEnd> {
@@ -96,8 +105,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             && let Err(error) = open.client.basis.check_request_scope(request)
         {
             self.trace_failed_request(&error);
-            let conversation = request_handlers::request_conversation_id(request);
-            return self.send_error(id, &error, conversation.map(str::to_owned));
+            return self.send_error(id, &error, conversation_for_error(id, request));
         }
         let refusal = match request {
             None => {
@@ -181,7 +189,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         let ConnectionStage::Open(open) = &self.stage else {
             return;
         };
-        let conversation = request_handlers::request_conversation_id(&request).map(str::to_owned);
+        let conversation = conversation_for_error(id, &request);
         let span = self.begin_request_span(request_handlers::request_name(&request));
         let is_traced = span.is_some();
         let to_reply = move |answer| RequestReply { id, answer, conversation, is_traced };
