@@ -79,6 +79,7 @@ async function startWordPress(socket) {
   await cp("/usr/share/wordpress", site, { recursive: true, filter });
   await mkdir(path.join(site, "wp-content/mu-plugins"), { recursive: true });
   await symlink("/var/lib/wordpress/wp-content/themes", path.join(site, "wp-content/themes"));
+  await writeFile(path.join(site, "favicon.ico"), "");
   const [address] = await startServer("php", ["-S", "127.0.0.1:0", "-t", site], /http:[^)]+/);
   await writeFile(
     path.join(site, "wp-config.php"),

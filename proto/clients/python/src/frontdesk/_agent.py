@@ -90,6 +90,8 @@ class Agent(Client[AgentChat]):
         self._status: AgentStatus | None = None
         self._takes_chats = False
         self._new_chats: deque[AgentChat] = deque()
+        self._open_offer_ids: set[str] = set()
+        self._accepting = asyncio.Lock()
         self._changed = Signal()
 
     async def chats(self) -> AsyncIterator[AgentChat]:
@@ -156,17 +158,25 @@ class Agent(Client[AgentChat]):
             return
         for state in reversed(states):
             if state.offer:
-                await self._accept_offer(state.offer)
+                self._session.spawn(self._accept_offer(state.offer))
             elif is_assigned_to(state, self._session.participant):
                 self._serve_chat(state.conversation_id, state)
 
     async def _accept_offer(self, offer: schema.OfferPush) -> None:
+        # Each new connection gets the open offers again.
+        if offer.offer_id in self._open_offer_ids:
+            return
+        self._open_offer_ids.add(offer.offer_id)
         request = schema.AcceptOffer(conversation_id=offer.conversation_id, offer_id=offer.offer_id)
         try:
-            reply = await self.request(ClientFrame(accept_offer=request))
+            # The server handles them one by one. A burst of them would delay all messages.
+            async with self._accepting:
+                reply = await self.request(ClientFrame(accept_offer=request))
         except Refused as refusal:
             log.info("missed the offer of chat %s: %s", offer.conversation_id, refusal)
             return
+        finally:
+            self._open_offer_ids.discard(offer.offer_id)
         self._serve_chat(offer.conversation_id, reply.conversation)
 
     def _serve_chat(self, conversation_id: str, state: schema.ConversationState | None) -> None:
