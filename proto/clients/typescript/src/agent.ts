@@ -10,7 +10,7 @@ import { normalizeBaseUrl, requestStaffToken } from "./http/http-api.js";
 import { Observable } from "./observable.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
 import type { ClientRequest } from "./wire/client-requests.js";
-import type { ConversationEvent, Participant } from "./wire/event-decoders.js";
+import type { Participant } from "./wire/event-decoders.js";
 import type {
   AgentState,
   AgentStatus,
@@ -69,12 +69,9 @@ export class Agent extends Observable {
           if (error) for (const id of this.#set.chats.keys()) this.#dropChat(id);
         },
         onWelcome: (welcome) => this.#handleWelcome(welcome),
-        onConversationState: (summary) => {
-          if (!this.#set.chats.has(summary.conversationId))
-            this.#addChat(summary.conversationId).applySummary(summary);
-          this.#update({});
-        },
-        onEvent: (event) => this.#handleEvent(event),
+        addChat: (id) => this.#addChat(id),
+        onConversationState: (summary) => this.#checkChat(summary.conversationId),
+        onEvent: (event) => this.#checkChat(event.conversationId),
         onConversationAccessLost: (id) => this.#dropChat(id),
         onPush: (frame) => this.#handlePush(frame),
       },
@@ -188,17 +185,18 @@ export class Agent extends Observable {
     if (board) this.#update({ board });
   }
 
-  #handleEvent({ conversationId: id, message }: ConversationEvent): void {
-    const chat = this.#set.chats.get(id);
-    if (!chat || this.#watchedIds.has(id)) return;
-    const { loaded, phase, agent, events } = chat.state;
-    const myId = this.#set.me.id;
-    const asGuest = events.findLast(
-      (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
-    );
-    if (loaded && (phase === "closed" || (agent?.id !== myId && !asGuest?.guestJoined)))
-      this.#dropChat(id);
-    else if (!message) this.#update({});
+  /** Stops following a chat in which this agent no longer takes part. */
+  #checkChat(id: string): void {
+    const state = this.#set.chats.get(id)?.state;
+    if (state?.loaded && !this.#watchedIds.has(id)) {
+      const myId = this.#set.me.id;
+      const asGuest = state.events.findLast(
+        (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
+      );
+      const takesPart = state.agent?.id === myId || asGuest?.guestJoined;
+      if (state.phase === "closed" || !takesPart) this.#set.drop(id, true);
+    }
+    this.#update({});
   }
 
   #addChat(id: string): AgentChat {

@@ -30,10 +30,14 @@ export class ConversationSet<T extends Conversation>
     options: Omit<ChatClientOptions, "handlers">,
     me: Participant,
     owner: Partial<ChatClientHandlers> &
-      Pick<ChatClientHandlers, "onConnectionState" | "onWelcome" | "onConversationAccessLost">,
+      Pick<ChatClientHandlers, "onConnectionState" | "onWelcome" | "onConversationAccessLost"> & {
+        /** Creates a conversation that the server has sent unasked. */
+        addChat?(id: string): T;
+      },
   ) {
     super();
     const find = (id: string | undefined) => this.chats.get(id ?? "");
+    const findOrAdd = (id: string) => find(id) ?? owner.addChat?.(id);
     this.me = me;
     this.files = new FileTransfer(options.baseUrl, options.tokenSource);
     const handlers: ChatClientHandlers = {
@@ -48,11 +52,11 @@ export class ConversationSet<T extends Conversation>
         owner.onWelcome(welcome);
       },
       onEvent: (event) => {
-        find(event.conversationId)?.applyEvent(event);
+        findOrAdd(event.conversationId)?.applyEvent(event);
         owner.onEvent?.(event);
       },
       onConversationState: (summary) => {
-        find(summary.conversationId)?.applySummary(summary);
+        findOrAdd(summary.conversationId)?.applySummary(summary);
         owner.onConversationState?.(summary);
       },
       onConversationReplay: (id) => find(id)?.clear("loading"),
@@ -91,8 +95,10 @@ export class ConversationSet<T extends Conversation>
   }
 
   /** Stops following a conversation. Its unsent messages stay in the outbox. */
-  drop(conversationId: string): void {
-    this.chats.get(conversationId)?.clear("gone");
+  drop(conversationId: string, keepsEvents = false): void {
+    const chat = this.chats.get(conversationId);
+    chat?.end();
+    if (!keepsEvents) chat?.clear("gone");
     this.chats.delete(conversationId);
     this.client.unfollowConversation(conversationId);
   }

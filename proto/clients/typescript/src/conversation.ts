@@ -49,6 +49,7 @@ export class Conversation extends Observable {
   /** The newest event that the server's first summary named. */
   #loadedSeq = Infinity;
   #summarySeq = 0;
+  #isEnded = false;
   #state: ChatState | undefined;
   #messages: readonly Message[] | undefined;
   #typingSentAt = 0;
@@ -72,7 +73,7 @@ export class Conversation extends Observable {
   get messages(): readonly Message[] {
     this.#messages ??= listMessages({
       events: this.#events,
-      entries: this.#isGone() ? [] : this.host.client.outbox.getConversationEntries(this.#id),
+      entries: this.#isEnded ? [] : this.host.client.outbox.getConversationEntries(this.#id),
       me: this.host.me,
       peerReadSeq: this.#facts.peerReadSeq,
       pendingFiles: this.#pendingFiles,
@@ -94,15 +95,16 @@ export class Conversation extends Observable {
 
   /**
    * Yields the past and the future events, each once and in order, across reconnects. It ends when
-   * the phase is `gone`. If the server has lost events, their numbers come again with new events.
+   * the client stops following the chat. If the server has lost events, their numbers come again with new events.
    */
   async *events({ after = 0, signal }: EventOptions = {}): AsyncGenerator<ConversationEvent, void> {
     const yielded = new Map<number, string>();
     let events = this.#events;
     let index = 0;
-    while (!signal?.aborted && !this.#isGone()) {
+    while (!signal?.aborted) {
       if (events !== this.#events) [events, index] = [this.#events, 0];
       const event = events[index];
+      if (!event && this.#isEnded) return;
       if (!event) await this.nextChange(signal);
       else {
         index += 1;
@@ -159,7 +161,7 @@ export class Conversation extends Observable {
   /** Call this with `true` after each input. The hint ends by itself after a pause or a message. */
   setTyping(typing: boolean): void {
     clearTimeout(this.#ownTypingTimer);
-    if (this.#isGone() || this.#facts.phase === "starting") return;
+    if (this.#isEnded || this.#facts.phase === "starting") return;
     if (typing) this.#ownTypingTimer = setTimeout(() => this.setTyping(false), TYPING_IDLE_MS);
     if (typing ? Date.now() - this.#typingSentAt < TYPING_REPEAT_MS : !this.#typingSentAt) return;
     this.#typingSentAt = typing ? Date.now() : 0;
@@ -169,7 +171,7 @@ export class Conversation extends Observable {
   /** Reports that the person has seen all events so far. */
   markRead(): void {
     const readSeq = this.#lastSeq();
-    if (readSeq <= this.#facts.readSeq) return;
+    if (this.#isEnded || readSeq <= this.#facts.readSeq) return;
     this.host.client.markRead(this.#id, readSeq);
     this.update({ readSeq });
   }
@@ -200,7 +202,7 @@ export class Conversation extends Observable {
     id = createRandomId(),
     prepare?: OutboxEntry["prepare"],
   ): Delivery {
-    const stored = this.#isGone()
+    const stored = this.#isEnded
       ? Promise.reject(createCancellation("the client no longer has this chat"))
       : this.host.client.addToOutbox(id, this.#id, request, prepare);
     stored.catch(() => {});
@@ -255,13 +257,20 @@ export class Conversation extends Observable {
     } else if (typing.by?.id === this.#facts.typing?.id) stopTyping();
   }
 
-  /** Drops all that the server has sent. @internal */
-  clear(phase: "loading" | "gone"): void {
+  /** The client no longer follows the chat. Its events stay readable. @internal */
+  end(): void {
     clearTimeout(this.#ownTypingTimer);
     clearTimeout(this.#peerTypingTimer);
+    this.#isEnded = true;
+    this.update({ typing: undefined });
+  }
+
+  /** Drops all that the server has sent. @internal */
+  clear(phase: "loading" | "gone"): void {
     this.#events = [];
     this.#summarySeq = 0;
     this.#loadedSeq = Infinity;
+    this.#pendingFiles.clear();
     this.#facts = { phase, readSeq: 0, peerReadSeq: 0 };
     this.update({});
   }
@@ -273,10 +282,6 @@ export class Conversation extends Observable {
 
   #isOwnSide(by: Participant | undefined): boolean {
     return isVisitor(by) === isVisitor(this.host.me);
-  }
-
-  #isGone(): boolean {
-    return this.#facts.phase === "gone";
   }
 
   #lastSeq(): number {

@@ -1,10 +1,10 @@
 // A visitor's client: the person, the current chat, and their sharing with other tabs.
 
-import { Chat } from "./chat.js";
+import type { Chat } from "./chat.js";
 import type { ChatClient } from "./connection/chat-client.js";
-import type { OutboxEntry } from "./connection/outbox.js";
-import { OutboxStore } from "./connection/outbox-store.js";
+import { OUTBOX_KEY, OutboxStore } from "./connection/outbox-store.js";
 import { ConversationSet } from "./conversation-set.js";
+import { CurrentChat } from "./current-chat.js";
 import { createCancellation, type Refused } from "./errors.js";
 import type {
   FrontdeskEvents,
@@ -15,13 +15,12 @@ import type {
   Warning,
 } from "./frontdesk-types.js";
 import { normalizeBaseUrl } from "./http/http-api.js";
-import { createRandomId, createUuidV7, uuidV7TimeMs } from "./ids.js";
+import { createRandomId, createUuidV7 } from "./ids.js";
 import { Observable } from "./observable.js";
 import { clearBrowserStorage, JsonStore } from "./storage.js";
 import { decodeVisitor, type Visitor, VisitorSession } from "./visitor-session.js";
 import {
   CHAT_KEY,
-  decodeStoredChat,
   decodeTabMessage,
   openTabChannel,
   storagePrefix,
@@ -32,8 +31,6 @@ import type { ConversationState, Welcome } from "./wire/frame-decoders.js";
 
 const DEFAULT_MAX_TEXT_BYTES = 32 * 1024;
 const MAX_VISITOR_NAME_LENGTH = 80;
-/** A conversation's id contains the time, and the server refuses one that is far off. */
-const MAX_ID_CLOCK_ERROR_MS = 60_000;
 
 /** The client of one visitor on one site. It connects only when there is a chat or a customer. */
 export class Frontdesk extends Observable {
@@ -42,6 +39,7 @@ export class Frontdesk extends Observable {
   readonly #session: VisitorSession;
   readonly #set: ConversationSet<Chat>;
   readonly #client: ChatClient;
+  readonly #current: CurrentChat;
   readonly #tabs: BroadcastChannel | undefined;
   /** All tabs follow a logout, but they share the person and the chat only with `local` storage. */
   readonly #isShared: boolean;
@@ -49,7 +47,10 @@ export class Frontdesk extends Observable {
   #ready: Promise<void>;
   #isReady = false;
   #isClosed = false;
-  #chat: Chat | undefined;
+  #openIdentifications = 0;
+  #sharedChatId: string | undefined;
+  /** A tab does not pass on what it has just received. */
+  #isReceiving = false;
   #welcome: Welcome | undefined;
   /** A customer may have an open chat on another device. */
   #looksForOpenChat = true;
@@ -70,7 +71,8 @@ export class Frontdesk extends Observable {
       siteKey,
       store: this.#store,
       serverTimeMs: () => this.serverTimeMs(),
-      onOtherPerson: () => this.#forgetPerson("reset", true),
+      onOtherPerson: () => this.#forgetPerson("reset"),
+      onUnconfirmed: () => this.#suspend(),
       onVisitorChanged: (previous) => this.#handleVisitorChange(previous),
       onIdentityProblem: (message) => this.#warn("identity-refused", message),
     });
@@ -89,16 +91,22 @@ export class Frontdesk extends Observable {
         },
         onWelcome: (welcome) => this.#handleWelcome(welcome),
         onEvent: (event) => {
-          if (!event.message && event.conversationId === this.#chat?.id) this.#storeChat();
+          if (!event.message && event.conversationId === this.#current.chat?.id)
+            this.#current.save();
         },
         onConversationState: (summary) => this.#handleSummary(summary),
-        onConversationAccessLost: (id) => this.#dropChat(id),
+        onConversationAccessLost: (id) => this.#current.drop(id),
         onRequestRefused: (entry, error) => {
-          if (error.code === "ERROR_CODE_INVALID_ARGUMENT") this.#correctChatId(entry);
+          if (error.code === "ERROR_CODE_INVALID_ARGUMENT") this.#current.correctId(entry);
         },
       },
     );
     this.#client = this.#set.client;
+    this.#current = new CurrentChat(this.#set, this.#store, () => {
+      this.#looksForOpenChat = false;
+      if (this.#current.chat) this.connect();
+      this.#update();
+    });
     this.#tabs = openTabChannel(siteKey);
     if (this.#tabs)
       this.#tabs.onmessage = ({ data }) => this.#handleTabMessage(decodeTabMessage(data));
@@ -118,7 +126,7 @@ export class Frontdesk extends Observable {
     this.#state ??= {
       ...this.#client.state,
       ready: this.#isReady,
-      chat: this.#chat,
+      chat: this.#current.chat,
       me: welcome?.participant,
       identified: !!customer,
       customer,
@@ -146,7 +154,9 @@ export class Frontdesk extends Observable {
 
   /** Connects without a chat, for example to load the consent text, or again after a stop. */
   connect(): void {
-    void this.#whenReady().then(() => this.#connect());
+    // A JWT that is on its way saves an anonymous token.
+    if (this.#openIdentifications > 0) void this.#whenReady().then(() => this.#connect());
+    else this.#connect();
   }
 
   /**
@@ -155,21 +165,20 @@ export class Frontdesk extends Observable {
    * failed, and `chat.retry` or `forgetChat` decides what happens next.
    */
   async start(options: StartOptions = {}): Promise<Chat> {
-    if (!this.#isReady) await this.#whenReady();
+    if (this.#openIdentifications > 0) await this.#whenReady();
     if (this.#isClosed) throw createCancellation("the client is closed");
     // The storage still holds the data of a customer whom this page has not named.
-    if (!this.#session.visitor) this.#forgetPerson("reset", true);
+    if (!this.#session.visitor) this.#forgetPerson("reset");
     const { text, name = "", ...details } = options;
     const conversationId = createUuidV7(this.serverTimeMs());
     const id = createRandomId();
-    const chat = this.#addChat(conversationId, true);
+    const chat = this.#current.open(conversationId, true);
     const visitorName = [...name.trim()].slice(0, MAX_VISITOR_NAME_LENGTH).join("");
     const firstMessage = text ? { clientMsgId: id, text } : undefined;
     const { stored } = chat.deliver(
       { start: { ...details, conversationId, visitorName, firstMessage } },
       id,
     );
-    this.#setChat(chat);
     await stored;
     return chat;
   }
@@ -185,17 +194,17 @@ export class Frontdesk extends Observable {
   /** Makes an earlier chat the current one. If the visitor has no such chat, it becomes `gone`. */
   async openChat(id: string): Promise<Chat> {
     await this.#whenReady();
-    const chat = this.#addChat(id);
-    this.#setChat(chat);
+    if (!this.#session.visitor) this.#forgetPerson("reset");
+    const chat = this.#current.open(id);
     this.#share();
     return chat;
   }
 
   /** Leaves the current chat in all tabs, and drops its unsent messages. It does not close it. */
   forgetChat(): void {
-    if (!this.#chat) return;
-    const { id } = this.#chat;
-    this.#dropChat(id);
+    const id = this.#current.chat?.id;
+    if (!id) return;
+    this.#current.drop(id);
     this.#post({ kind: "forget", chatId: id });
   }
 
@@ -213,7 +222,8 @@ export class Frontdesk extends Observable {
    * key that begins with `frontdesk:SITE_KEY:` before it returns, so the page may navigate at once.
    */
   async logout(): Promise<void> {
-    this.#forgetPerson("logout", true);
+    this.#session.identity = undefined;
+    this.#forgetPerson("logout");
   }
 
   /** Ends the connection and all timers for good. The storage keeps the chat for the next client. */
@@ -228,51 +238,58 @@ export class Frontdesk extends Observable {
   // ---- The person ---------------------------------------------------------
 
   async #identify(identity: Identity | undefined): Promise<void> {
-    this.#isReady = false;
+    this.#openIdentifications += 1;
     await this.#session.identify(identity);
-    if (identity !== this.#session.identity && this.#session.identity !== undefined) return;
-    this.#isReady = true;
+    this.#openIdentifications -= 1;
+    this.#isReady ||= this.#openIdentifications === 0;
     if (this.#session.hasFreshJwt) this.#reconnect();
     if (identity === undefined) this.#post({ kind: "ask" });
     this.#update();
   }
 
   async #whenReady(): Promise<void> {
-    while (!this.#isReady) await this.nextChange();
+    while (this.#openIdentifications > 0) await this.nextChange();
   }
 
   #handleVisitorChange(previous: Visitor | undefined): void {
     const { owner, token } = this.#session.visitor ?? {};
-    if (this.#isClosed) return;
-    if (!previous) {
-      this.#client.outbox.restoreEntries();
-      const stored = this.#store.read(CHAT_KEY, decodeStoredChat);
-      if (stored) this.#setChat(this.#addChat(stored.id));
-    }
+    if (!previous) this.#current.restore();
     // A connection cannot change its person.
     if (previous?.token && previous.token.subject?.id !== token?.subject?.id) this.#reconnect();
-    if (owner) this.connect();
+    // A customer may have a chat on another device. A tab without the JWT waits for the token.
+    if (token?.customer || (owner && this.#session.identity)) this.connect();
     if (token?.token !== previous?.token?.token || owner !== previous?.owner) this.#share();
     this.#update();
   }
 
-  #forgetPerson(kind: "logout" | "reset", notifiesTabs: boolean): void {
-    const session = this.#session;
-    // A function knows the new person, but a JWT is still that of the old one.
-    if (kind === "logout" || (!notifiesTabs && typeof session.identity !== "function"))
-      session.identity = undefined;
+  /** Deletes all data of the person, here and in the other tabs. */
+  #forgetPerson(kind: "logout" | "reset"): void {
     const wasConnected = this.#client.state.connection !== "idle";
+    this.#clearStorage();
     this.#unload();
-    for (const name of [VISITOR_KEY, CHAT_KEY, "outbox"]) this.#store.write(name, undefined);
-    clearBrowserStorage(this.#prefix);
-    if (notifiesTabs) this.#post({ kind });
-    if (wasConnected && kind === "reset" && notifiesTabs) this.connect();
+    this.#post({ kind });
+    // The page may need the consent text for the next person.
+    if (wasConnected && kind === "reset") this.connect();
     this.#emit("reset", undefined);
+  }
+
+  #clearStorage(): void {
+    for (const name of [VISITOR_KEY, CHAT_KEY, OUTBOX_KEY]) this.#store.write(name, undefined);
+    clearBrowserStorage(this.#prefix);
+  }
+
+  /** Drops a customer whom this page cannot confirm, but leaves the storage to the other tabs. */
+  #suspend(): void {
+    this.#unload();
+    this.#session.visitor = undefined;
+    clearBrowserStorage(this.#prefix, ["session"]);
+    this.#emit("reset", undefined);
+    this.#ready = this.#identify(undefined);
   }
 
   #unload(): void {
     this.#session.forget();
-    this.#chat = this.#welcome = undefined;
+    this.#current.chat = this.#welcome = undefined;
     this.#looksForOpenChat = true;
     this.#set.unload();
   }
@@ -290,12 +307,8 @@ export class Frontdesk extends Observable {
   #handleWelcome(welcome: Welcome): void {
     this.#welcome = welcome;
     this.#update();
-    for (const id of [...this.#set.chats.keys()]) {
-      const [first] = this.#client.outbox.getConversationEntries(id);
-      // A restored start may have reached the server already, so it keeps its id.
-      if (first?.attempts === 0 && !first.isRestored) this.#correctChatId(first);
-    }
-    if (this.state.identified && this.#looksForOpenChat && !this.#chat) void this.#findOpenChat();
+    this.#current.correctUnsentIds();
+    if (this.state.identified && this.#looksForOpenChat) void this.#findOpenChat();
   }
 
   async #findOpenChat(): Promise<void> {
@@ -303,80 +316,18 @@ export class Frontdesk extends Observable {
     const reply = await this.#client
       .sendRequest({ listConversations: { limit: 1 } })
       .catch(() => {});
-    if (!reply) return;
-    this.#looksForOpenChat = false;
-    const id = reply.conversationList?.conversations?.[0]?.conversationId;
-    if (id && !this.#chat) this.#setChat(this.#addChat(id));
-  }
-
-  // ---- The current chat ---------------------------------------------------
-
-  #addChat(id: string, isNew = false): Chat {
-    const { follower, outbox } = this.#client;
-    const isStarting =
-      isNew || outbox.getConversationEntries(id).some((one) => "start" in one.request);
-    const chat =
-      this.#set.chats.get(id) ?? new Chat(this.#set, id, isStarting ? "starting" : "loading");
-    this.#set.chats.set(id, chat);
-    if (isStarting) follower.expectNewConversation(id);
-    else follower.followConversation(id);
-    return chat;
-  }
-
-  #setChat(chat: Chat): void {
-    this.#chat = chat;
-    this.#looksForOpenChat = false;
-    this.#storeChat();
-    this.#connect();
-    this.#update();
-  }
-
-  #storeChat(): void {
-    const chat = this.#chat;
-    if (
-      chat?.state.phase === "loading" &&
-      this.#store.read(CHAT_KEY, decodeStoredChat)?.id === chat.id
-    )
-      return;
-    this.#store.write(CHAT_KEY, chat && { id: chat.id, closed: chat.state.phase === "closed" });
-  }
-
-  #dropChat(id: string): void {
-    this.#client.outbox.removeConversationEntries(id);
-    this.#set.drop(id);
-    if (id !== this.#chat?.id) return;
-    this.#chat = undefined;
-    this.#storeChat();
-    this.#update();
+    const id = reply?.conversationList?.conversations?.[0]?.conversationId;
+    if (id && this.#looksForOpenChat) this.#current.open(id);
   }
 
   #handleSummary({ conversationId, warnings = [] }: ConversationState): void {
     for (const message of warnings) this.#warn("server", message);
-    if (conversationId !== this.#chat?.id) return;
-    this.#storeChat();
+    if (conversationId !== this.#current.chat?.id) return;
+    this.#current.save();
     if (this.#sharedChatId !== conversationId) this.#share();
   }
 
-  /** Replaces the id of a chat that was started by a wrong clock. */
-  #correctChatId({ conversationId: oldId, request }: OutboxEntry): void {
-    const chat = this.#set.chats.get(oldId);
-    const clockErrorMs = Math.abs(this.serverTimeMs() - uuidV7TimeMs(oldId));
-    if (!chat || !("start" in request) || !(clockErrorMs > MAX_ID_CLOCK_ERROR_MS)) return;
-    const id = createUuidV7(this.serverTimeMs());
-    this.#set.chats.delete(oldId);
-    this.#set.chats.set(id, chat);
-    this.#client.follower.unfollowConversation(oldId);
-    this.#client.follower.expectNewConversation(id);
-    chat.update({}, id);
-    this.#client.outbox.renameConversation(oldId, id);
-    this.#storeChat();
-  }
-
   // ---- Other tabs ---------------------------------------------------------
-
-  #sharedChatId: string | undefined;
-  /** A tab does not pass on what it has just received. */
-  #isReceiving = false;
 
   #post(message: TabMessage): void {
     if (!this.#isClosed && (this.#isShared || message.kind === "logout"))
@@ -385,47 +336,49 @@ export class Frontdesk extends Observable {
 
   #share(): void {
     const { visitor } = this.#session;
-    this.#sharedChatId = this.#chat?.state.phase === "starting" ? undefined : this.#chat?.id;
+    const { chat } = this.#current;
+    this.#sharedChatId = chat?.state.phase === "starting" ? undefined : chat?.id;
     if (this.#isReceiving || !(visitor?.token || visitor?.owner)) return;
     this.#post({ kind: "share", visitor, chatId: this.#sharedChatId });
   }
 
   #handleTabMessage({ kind, visitor, chatId }: TabMessage = {}): void {
-    if (kind === "logout") this.#forgetPerson(kind, false);
-    if (!this.#isShared || !this.#isReady) return;
-    if (kind === "reset") this.#forgetPerson(kind, false);
+    if (kind === "logout") {
+      this.#session.identity = undefined;
+      this.#followReset();
+    }
+    if (!this.#isShared || this.#openIdentifications > 0) return;
+    if (kind === "reset") this.#followReset();
     if (kind === "ask") this.#share();
-    if (kind === "forget" && chatId) this.#dropChat(chatId);
-    if (kind !== "share") return;
-    this.#isReceiving = true;
-    this.#adopt(decodeVisitor(visitor) ?? {}, chatId);
-    this.#isReceiving = false;
+    if (kind === "forget" && chatId) this.#current.drop(chatId);
+    if (kind === "share") this.#adopt(decodeVisitor(visitor) ?? {}, chatId);
+  }
+
+  #followReset(): void {
+    // The other tab has cleared the shared storage, and may have stored the next person since.
+    if (!this.#isShared || this.#session.isStored()) this.#clearStorage();
+    else clearBrowserStorage(this.#prefix, ["session"]);
+    this.#session.dropFixedJwt();
+    this.#unload();
+    this.#emit("reset", undefined);
   }
 
   #adopt(shared: Visitor, chatId: string | undefined): void {
-    const session = this.#session;
-    const own = session.visitor;
-    if (own?.owner && own.owner !== shared.owner) {
-      if (!shared.owner) return;
-      this.#forgetPerson("reset", false);
-    }
-    const isOtherVisitor = own?.token && own.token.subject?.id !== shared.token?.subject?.id;
-    // Two new tabs may each get a token. The one with a chat or a customer wins.
-    if (own?.owner === shared.owner && isOtherVisitor && !chatId && !shared.token?.customer) return;
-    session.setVisitor({ ...shared, token: shared.token ?? session.visitor?.token });
-    if (chatId && chatId !== this.#chat?.id && this.#chat?.state.phase !== "starting")
-      this.#setChat(this.#addChat(chatId));
+    const choice = this.#session.judgeShared(shared, !!chatId);
+    if (choice === "answer") this.#share();
+    if (choice === "ignore" || choice === "answer") return;
+    if (choice === "replace") this.#followReset();
+    this.#isReceiving = true;
+    this.#session.adopt(shared);
+    if (chatId && this.#current.chat?.state.phase !== "starting") this.#current.open(chatId);
     this.#share();
+    this.#isReceiving = false;
   }
 
   /** A page from the back button's cache has missed the messages of other tabs. */
   readonly #handlePageShow = ({ persisted }: PageTransitionEvent): void => {
-    if (!persisted || !this.#isShared || !this.#session.isOutdated()) return;
-    this.#session.identity = undefined;
-    this.#unload();
-    this.#session.visitor = undefined;
-    this.#emit("reset", undefined);
-    this.#ready = this.#identify(undefined);
+    if (persisted && this.#isShared && this.#session.visitor?.token && !this.#session.isStored())
+      this.#suspend();
   };
 
   // ---- Listeners ----------------------------------------------------------

@@ -65,11 +65,14 @@ export class JsonStore {
   }
 }
 
-/** Deletes all keys with this prefix from both storages of the browser. */
-export function clearBrowserStorage(prefix: string): void {
-  for (const kind of ["localStorage", "sessionStorage"] as const) {
+/** Deletes all keys with this prefix from the browser's storages. */
+export function clearBrowserStorage(
+  prefix: string,
+  kinds: ("local" | "session")[] = ["local", "session"],
+): void {
+  for (const kind of kinds) {
     try {
-      const storage = globalThis[kind];
+      const storage = globalThis[`${kind}Storage`];
       const keys = Array.from({ length: storage.length }, (_, index) => storage.key(index));
       for (const key of keys) if (key?.startsWith(prefix)) storage.removeItem(key);
     } catch {

@@ -4,7 +4,7 @@
 // not. The session uses that data only after this page or an open tab has named the same customer.
 
 import type { TokenSource } from "./connection/chat-client-types.js";
-import { HttpError, type Refused } from "./errors.js";
+import { HttpError } from "./errors.js";
 import type { Identity } from "./frontdesk-types.js";
 import { requestVisitorToken } from "./http/http-api.js";
 import type { JsonStore } from "./storage.js";
@@ -27,6 +27,8 @@ export interface VisitorSessionOptions {
   serverTimeMs(): number;
   /** The person has changed. Call `forget`, and delete everything. */
   onOtherPerson(): void;
+  /** The customer's token has run out, and this page cannot get a JWT. */
+  onUnconfirmed(): void;
   /** `previous` is the record that was replaced. */
   onVisitorChanged(previous: Visitor | undefined): void;
   onIdentityProblem(message: string): void;
@@ -78,9 +80,48 @@ export class VisitorSession implements TokenSource {
     this.#renewal = this.#freshJwt = undefined;
   }
 
-  /** Whether another tab has replaced or deleted the customer's data. */
-  isOutdated(): boolean {
-    return !!this.visitor?.token && this.#readStored().owner !== this.visitor.owner;
+  /** Whether the storage still holds this person. Another tab may have replaced or deleted them. */
+  isStored(): boolean {
+    const stored = this.#readStored();
+    return (
+      !this.visitor ||
+      (stored.owner === this.visitor.owner && subjectId(stored) === subjectId(this.visitor))
+    );
+  }
+
+  /** After a change of person, a function knows the new one, but a JWT names the old one. */
+  dropFixedJwt(): void {
+    if (typeof this.identity !== "function") this.identity = undefined;
+  }
+
+  /**
+   * Decides what to do with the record of another tab. `answer`: this tab has the better one.
+   * `replace`: it is another customer, so everything must be dropped before `adopt`.
+   */
+  judgeShared(shared: Visitor, hasChat: boolean): "ignore" | "answer" | "replace" | "adopt" {
+    const own = this.visitor ?? { owner: this.#readStored().owner };
+    // Without a JWT, this tab could not renew a customer's token that has run out.
+    if (!own.owner && shared.token?.customer && !this.#isValid(shared.token)) return "ignore";
+    if (own.owner !== shared.owner)
+      return !own.owner ? "adopt" : shared.owner ? "replace" : "ignore";
+    if (!own.token || !shared.token) return "adopt";
+    if (own.token.customer && !shared.token.customer) return "answer";
+    // Two new tabs may each get a token. The one with a chat or a customer wins.
+    if (subjectId(own) !== subjectId(shared))
+      return hasChat || shared.token.customer ? "adopt" : "ignore";
+    return Date.parse(own.token.expiresAt) > Date.parse(shared.token.expiresAt)
+      ? "answer"
+      : "adopt";
+  }
+
+  adopt(shared: Visitor): void {
+    if (shared.owner !== this.visitor?.owner) this.dropFixedJwt();
+    // A token that this tab is still fetching would replace the shared one.
+    if (shared.token) this.#renewal = undefined;
+    this.setVisitor({
+      ...shared,
+      token: shared.token ?? (this.visitor ?? this.#readStored()).token,
+    });
   }
 
   async getToken(): Promise<string> {
@@ -130,38 +171,55 @@ export class VisitorSession implements TokenSource {
   }
 
   async #requestToken(isCurrent: () => boolean): Promise<string> {
-    const { baseUrl, siteKey, onIdentityProblem } = this.#options;
-    let identityToken = this.#freshJwt;
     // An anonymous visitor can chat while the shop does not answer. A customer must wait for it.
-    identityToken ??= await this.#askIdentity().catch((error) => {
-      if (this.visitor?.token?.customer) throw error;
-      return undefined;
-    });
-    const previous = this.visitor?.token;
-    // Another tab has the JWT, and shares each new token.
-    if (previous?.customer && this.identity === undefined && this.#isValid(previous))
-      return previous.token;
-    const request = { siteKey, previousToken: previous?.token };
-    const token = await requestVisitorToken(baseUrl, { ...request, identityToken })
-      .catch((error: Refused) => {
-        if (!error.reason.startsWith("identity_")) throw error;
-        onIdentityProblem(`the JWT was refused (${error.reason}): ${error.message}`);
-        identityToken = undefined;
-        return requestVisitorToken(baseUrl, request);
-      })
-      .catch((error: HttpError) => {
-        // The previous token is too old to be renewed. Continue as a new visitor.
-        if (!previous || (error.status !== 400 && error.status !== 401)) throw error;
-        return requestVisitorToken(baseUrl, { siteKey, identityToken });
-      });
-    // The token may be that of a person who has logged out in the meantime.
+    const jwt = await (this.#freshJwt ??
+      this.#askIdentity().catch((error) => {
+        if (this.visitor?.token?.customer) throw error;
+        return undefined;
+      }));
+    const customerToken = () => (this.visitor?.token?.customer ? this.visitor.token : undefined);
+    const needsCall = isCurrent() && (jwt || !customerToken());
+    const token = needsCall ? await this.#callServer(jwt, !customerToken()) : undefined;
+    // The person may have changed in the meantime. The client then tries again.
     if (!isCurrent()) throw new HttpError(0);
     this.#freshJwt = undefined;
-    const owner = this.identity === undefined && !token.customer ? undefined : this.visitor?.owner;
-    if (!this.visitor || (previous?.customer && !token.customer)) this.#options.onOtherPerson();
-    this.setVisitor({ owner, token });
-    return token.token;
+    if (token) {
+      if (!this.visitor) this.#options.onOtherPerson();
+      this.setVisitor({ owner: this.visitor?.owner, token });
+      return token.token;
+    }
+    // This page has no valid JWT. Another tab may have one, and shares each new token.
+    const shared = customerToken();
+    if (shared && this.#isValid(shared)) return shared.token;
+    if (jwt) this.#options.onOtherPerson();
+    else this.#options.onUnconfirmed();
+    throw new HttpError(0);
   }
+
+  /** Resolves with `undefined` if the JWT is refused and no anonymous token is wanted. */
+  async #callServer(
+    identityToken: string | undefined,
+    acceptsAnonymous: boolean,
+  ): Promise<Token | undefined> {
+    const { baseUrl, siteKey, onIdentityProblem } = this.#options;
+    const previousToken = this.visitor?.token?.token;
+    try {
+      return await requestVisitorToken(baseUrl, { siteKey, identityToken, previousToken });
+    } catch (error) {
+      const { reason, message, status } = error as HttpError;
+      if (identityToken && reason.startsWith("identity_")) {
+        onIdentityProblem(`the JWT was refused (${reason}): ${message}`);
+        return acceptsAnonymous ? this.#callServer(undefined, true) : undefined;
+      }
+      if (!previousToken || (status !== 400 && status !== 401)) throw error;
+      // The previous token is too old to be renewed. Continue as a new visitor.
+      return requestVisitorToken(baseUrl, { siteKey, identityToken });
+    }
+  }
+}
+
+function subjectId(visitor: Visitor): string | undefined {
+  return visitor.token?.subject?.id;
 }
 
 async function callIdentity(identity: Identity): Promise<string | undefined> {

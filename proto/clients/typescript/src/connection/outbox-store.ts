@@ -6,6 +6,8 @@ import { listDecoder } from "../wire/decoder.js";
 import { decodeStoredOutboxEntry } from "../wire/outbox-decoder.js";
 import type { StoredOutboxEntry } from "./outbox.js";
 
+export const OUTBOX_KEY = "outbox";
+
 /** The place where an outbox survives a reload. */
 export class OutboxStore {
   readonly #store: JsonStore;
@@ -17,7 +19,7 @@ export class OutboxStore {
 
   /** Leaves out entries that cannot be decoded. */
   loadEntries(): StoredOutboxEntry[] {
-    return this.#store.read("outbox", listDecoder(decodeStoredOutboxEntry)) ?? [];
+    return this.#store.read(OUTBOX_KEY, listDecoder(decodeStoredOutboxEntry)) ?? [];
   }
 
   putEntry(entry: StoredOutboxEntry): void {
@@ -34,6 +36,6 @@ export class OutboxStore {
     const others = stored.filter((one) => one.id !== id || one.conversationId !== conversationId);
     const entries = [...others, ...replacement];
     if (replacement[0] || others.length < stored.length)
-      this.#store.write("outbox", entries[0] && entries);
+      this.#store.write(OUTBOX_KEY, entries[0] && entries);
   }
 }

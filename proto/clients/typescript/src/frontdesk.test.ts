@@ -1,0 +1,174 @@
+// Tests a visitor's chat through the public API.
+
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { hasOpenChat, Refused } from "./index.js";
+import { FakeSite, removeFakeSite, settle, VISITOR } from "./testing/fake-site.js";
+
+const ALEX = { kind: "PARTICIPANT_KIND_AGENT", id: "alex" } as const;
+let site: FakeSite;
+
+beforeEach(() => {
+  site = new FakeSite();
+});
+afterEach(removeFakeSite);
+
+describe("starting a chat", () => {
+  it("connects only then, below the base URL's path, and shows the text at once", async () => {
+    const tab = await site.openTab();
+    expect(site.tokenRequests).toEqual([]);
+    void tab.desk.start({ text: "Hello" });
+    expect([tab.texts, tab.desk.state.chat?.state.phase]).toEqual([["Hello"], "starting"]);
+    await settle();
+    expect(tab.socket.url).toBe("wss://host/chat/v1/ws");
+  });
+
+  it("takes the id's time from the server when the local clock is wrong", async () => {
+    const tab = await site.openTab();
+    const serverTimeMs = Date.now() - 13 * 3_600_000;
+    void tab.desk.start({ text: "Hello" });
+    tab.desk.state.chat?.send("More");
+    await tab.accept({ serverTime: new Date(serverTimeMs).toISOString() });
+    const { conversationId } = tab.socket.takeFrame("start").start;
+    expect(Number.parseInt(conversationId.replace("-", "").slice(0, 12), 16)).toBe(serverTimeMs);
+    expect([tab.desk.state.chat?.id, tab.texts]).toEqual([conversationId, ["Hello", "More"]]);
+  });
+
+  it("keeps a refused first message, and holds later ones until a retry succeeds", async () => {
+    const tab = await site.openTab();
+    const outcome = tab.desk.start({ text: "Hello" }).catch((error) => error);
+    const { chat } = tab.desk.state;
+    chat?.send("More");
+    await tab.accept();
+    const error = { code: "ERROR_CODE_FAILED_PRECONDITION" } as const;
+    tab.socket.replyToFrame(tab.socket.takeFrame("start"), { error });
+    expect(await outcome).toBeInstanceOf(Refused);
+    await settle();
+    expect(chat?.messages.map((message) => message.status)).toEqual(["failed", "sending"]);
+    expect(tab.socket.hasFrame("send")).toBe(false);
+    chat?.retry(chat.messages[0]?.id ?? "");
+    await settle();
+    const conversation = { conversationId: chat?.id ?? "", warnings: ["unknown queue"] };
+    tab.socket.replyToFrame(tab.socket.takeFrame("start"), { conversation });
+    await settle();
+    expect(tab.socket.takeFrame("send").send.text).toBe("More");
+    expect(tab.warnings).toEqual([{ code: "server", message: "unknown queue" }]);
+  });
+});
+
+describe("a chat", () => {
+  it("follows a message from sending to read under one id", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    const { id, stored } = chat.send("More");
+    const status = () => chat.messages.find((message) => message.id === id)?.status;
+    await settle();
+    expect(status()).toBe("sending");
+    tab.socket.replyToFrame(tab.socket.takeFrame("send"), {
+      sent: { conversationId: chat.id, clientMsgId: id, seq: 2 },
+    });
+    expect([await stored, status()]).toEqual([2, "stored"]);
+    tab.pushEvent(2, { by: VISITOR, message: { clientMsgId: id, text: "More" } });
+    tab.socket.pushFrames({ readReceipt: { conversationId: chat.id, by: ALEX, seq: 2 } });
+    expect([status(), tab.texts]).toEqual(["read", ["Hello", "More"]]);
+  });
+
+  it("does not take another participant's message with the same id for its own", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    chat.send({ text: "Mine", id: "same" });
+    tab.pushEvent(2, { by: ALEX, message: { clientMsgId: "same", text: "Theirs" } });
+    expect(tab.texts).toEqual(["Hello", "Theirs", "Mine"]);
+  });
+
+  it("fetches the event of a stored message if it does not arrive", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    const { id } = chat.send("More");
+    await settle();
+    tab.socket.replyToFrame(tab.socket.takeFrame("send"), {
+      sent: { conversationId: chat.id, clientMsgId: id, seq: 2 },
+    });
+    await vi.advanceTimersByTimeAsync(3_000);
+    expect(tab.socket.takeFrame("subscribe").subscribe.cursor?.seq).toBe(1);
+  });
+
+  it("derives its state from events and pushes, in snapshots that do not change", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    const before = chat.state;
+    tab.pushEvent(2, { assigned: { agent: ALEX } });
+    tab.pushEvent(3, { by: ALEX, message: { text: "Hi" } });
+    tab.socket.pushFrames({ typing: { conversationId: chat.id, by: ALEX, typing: true } });
+    expect(chat.state).toMatchObject({ phase: "assigned", agent: ALEX, unread: 1, typing: ALEX });
+    expect([before.phase, before.events.length]).toEqual(["waiting", 1]);
+    expect(chat.state).toBe(chat.state);
+    chat.markRead();
+    await vi.advanceTimersByTimeAsync(6_000);
+    expect(chat.state).toMatchObject({ unread: 0, typing: undefined });
+    expect(hasOpenChat("pk")).toBe(true);
+    tab.pushEvent(4, { closed: { reason: "CLOSED_REASON_BY_AGENT" } });
+    expect([chat.state.phase, hasOpenChat("pk")]).toEqual(["closed", false]);
+  });
+
+  it("yields past and future events once, and ends with the client", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    tab.pushEvent(2, {});
+    const seqs: number[] = [];
+    const reading = (async () => {
+      for await (const event of chat.events({ after: 1 })) seqs.push(event.seq);
+    })();
+    for (const seq of [2, 3, 3]) tab.pushEvent(seq, {});
+    await settle();
+    tab.desk.close();
+    await reading;
+    expect([seqs, vi.getTimerCount()]).toEqual([[2, 3], 0]);
+  });
+
+  it("sends a message with a file after its upload, and later messages after that", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    const answers = [{ status: 503, headers: new Headers() }, { ok: true }];
+    vi.stubGlobal("fetch", async () => ({ ...answers.shift(), text: async () => '{"id":"f1"}' }));
+    chat.send({ files: [new File(["x"], "a.txt")] });
+    chat.send("Later");
+    await settle();
+    expect([chat.messages[1]?.attachments[0]?.name, tab.socket.hasFrame("send")]).toEqual([
+      "a.txt",
+      false,
+    ]);
+    await vi.advanceTimersByTimeAsync(1_500);
+    expect(tab.socket.takeFrame("send").send.attachmentIds).toEqual(["f1"]);
+  });
+});
+
+describe("the storage", () => {
+  it("brings back the visitor, the chat and unsent messages after a reload", async () => {
+    const first = await site.openTab();
+    const chat = await first.startChat("Hello");
+    const { id } = chat.send("Unsent");
+    first.desk.close();
+    const second = await site.openTab();
+    expect([second.desk.state.chat?.id, second.texts]).toEqual([chat.id, ["Unsent"]]);
+    expect((await second.accept()).token).toBe("guest1/1");
+    expect(second.socket.takeFrame("send").send.clientMsgId).toBe(id);
+  });
+
+  it("does not stop the chat when it is full, and warns once", async () => {
+    site.storage.setItem = () => {
+      throw new Error("full");
+    };
+    const tab = await site.openTab();
+    await tab.startChat("Hello");
+    expect([tab.texts, tab.warnings.map((warning) => warning.code)]).toEqual([
+      ["Hello"],
+      ["storage"],
+    ]);
+  });
+
+  it("stays empty with `none`", async () => {
+    const tab = await site.openTab({ storage: "none" });
+    (await tab.startChat("Hello")).send("More");
+    expect(site.storage.length).toBe(0);
+  });
+});
