@@ -187,8 +187,9 @@ export class Agent extends Observable {
 
   /** Stops following a chat in which this agent no longer takes part. */
   #checkChat(id: string): void {
-    const state = this.#set.chats.get(id)?.state;
-    if (state?.loaded && !this.#watchedIds.has(id)) {
+    const chat = this.#set.chats.get(id);
+    if (chat?.isUpToDate && !this.#watchedIds.has(id)) {
+      const { state } = chat;
       const myId = this.#set.me.id;
       const asGuest = state.events.findLast(
         (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,

@@ -257,6 +257,11 @@ export class Conversation extends Observable {
     } else if (typing.by?.id === this.#facts.typing?.id) stopTyping();
   }
 
+  /** Whether all events up to the server's newest summary have arrived. @internal */
+  get isUpToDate(): boolean {
+    return this.#lastSeq() >= Math.max(this.#loadedSeq, this.#summarySeq);
+  }
+
   /** The client no longer follows the chat. Its events stay readable. @internal */
   end(): void {
     clearTimeout(this.#ownTypingTimer);

@@ -101,7 +101,8 @@ export class VisitorSession implements TokenSource {
   judgeShared(shared: Visitor, hasChat: boolean): "ignore" | "answer" | "replace" | "adopt" {
     const own = this.visitor ?? { owner: this.#readStored().owner };
     // Without a JWT, this tab could not renew a customer's token that has run out.
-    if (!own.owner && shared.token?.customer && !this.#isValid(shared.token)) return "ignore";
+    if (!this.visitor?.owner && shared.token?.customer && !this.#isValid(shared.token))
+      return "ignore";
     if (own.owner !== shared.owner)
       return !own.owner ? "adopt" : shared.owner ? "replace" : "ignore";
     if (!own.token || !shared.token) return "adopt";

@@ -2,6 +2,7 @@
 
 import type { AgentState, AgentStatus, Team } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
+import { agentName } from "./agent-name";
 import { agentStatusName } from "./agent-status-menu";
 import type { StaffStore } from "./staff-store";
 
@@ -40,7 +41,7 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
       {selectableColleagues.map((state) => (
         <DialogRadioOption
           key={state.agent?.id}
-          name={state.agent?.name || "Agent"}
+          name={agentName(state.agent)}
           status={state.status}
           detail={usedSlotsText(state)}
           selected={selectedId !== undefined && state.agent?.id === selectedId}

@@ -12,6 +12,7 @@ import {
 } from "../ui/icons";
 import { LinkedText } from "../ui/linked-text";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
+import { agentName } from "./agent-name";
 import { PAGE_LANGUAGE } from "./page-language";
 import { staffNoticeText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
@@ -95,7 +96,7 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
 
 function messageWriterName({ by, ours }: MessageLine): string {
   if (by.kind === "PARTICIPANT_KIND_SYSTEM") return by.name || "Automatic message";
-  return by.name || (ours ? "Agent" : "Visitor");
+  return ours ? agentName(by) : by.name || "Visitor";
 }
 
 function StaffFailedMessageActions({

@@ -2,6 +2,7 @@
 
 import type { BoardAgent, BoardPush } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
+import { agentName } from "../staff/agent-name";
 import { agentStatusName } from "../staff/agent-status-menu";
 import { formatElapsedTime } from "../ui/format";
 import { sortAgentsByStatus } from "./board-data";
@@ -51,7 +52,7 @@ function AgentRow({ store, agent }: { store: BoardStore; agent: BoardAgent }) {
   return (
     <FilterRow
       isSelected={isSelected}
-      name={participant?.name || "Agent"}
+      name={agentName(participant)}
       title="List only this agent's conversations"
       toggleFilter={() => store.updateFilter({ agentId: isSelected ? "" : id })}
       nameDetails={languages.length > 0 && <small class="muted">{languages.join(", ")}</small>}

@@ -62,7 +62,9 @@ const commands = {
   },
   async crowd({ count }) {
     for (let left = count; left > 0; left -= CROWD_STEP) {
-      const visitors = Array.from({ length: Math.min(left, CROWD_STEP) }, () => createVisitor("none"));
+      const visitors = Array.from({ length: Math.min(left, CROWD_STEP) }, () =>
+        createVisitor("none"),
+      );
       await Promise.all(visitors.map(waitUntilOnline));
     }
     report("crowded");

@@ -1,0 +1,148 @@
+// Tests @frontdesk/client in Node.js with a real server: the README's programs, customers, files,
+// the proof of work, and polling behind a proxy that holds responses back.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { createHmac } from "node:crypto";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { text as readText } from "node:stream/consumers";
+import { after, before, test } from "node:test";
+import { Agent, Frontdesk } from "@frontdesk/client/staff";
+import { retryUntilPassing } from "./support/browser.mjs";
+import { startFrontdesk } from "./support/frontdesk.mjs";
+
+const README = new URL("../../proto/clients/typescript/README.md", import.meta.url);
+const BOUNDED = { timeout: 90_000 };
+let frontdesk;
+
+before(async () => {
+  frontdesk = await startFrontdesk();
+});
+after(() => frontdesk?.stop());
+
+function openDesk(t, options = {}, url = frontdesk.listen) {
+  const desk = new Frontdesk(url, { siteKey: frontdesk.siteKey, storage: "none", ...options });
+  t.after(() => desk.close());
+  return desk;
+}
+
+function openAgent(t, role, url = frontdesk.listen) {
+  const { email, password } = frontdesk.agents.find((account) => account.role === role);
+  const agent = new Agent(url, { site: frontdesk.site, email, password });
+  t.after(() => agent.close());
+  return agent;
+}
+
+/** Runs the README's example that contains `marker`. */
+async function runExample(t, marker, key = "") {
+  const examples = [...(await readFile(README, "utf8")).matchAll(/```js\n(.*?)```/gs)];
+  const code = examples
+    .find(([, example]) => example.includes(marker))[1]
+    .replace("http://127.0.0.1:8080", frontdesk.listen)
+    .replace("pk_…", frontdesk.siteKey)
+    .replace("fdk_…", key);
+  const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
+    cwd: import.meta.dirname,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  t.after(() => child.kill());
+  return { output: readText(child.stdout), exited: once(child, "exit") };
+}
+
+const listTexts = (chat) => chat?.messages.map((message) => message.text);
+const expectTexts = (getChat, texts) =>
+  retryUntilPassing(() => assert.deepEqual(listTexts(getChat()), texts));
+
+/** Passes requests below `/chat` on, and sends each response only when it is complete. */
+async function startBufferingProxy(t) {
+  const server = createServer(async (request, response) => {
+    const controller = new AbortController();
+    response.on("close", () => controller.abort());
+    try {
+      const answer = await fetch(new URL(/^\/chat(\/.*)/.exec(request.url)[1], frontdesk.listen), {
+        method: "POST",
+        headers: { Accept: request.headers.accept },
+        body: await readText(request),
+        signal: controller.signal,
+      });
+      const body = await answer.text();
+      response.writeHead(answer.status).end(body);
+    } catch {
+      response.destroy();
+    }
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${server.address().port}/chat`;
+}
+
+test("the README's visitor is answered by its bot, and handed to a person", BOUNDED, async (t) => {
+  const key = (await frontdesk.ctl("bots", "create", "parcels")).trim();
+  await runExample(t, "new Agent", key);
+  const visitor = await runExample(t, "Where is my parcel?");
+  const supervisor = openAgent(t, "supervisor");
+  await supervisor.watchBoard();
+  const { conversationId } = await retryUntilPassing(
+    () => supervisor.state.board.conversations[0] ?? assert.fail(),
+  );
+  const watched = supervisor.watch(conversationId);
+  for await (const { transferred } of watched.events()) {
+    if (!transferred) continue;
+    assert.equal(transferred.note, "Asked for: It was due on Monday");
+    break;
+  }
+  await supervisor.setStatus("AGENT_STATUS_ONLINE");
+  await supervisor.request({ takeOver: { conversationId } });
+  await watched.close().stored;
+  assert.deepEqual(await visitor.exited, [0, null]);
+  const lines = (await visitor.output).trim().split("\n");
+  assert.deepEqual(lines.sort(), [
+    "It arrives tomorrow.",
+    "It was due on Monday",
+    "Where is my parcel?",
+  ]);
+  await supervisor.setStatus("AGENT_STATUS_OFFLINE");
+});
+
+test("visitor and agent poll behind a proxy that holds responses back", BOUNDED, async (t) => {
+  const url = await startBufferingProxy(t);
+  const agent = openAgent(t, "agent", url);
+  const accepted = agent.chats().next();
+  const chat = await openDesk(t, { transport: "http" }, url).start({ text: "Hello" });
+  const { value: agentChat } = await accepted;
+  await agentChat.note("Only for us").stored;
+  await agentChat.send("Hi").stored;
+  await expectTexts(() => chat, ["Hello", "Hi"]);
+  await chat.close().stored;
+  await retryUntilPassing(() => assert.deepEqual(agent.state.chats, []));
+  assert.deepEqual(listTexts(agentChat), ["Hello", "Only for us", "Hi"]);
+});
+
+test("a chat with a file follows its customer to another device", BOUNDED, async (t) => {
+  const secret = (await frontdesk.ctl("identity", "create-secret")).trim();
+  const identity = () => {
+    const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
+    const signed = `${encode({ alg: "HS256" })}.${encode({ sub: 4711, exp: Date.now() / 1000 + 600 })}`;
+    return `${signed}.${createHmac("sha256", secret).update(signed).digest("base64url")}`;
+  };
+  const desk = openDesk(t);
+  const chat = await desk.start({ text: "Anonymous" });
+  await desk.identify(identity);
+  await chat.send({ text: "Receipt", files: [new File(["12 euros"], "receipt.txt")] }).stored;
+  const other = openDesk(t, { identity });
+  await expectTexts(() => other.state.chat, ["Anonymous", "Receipt"]);
+  const [first, { attachments }] = other.state.chat.messages;
+  assert.equal(first.own, true);
+  assert.equal(await (await other.state.chat.download(attachments[0].id)).text(), "12 euros");
+  assert.match(await (await other.state.chat.transcript()).text(), /Receipt/);
+});
+
+test("a new visitor solves the site's proof of work", BOUNDED, async (t) => {
+  await frontdesk.apply("proof_of_work_bits: 10\nqueues:\n  - name: general\n");
+  const request = { method: "POST", body: JSON.stringify({ siteKey: frontdesk.siteKey }) };
+  const url = new URL("/v1/visitor/token", frontdesk.listen);
+  await retryUntilPassing(async () => assert.equal((await fetch(url, request)).status, 409));
+  await openDesk(t).start({ text: "Not a robot" });
+});
