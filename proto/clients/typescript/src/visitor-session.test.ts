@@ -127,12 +127,22 @@ describe("a refused JWT", () => {
     ]);
   });
 
+  it("is replaced without a loss if it has only expired on its way", async () => {
+    const jwts = [ADA, createJwt("ada", "expired"), ADA];
+    const tab = await site.openTab({ identity: () => jwts.shift() });
+    await tab.startChat("Hello");
+    await letTokenExpire(tab);
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect([(await tab.accept()).token, tab.texts, tab.warnings]).toEqual(["ada/3", ["Hello"], []]);
+  });
+
   it("ends the chat of a customer whose token has run out", async () => {
     let jwt = ADA;
     const tab = await site.openTab({ identity: () => jwt });
     await tab.startChat("Secret");
     jwt = createJwt("ada", "expired");
     await letTokenExpire(tab);
+    await vi.advanceTimersByTimeAsync(2_000);
     expect([tab.texts, (await tab.accept()).token]).toEqual([
       undefined,
       expect.stringMatching(/^guest/),

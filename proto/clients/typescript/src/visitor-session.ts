@@ -35,6 +35,7 @@ export interface VisitorSessionOptions {
 }
 
 const IDENTITY_TIMEOUT_MS = 10_000;
+const MAX_EXPIRED_JWTS = 3;
 /** A token is not used in its last moments, because the request also takes time. */
 const MIN_TOKEN_LIFETIME_MS = 2_000;
 
@@ -46,6 +47,8 @@ export class VisitorSession implements TokenSource {
   /** A JWT that the server has not seen yet. */
   #freshJwt: string | undefined;
   #renewal: Promise<string> | undefined;
+  /** The JWTs that the server has called expired since its last token. */
+  #expiredJwts: (string | undefined)[] = [];
 
   constructor(options: VisitorSessionOptions) {
     this.#options = options;
@@ -184,6 +187,7 @@ export class VisitorSession implements TokenSource {
     // The person may have changed in the meantime. The client then tries again.
     if (!isCurrent()) throw new HttpError(0);
     this.#freshJwt = undefined;
+    this.#expiredJwts = [];
     if (token) {
       if (!this.visitor) this.#options.onOtherPerson();
       this.setVisitor({ owner: this.visitor?.owner, token });
@@ -208,6 +212,8 @@ export class VisitorSession implements TokenSource {
       return await requestVisitorToken(baseUrl, { siteKey, identityToken, previousToken });
     } catch (error) {
       const { reason, message, status } = error as HttpError;
+      if (reason === "identity_expired" && this.#mayGetNewerJwt(identityToken))
+        throw new HttpError(0);
       if (identityToken && reason.startsWith("identity_")) {
         onIdentityProblem(`the JWT was refused (${reason}): ${message}`);
         return acceptsAnonymous ? this.#callServer(undefined, true) : undefined;
@@ -216,6 +222,17 @@ export class VisitorSession implements TokenSource {
       // The previous token is too old to be renewed. Continue as a new visitor.
       return requestVisitorToken(baseUrl, { siteKey, identityToken });
     }
+  }
+
+  /** A JWT can expire on its way, for example while a laptop sleeps. That must not end the chat. */
+  #mayGetNewerJwt(expiredJwt: string | undefined): boolean {
+    this.#freshJwt = undefined;
+    const isNew = !this.#expiredJwts.includes(expiredJwt);
+    return (
+      typeof this.identity === "function" &&
+      isNew &&
+      this.#expiredJwts.push(expiredJwt) <= MAX_EXPIRED_JWTS
+    );
   }
 }
 

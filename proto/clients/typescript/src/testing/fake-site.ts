@@ -69,7 +69,10 @@ export class FakeSite {
     const number = this.tokenRequests.push(request);
     const [, claims, signature] = request.identityToken?.split(".") ?? [];
     if (claims && signature !== "good")
-      return { status: 401, body: { reason: "identity_signature" } };
+      return {
+        status: 401,
+        body: { reason: signature === "expired" ? "identity_expired" : "identity_signature" },
+      };
     if (!claims && !this.allowsAnonymous)
       return { status: 403, body: { reason: "anonymous_not_allowed" } };
     const customer = claims ? { id: JSON.parse(atob(claims)).sub } : undefined;
