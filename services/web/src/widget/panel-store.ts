@@ -31,7 +31,6 @@ export class PanelStore extends ObservableStore {
     this.notifyChange(),
   );
   #unsubscribeFromChat: (() => void) | undefined;
-  #isClosed = false;
   #knowsPerson = false;
   #draftOwner: string | undefined;
   chat: Chat | undefined;
@@ -101,6 +100,7 @@ export class PanelStore extends ObservableStore {
   async startChat(name: string): Promise<void> {
     const { queue, attributes } = this.host.startDetails;
     const text = this.draft.trim();
+    const consentVersion = this.desk.state.consent?.version;
     this.setDraft("");
     try {
       const chat = await this.desk.start({
@@ -111,14 +111,16 @@ export class PanelStore extends ObservableStore {
         channel: "web",
         page: (location.href.split("#")[0] ?? "").slice(0, MAX_PAGE_URL_LENGTH),
         language: this.language,
-        consentVersion: this.desk.state.consent?.version,
+        consentVersion,
       });
       this.host.emit("start", { conversationId: chat.id });
     } catch (error) {
-      if (this.#isClosed) return;
-      this.host.reportProblem("start-refused", `The chat did not start (${error}).`);
-      // Trying again cannot help when the consent text was missing or has changed.
-      if (this.desk.state.consent) this.#returnToForm(text);
+      const { chat, consent } = this.desk.state;
+      // The visitor has given the chat up, or has logged out.
+      if (chat?.state.phase !== "starting") return;
+      // A quick visitor can be ahead of the connection that brings the consent text.
+      if (consent?.version !== consentVersion) this.#returnToForm(text);
+      else this.host.reportProblem("start-refused", `The chat did not start (${error}).`);
     }
   }
 
@@ -157,7 +159,6 @@ export class PanelStore extends ObservableStore {
     this.chat?.download(attachmentId) ?? Promise.reject(new Error("no chat"));
 
   close(): void {
-    this.#isClosed = true;
     this.uploads.removeAllUploads();
     this.desk.close();
     this.#connectionWarning.hide();

@@ -7,7 +7,7 @@ import { WidgetController } from "./widget-controller";
 declare global {
   interface Window {
     /** Before the loader runs, this is the page's function that queues its calls in `q`. */
-    frontdesk?: PageApi & { q?: ArrayLike<unknown>[] };
+    frontdesk?: PageApi & { q?: unknown };
   }
 }
 
@@ -28,9 +28,11 @@ function install(script: HTMLScriptElement): void {
   const baseUrl = new URL("..", script.src).href.replace(/\/$/, "");
   const widget = new WidgetController(baseUrl, siteKey, script.nonce);
   const api = createPageApi(widget);
-  window.frontdesk = Object.assign(api, { isLoaded: true });
+  // A page may have kept its queueing function, which goes on pushing to `q`.
+  const q = { push: (call: ArrayLike<unknown>) => api(...Array.from(call)) };
+  window.frontdesk = Object.assign(api, { isLoaded: true, q });
   api(TAG_CALL, script);
-  for (const call of queueing?.q ?? []) api(...Array.from(call));
+  if (Array.isArray(queueing?.q)) queueing.q.forEach(q.push);
   if (document.body) widget.start();
   else document.addEventListener("DOMContentLoaded", () => widget.start(), { once: true });
 }

@@ -26,7 +26,7 @@ export class WidgetController implements WidgetHost {
   readonly #files: AppFiles;
   readonly #storageKeys: ReturnType<typeof widgetStorageKeys>;
   /** Announces a logout to the loaders of other tabs, which may hold the customer's JWT. */
-  readonly #otherTabs: BroadcastChannel;
+  readonly #otherTabs: BroadcastChannel | undefined;
   readonly #reportMistake = (message: string) => this.reportProblem("invalid-setting", message);
   #settings = DEFAULT_PAGE_SETTINGS;
   #tracked: Record<string, string> = {};
@@ -51,8 +51,12 @@ export class WidgetController implements WidgetHost {
     this.#element = new WidgetElement(nonce);
     this.#files = new AppFiles(baseUrl);
     this.#storageKeys = widgetStorageKeys(siteKey);
-    this.#otherTabs = new BroadcastChannel(`frontdesk-loader:${siteKey}`);
-    this.#otherTabs.onmessage = () => this.#forgetPerson();
+    try {
+      this.#otherTabs = new BroadcastChannel(`frontdesk-loader:${siteKey}`);
+      this.#otherTabs.onmessage = () => this.#forgetPerson();
+    } catch {
+      // A browser that forbids storage may forbid channels, too. Its tabs then share nothing.
+    }
     this.isOpen = readStoredText("sessionStorage", this.#storageKeys.open) !== "";
     const tracked = new URLSearchParams(
       readStoredText("sessionStorage", this.#storageKeys.tracked),
@@ -98,7 +102,7 @@ export class WidgetController implements WidgetHost {
   logout(): void {
     this.#forgetPerson();
     forgetVisitor(this.siteKey);
-    this.#otherTabs.postMessage("logout");
+    this.#otherTabs?.postMessage("logout");
   }
 
   open(text?: string, queue?: string): void {
