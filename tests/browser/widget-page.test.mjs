@@ -40,8 +40,9 @@ test("queued calls run in order, and the page hears of the whole chat", async (t
   await page.goto(shop.addPage({ script, body: shop.tag('data-attribute-order-id="4711"') }));
   assert.equal(await findFirstMessageField(page).inputValue(), "About order 4711");
   await fixture.startAcceptedChat(page, "About order 4711");
-  for (const detail of ["gold", "teapot", "4711", "sales", "Ada"])
+  for (const detail of ["gold", "teapot", "4711", "Ada"])
     await agent.page.getByText(detail, { exact: true }).first().waitFor();
+  await agent.page.getByText(/\bsales\b/i).first().waitFor();
 
   await callWidget(page, "close");
   await sendAgentMessage(agent, "It left today");

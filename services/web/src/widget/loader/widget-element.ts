@@ -75,9 +75,10 @@ export class WidgetElement {
       this.#root.adoptedStyleSheets = [...this.#root.adoptedStyleSheets, sheet];
     } catch {
       // Safari before 16.4 cannot construct them.
-      const style = addChild(this.#root, "style", "");
+      const style = document.createElement("style");
       if (this.#nonce) style.nonce = this.#nonce;
       style.textContent = css;
+      this.#root.append(style);
     }
   }
 
