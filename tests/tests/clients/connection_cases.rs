@@ -100,7 +100,7 @@ async fn change_gateway(trial: &mut Trial<'_>) -> TrialResult {
     let delay = ProtoDuration { seconds: 0, nanos: 200_000_000 };
     let reconnect = Frame::Reconnect(Reconnect { reason: "draining".into(), delay: Some(delay) });
     let (ordered, ordered_at, old) = trial.carry_out(LinkOrder::Push(reconnect.into())).await?;
-    for _ in 0..40 {
+    for _ in 0..20 {
         trial.exchange_messages(1).await?;
         if trial.find_observation(ordered, is_welcome).is_some() {
             break;

@@ -33,8 +33,8 @@ async fn chat_with_wrong_clock(
 ) -> TrialResult {
     let (clock, started_at) = (FakeClock::with_error(hours), Instant::now());
     let mut trial = Trial::open(site, client, &clock.env_variables()).await?;
-    trial.start_conversation().await?;
     trial.expect_faults();
+    trial.start_conversation().await?;
     trial.exchange_messages(2).await?;
     let from = trial.observation_count();
     trial.wait_until("a renewal before the expiry", |t| find_timely_renewal(t, from)).await?;

@@ -151,6 +151,7 @@ impl ProxyLink {
         self.shared.observe(ProxyObservation::MessageRefused(text));
         let error = Error {
             code: ErrorCode::RateLimited.into(),
+            message: "refused by the proxy".to_owned(),
             retryable: true,
             retry_after: Some(ProtoDuration {
                 seconds: wait.as_secs() as i64,
