@@ -150,7 +150,8 @@ async fn main() {
         let mut costs = [WebSocket, HttpStream, HttpPoll].map(|transport| (transport, Vec::new()));
         for _ in 0..runs {
             // A new server, because waiting visitors are asked for their address after minutes.
-            let server = ServerOptions::default().start_server().await;
+            let options = ServerOptions::default().with_setting("log.level", "error");
+            let server = options.start_server().await;
             for (transport, values) in &mut costs {
                 values.push(measure(&server, *transport, batch_size, rounds).await);
             }

@@ -1,5 +1,5 @@
 //! A client of `POST /v1/frames` that keeps its socket open and reads responses line by line. It
-//! repeats and repairs nothing.
+//! repairs nothing except a socket that the server has closed as idle.
 
 use crate::deadline::with_step_timeout;
 use bytes::Bytes;
@@ -69,12 +69,13 @@ impl FramesClient {
             .header(HOST, self.address.to_string())
             .header(CONTENT_TYPE, "text/plain")
             .header(ACCEPT, accept)
-            .body(Full::from(body.expect("cannot encode the batch")));
-        let sending = async {
-            self.sender.ready().await?;
-            self.sender.send_request(request.expect("invalid request")).await
-        };
-        let response = with_step_timeout("an answer of /v1/frames", sending).await;
+            .body(Full::from(body.expect("cannot encode the batch")))
+            .expect("invalid request");
+        let mut response = self.send_on_socket(request.clone()).await;
+        if response.is_err() {
+            *self = Self::connect(self.address, &self.token).await;
+            response = self.send_on_socket(request).await;
+        }
         let (head, body) = response.expect("the server did not answer").into_parts();
         assert_eq!(head.status, 200);
         let (unfinished_line, frames) = Default::default();
@@ -82,6 +83,17 @@ impl FramesClient {
         let first = reader.next_frame().await;
         assert!(matches!(first, Some(Frame::Welcome(_))), "{first:?}");
         reader
+    }
+
+    async fn send_on_socket(
+        &mut self,
+        request: http::Request<Full<Bytes>>,
+    ) -> hyper::Result<http::Response<Incoming>> {
+        let sending = async {
+            self.sender.ready().await?;
+            self.sender.send_request(request).await
+        };
+        with_step_timeout("an answer of /v1/frames", sending).await
     }
 }
 
