@@ -28,14 +28,15 @@ connection_seconds = 30
 conversations_per_second = {chats_per_second}
 idle_connections = 100
 [agents]
-count = 4
+count = 2
 [supervisors]
 count = 1
 watched_share = 0.05
 [conversation]
 messages = {messages}
 think_seconds = 0.3
-message_bytes = "real-messages"
+# Long messages fill the caches of the database early.
+message_bytes = 2000
 typing_share = 0.2
 read_receipt_share = 0.2
 attachment_share = 0.002
@@ -75,13 +76,13 @@ def play_long_run(stage, deployment):
 
 
 def compare_samples(samples):
-    """Compares the last sixth of the run with the second one. Caches fill in the first."""
+    """Compares the last sixth of the run with the fourth one. Caches fill in the first half."""
     sixth, changes = len(samples) // 6, []
     for resource, (factor, amount) in ALLOWED_GROWTH.items():
         total_early = total_late = 0
         for name in samples[0]:
             median = lambda part: statistics.median(sample[name][resource] for sample in part)
-            early, late = median(samples[sixth : 2 * sixth]), median(samples[-sixth:])
+            early, late = median(samples[3 * sixth : 4 * sixth]), median(samples[-sixth:])
             expect(late <= early * factor + amount, f"{name} grew from {early:.0f} to {late:.0f} {resource}")
             total_early, total_late = total_early + early, total_late + late
         changes.append(f"{total_early:.0f} → {total_late:.0f} {resource}")

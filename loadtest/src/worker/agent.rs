@@ -19,7 +19,7 @@ use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
     AcceptOffer, AgentState, AgentStatus, DeclineOffer, Event, EventPush, OfferPush, SetStatus,
-    TransferConversation,
+    TransferConversation, Unsubscribe,
 };
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -207,6 +207,10 @@ impl VirtualAgent {
             Some(Body::Closed(_)) => {
                 self.past_assignment_counts.remove(&event.conversation_id);
                 self.user.finish_conversation(key, true).await;
+                // The subscription outlasts the chat, and a connection may have only 1,000.
+                let conversation_id = event.conversation_id.clone();
+                let unsubscribe = Request::Unsubscribe(Unsubscribe { conversation_id });
+                self.user.session.queue_best_effort_request(unsubscribe);
             }
             _ => {}
         }
