@@ -45,8 +45,9 @@ pub struct ServerOptions {
 /// Settings that apply the limits as in production.
 pub fn default_limit_settings() -> Vec<(String, String)> {
     let mut settings = vec![(UNLIMITED_NETWORKS_SETTING, "[]")];
-    // A debug build needs about twenty times as long for everything.
+    // A debug build is about twenty times slower, and short attacks must not wait for a budget.
     if cfg!(debug_assertions) {
+        settings.push(("gateway.limits.network_message_bytes_per_second", "5000000"));
         settings.push(("gateway.limits.network_busy_microseconds_per_second", "2000000"));
     }
     settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()

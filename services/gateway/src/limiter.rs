@@ -78,6 +78,19 @@ impl Limiter {
         Ok(())
     }
 
+    /// Spends an amount of both resources, or of none. The first must have no limit for a site or
+    /// the process, because a refusal by the second takes it back only afterwards.
+    pub(crate) fn spend_both(
+        &self,
+        [first, second]: [Resource; 2],
+        requester: &Requester,
+        amount: u64,
+    ) -> Result<(), LimitExceeded> {
+        self.spend(first, requester, amount)?;
+        let answer = self.spend(second, requester, amount);
+        answer.inspect_err(|_| self.correct_spending(first, requester, amount, 0))
+    }
+
     /// Spends an amount that is already used. The error says when the budget has recovered.
     pub(crate) fn spend_afterwards(
         &self,
@@ -184,6 +197,21 @@ mod tests {
         assert_eq!(refusal.retry_after, Duration::from_secs(60));
         tokio::time::advance(refusal.retry_after).await;
         assert!(limiter.spend(Resource::ChatStarts, &client, 1).is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn refusal_by_one_resource_costs_nothing_of_the_other() {
+        let limiter = limiter_with("network_chat_starts_per_minute", 10);
+        let client = Requester::from_address([192, 0, 2, 1].into());
+        let resources = [Resource::HourlyChatStarts, Resource::ChatStarts];
+        let mut starts_per_minute = Vec::new();
+        for _ in 0..15 {
+            let attempts = (0..200).filter(|_| limiter.spend_both(resources, &client, 1).is_ok());
+            starts_per_minute.push(attempts.count());
+            tokio::time::advance(Duration::from_secs(60)).await;
+        }
+        assert_eq!(starts_per_minute[..10], [10; 10]);
+        assert!(starts_per_minute[14] <= 2, "{starts_per_minute:?}");
     }
 
     #[test]

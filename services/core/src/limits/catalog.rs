@@ -32,6 +32,8 @@ pub enum Resource {
     HourlyChatStarts,
     /// Bytes that messages add to the journal.
     MessageBytes,
+    /// The same bytes over a short time, so that nobody writes the budget of an hour at once.
+    MessageBurstBytes,
     /// Bytes of stored events that are read for a client: to catch up, as history or as a transcript.
     HistoryBytes,
     SignInAttempts,
@@ -85,6 +87,7 @@ impl Resource {
             Self::Requests | Self::BusyTime => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
             Self::MessageBytes | Self::HourlyChatStarts => rate(3_600, 1),
+            Self::MessageBurstBytes => rate(1, 8),
             Self::HistoryBytes => rate(1, 10),
 
             Self::Uploads | Self::Downloads => Counting::Held,
@@ -143,6 +146,7 @@ pub const LIMITS: &[Limit] = &[
     limit("person_message_bytes_per_hour", Resource::MessageBytes, Person, 8 * MIB),
     limit("network_message_bytes_per_hour", Resource::MessageBytes, Network, 64 * MIB),
     limit("site_message_bytes_per_hour", Resource::MessageBytes, Site, 4_096 * MIB),
+    limit("network_message_bytes_per_second", Resource::MessageBurstBytes, Network, MIB / 4),
     limit("person_history_bytes_per_second", Resource::HistoryBytes, Person, MIB),
     limit("network_history_bytes_per_second", Resource::HistoryBytes, Network, 2 * MIB),
     limit("network_sign_in_attempts_per_minute", Resource::SignInAttempts, Network, 300),

@@ -22,6 +22,7 @@ const READ_PAUSE: Duration = Duration::from_secs(1);
 const MIN_RECONNECT_SECONDS: u128 = 5;
 /// About what the journal stores with each event besides its text: ids, author and time.
 const EVENT_OVERHEAD_BYTES: usize = 128;
+const MESSAGE_RESOURCES: [Resource; 2] = [Resource::MessageBurstBytes, Resource::MessageBytes];
 /// A connection may keep this much of an unfinished batch without drawing on a budget.
 const FREE_UNFINISHED_BYTES: usize = 2 * 1024;
 
@@ -73,7 +74,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         }
         let bytes: usize = self.backlog.iter().map(stored_bytes).sum();
         if bytes > 0
-            && let Err(refusal) = limiter.spend(Resource::MessageBytes, requester, bytes as u64)
+            && let Err(refusal) = limiter.spend_both(MESSAGE_RESOURCES, requester, bytes as u64)
         {
             self.refuse_backlog(refusal, |frame| stored_bytes(frame) > 0);
         }

@@ -5,11 +5,13 @@ use super::conversation_start::{self, NewConversation};
 use super::{RequestExecution, StartedRequest, submit_and_answer_done};
 use crate::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, ContactDetails};
-use frontdesk_core::limits::{LimitExceeded, Resource};
+use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use std::sync::Arc;
+
+const CHAT_START_RESOURCES: [Resource; 2] = [Resource::HourlyChatStarts, Resource::ChatStarts];
 
 /// Starts a conversation and follows it from its beginning.
 pub(super) fn start_conversation(
@@ -18,7 +20,7 @@ pub(super) fn start_conversation(
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
     let new_conversation = NewConversation::from_request(client, request)?;
-    spend_chat_start(client)?;
+    client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
     let client = client.clone();
     Ok(RequestExecution::Ordered(Box::pin(async move {
         StartedRequest::with_answer(
@@ -57,7 +59,7 @@ pub(super) fn reopen_conversation(
     id: &str,
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
-    spend_chat_start(client)?;
+    client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
     let origin = Origin::Client(client.principal().clone());
     let envelope = CommandEnvelope { conversation: id.parse()?, origin, command: Command::Reopen };
     let client = client.clone();
@@ -65,13 +67,4 @@ pub(super) fn reopen_conversation(
         let reopened = submit_opening_command(&client, envelope).await;
         StartedRequest::with_answer(reopened.map(|()| Some(Frame::Done(v1::Done {}))))
     })))
-}
-
-/// Draws on the budgets of the hour and of the minute, or on none.
-fn spend_chat_start(client: &ConnectedClient) -> Result<(), LimitExceeded> {
-    let (limiter, requester) = (&client.shared.limiter, &client.requester);
-    limiter.spend(Resource::HourlyChatStarts, requester, 1)?;
-    limiter
-        .spend(Resource::ChatStarts, requester, 1)
-        .inspect_err(|_| limiter.correct_spending(Resource::HourlyChatStarts, requester, 1, 0))
 }
