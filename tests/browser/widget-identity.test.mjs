@@ -93,7 +93,7 @@ for (const [kind, claims, reason] of [
   ["expired", { seconds: -3_600 }, /expired/i],
   ["foreign", { aud: "another-shop" }, /aud/i],
 ]) {
-  test(`a ${kind} JWT is named in the console, and the visitor chats anonymously`, async (t) => {
+  test(`a JWT that is ${kind} is named in the console, and the visitor chats anonymously`, async (t) => {
     const script = `${RECORD_EVENTS} frontdesk("identify", async () => "${signJwt("Mallory", claims)}");`;
     const visitor = await fixture.visit(t, fixture.shop.addPage({ script }));
     await openPanel(visitor.page);
@@ -176,12 +176,12 @@ test("tabs share one chat", async (t) => {
 });
 
 const BROKEN_STORAGES = {
-  full() {
+  full: () => {
     Storage.prototype.setItem = () => {
       throw new DOMException("The quota has been exceeded.", "QuotaExceededError");
     };
   },
-  forbidden() {
+  forbidden: () => {
     const get = () => {
       throw new DOMException("Access is denied.", "SecurityError");
     };

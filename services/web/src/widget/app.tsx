@@ -16,9 +16,7 @@ export function mountApp(host: WidgetHost): WidgetApp {
   const store = new PanelStore(host);
   const announcer = new ChatAnnouncer(store);
   const update = () => {
-    const { chat } = store;
-    const isUnread = chat && (chat.state.events.at(-1)?.seq ?? 0) > chat.state.readSeq;
-    if (isUnread && host.isOpen && document.visibilityState === "visible") chat.markRead();
+    store.markSeenEventsRead();
     render(host.isOpen && <ChatPanel key={store.personNumber} store={store} />, host.container);
     announcer.announceChanges();
   };
@@ -26,6 +24,7 @@ export function mountApp(host: WidgetHost): WidgetApp {
   const listeners = new AbortController();
   const options = { signal: listeners.signal };
   document.addEventListener("visibilitychange", update, options);
+  addEventListener("storage", update, options);
   for (const gesture of ["click", "keydown"])
     addEventListener(gesture, () => announcer.allowSound(), { ...options, capture: true });
 

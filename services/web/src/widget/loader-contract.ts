@@ -76,5 +76,6 @@ export const widgetStorageKeys = (siteKey: string) => ({
   tracked: `frontdesk:${siteKey}:tracked`,
   draft: `frontdesk:${siteKey}:draft`,
   muted: `frontdesk:${siteKey}:muted`,
+  seen: `frontdesk:${siteKey}:seen`,
   chimed: `frontdesk:${siteKey}:chimed`,
 });

@@ -1,6 +1,6 @@
 // The top of the panel: who is in the chat, the menu, and the one button that closes the panel.
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Avatar } from "../ui/avatar";
 import { ChatIcon, ChevronDownIcon, MoreIcon } from "../ui/icons";
 import { saveBlob } from "../ui/save-blob";
@@ -48,7 +48,7 @@ function ChatMenu({ store, chat, endChat }: ChatViewProps & { endChat(): void })
   const [isOpen, setOpen] = useState(false);
   const menu = useRef<HTMLDivElement>(null);
   const toggle = useRef<HTMLButtonElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const element = menu.current;
     if (!isOpen || !element) return;
     const listeners = new AbortController();

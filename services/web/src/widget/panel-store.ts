@@ -30,6 +30,7 @@ export class PanelStore extends ObservableStore {
   readonly #connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
     this.notifyChange(),
   );
+  readonly #unsubscribeFromClient: () => void;
   #unsubscribeFromChat: (() => void) | undefined;
   #knowsPerson = false;
   #draftOwner: string | undefined;
@@ -59,7 +60,7 @@ export class PanelStore extends ObservableStore {
       host.reportProblem(this.desk.state.stopReason ?? "stopped", message),
     );
     this.desk.on("reset", () => this.#forgetInput());
-    this.desk.subscribe(() => this.#handleClientChange());
+    this.#unsubscribeFromClient = this.desk.subscribe(() => this.#handleClientChange());
     this.#handleClientChange();
   }
 
@@ -143,6 +144,18 @@ export class PanelStore extends ObservableStore {
     else chat?.discard(line.key);
   }
 
+  /** The server does not pass a read receipt on to the reader's other tabs, so the storage does. */
+  markSeenEventsRead(): void {
+    const { chat } = this;
+    const lastSeq = chat?.state.events.at(-1)?.seq ?? 0;
+    if (!chat || lastSeq <= chat.state.readSeq) return;
+    const lastEvent = `${chat.id} ${lastSeq}`;
+    if (this.host.isOpen && document.visibilityState === "visible")
+      storeText("localStorage", this.#storageKeys.seen, lastEvent);
+    else if (readStoredText("localStorage", this.#storageKeys.seen) !== lastEvent) return;
+    chat.markRead();
+  }
+
   toggleMuted(): void {
     this.isMuted = !this.isMuted;
     storeText("localStorage", this.#storageKeys.muted, this.isMuted ? "1" : "");
@@ -159,6 +172,7 @@ export class PanelStore extends ObservableStore {
     this.chat?.download(attachmentId) ?? Promise.reject(new Error("no chat"));
 
   close(): void {
+    this.#unsubscribeFromClient();
     this.uploads.removeAllUploads();
     this.desk.close();
     this.#connectionWarning.hide();
@@ -185,6 +199,7 @@ export class PanelStore extends ObservableStore {
 
   /** A customer's stored draft comes back only for that customer. */
   #restoreDraft(owner: string): void {
+    if (this.#draftOwner) this.setDraft("");
     this.#draftOwner = owner;
     const stored = new URLSearchParams(readStoredText("localStorage", this.#storageKeys.draft));
     const isOwn = [owner, ""].includes(stored.get("owner") ?? "");

@@ -20,3 +20,15 @@ export function storeText(kind: StorageKind, key: string, text: string): void {
     // The client reports unusable storage to the page.
   }
 }
+
+/** Removes the widget's and the client's keys of a site. Unlike `forgetVisitor`, it tells no tab. */
+export function clearSiteStorage(siteKey: string): void {
+  for (const kind of ["localStorage", "sessionStorage"] as const) {
+    try {
+      for (const key of Object.keys(globalThis[kind]))
+        if (key.startsWith(`frontdesk:${siteKey}:`)) storeText(kind, key, "");
+    } catch {
+      // Forbidden storage is empty.
+    }
+  }
+}

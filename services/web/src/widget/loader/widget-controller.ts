@@ -10,7 +10,7 @@ import {
   type WidgetHost,
   widgetStorageKeys,
 } from "../loader-contract";
-import { readStoredText, storeText } from "../widget-storage";
+import { clearSiteStorage, readStoredText, storeText } from "../widget-storage";
 import type { WidgetTexts } from "../widget-texts";
 import { AppFiles } from "./app-files";
 import { PageEventEmitter } from "./page-events";
@@ -179,7 +179,8 @@ export class WidgetController implements WidgetHost {
     if (this.#appState === "mounted") this.#appState = "absent";
     this.#settings = { ...this.#settings, name: undefined, attributes: {} };
     this.#tracked = {};
-    storeText("sessionStorage", this.#storageKeys.tracked, "");
+    // This tab may have written something after another tab logged out.
+    clearSiteStorage(this.siteKey);
     this.#refresh();
   }
 
