@@ -9,7 +9,7 @@ use crate::test_accounts::StaffLogin;
 use frontdesk_client::{ClientSession, SessionUpdate};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{Cursor, EventPush, Subscribe};
+use frontdesk_proto::v1::{Cursor, EventPush, Subscribe, Unsubscribe};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use tokio::sync::{Mutex, mpsc, watch};
@@ -145,6 +145,8 @@ impl VirtualSupervisor {
             return;
         };
         self.session.unfollow_conversation(conversation_id);
+        let unsubscribe = Unsubscribe { conversation_id: conversation_id.to_owned() };
+        self.session.queue_best_effort_request(Request::Unsubscribe(unsubscribe));
         self.context.add_findings(std::mem::take(&mut self.findings));
         let record = ParticipantRecord {
             conversation_number: number,
