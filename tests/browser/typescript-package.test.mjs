@@ -1,4 +1,4 @@
-// Tests @frontdesk/client in Node.js with a real server: the README's programs, customers, files,
+// Tests @frontdesk/client with a real server: the README's programs, customers, files, React,
 // the proof of work, and polling behind a proxy that holds responses back.
 
 import assert from "node:assert/strict";
@@ -10,7 +10,8 @@ import { createServer } from "node:http";
 import { text as readText } from "node:stream/consumers";
 import { after, before, test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
-import { retryUntilPassing } from "./support/browser.mjs";
+import { build } from "esbuild";
+import { launchBrowser, openPage, retryUntilPassing } from "./support/browser.mjs";
 import { startFrontdesk } from "./support/frontdesk.mjs";
 
 const README = new URL("../../proto/clients/typescript/README.md", import.meta.url);
@@ -79,7 +80,8 @@ async function startBufferingProxy(t) {
 }
 
 test("the README's visitor is answered by its bot, and handed to a person", BOUNDED, async (t) => {
-  const key = (await frontdesk.ctl("bots", "create", "parcels")).trim();
+  await frontdesk.apply("queues: [{ name: parcels }, { name: general }]");
+  const key = (await frontdesk.ctl("bots", "create", "Helper", "--queue", "parcels")).trim();
   await runExample(t, "new Agent", key);
   const visitor = await runExample(t, "Where is my parcel?");
   const supervisor = openAgent(t, "supervisor");
@@ -139,8 +141,35 @@ test("a chat with a file follows its customer to another device", BOUNDED, async
   assert.match(await (await other.state.chat.transcript()).text(), /Receipt/);
 });
 
+test("the README's React component shows each new message", BOUNDED, async (t) => {
+  const [, component] = /```jsx\n(.*?)```/s.exec(await readFile(README, "utf8"));
+  const contents = `${component}
+    import { Frontdesk } from "@frontdesk/client";
+    import { createRoot } from "react-dom/client";
+    window.desk = new Frontdesk("/", { siteKey: "${frontdesk.siteKey}", storage: "none" });
+    createRoot(document.body.appendChild(document.createElement("div"))).render(<Messages desk={desk} />);`;
+  const { outputFiles } = await build({
+    stdin: { contents, loader: "jsx", resolveDir: import.meta.dirname },
+    // The package and the test must use the same copy of React.
+    alias: { react: "react" },
+    absWorkingDir: import.meta.dirname,
+    jsx: "automatic",
+    bundle: true,
+    write: false,
+  });
+  const browser = await launchBrowser();
+  t.after(() => browser.close());
+  const { page } = await openPage(browser);
+  await page.goto(frontdesk.demo);
+  await page.evaluate(outputFiles[0].text);
+  await page.evaluate(() =>
+    desk.start({ text: "First" }).then((chat) => chat.send("Second").stored),
+  );
+  await page.locator("p.stored", { hasText: "Second" }).waitFor();
+});
+
 test("a new visitor solves the site's proof of work", BOUNDED, async (t) => {
-  await frontdesk.apply("proof_of_work_bits: 10\nqueues:\n  - name: general\n");
+  await frontdesk.apply("proof_of_work_bits: 10\nqueues: [{ name: parcels }, { name: general }]");
   const request = { method: "POST", body: JSON.stringify({ siteKey: frontdesk.siteKey }) };
   const url = new URL("/v1/visitor/token", frontdesk.listen);
   await retryUntilPassing(async () => assert.equal((await fetch(url, request)).status, 409));
