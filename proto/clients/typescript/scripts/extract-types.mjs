@@ -12,4 +12,6 @@ for (const name of ["auth", "chat", "event", "queue"]) {
   const code = await readFile(new URL(`frontdesk/v1/${name}_pb.ts`, generated), "utf8");
   types.push(...code.match(JSON_TYPE_PATTERN));
 }
-await writeFile(new URL("schema.ts", generated), `${types.join("\n\n")}\n`);
+// Documentation tools do not know the tag `@generated`.
+const schema = types.join("\n\n").replace(/^ *\* @generated .*\n/gm, "");
+await writeFile(new URL("schema.ts", generated), `${schema}\n`);
