@@ -5,7 +5,9 @@ use super::storage::{ClientStorage, OutboxPosition};
 use super::{ClientError, ClientNotice};
 use crate::v1::client_frame::Request;
 use crate::v1::server_frame::Frame;
-use crate::v1::{Cursor, SendMessage, Subscribe, Unsubscribe, Welcome};
+use crate::v1::{
+    Cursor, Participant, ParticipantKind, SendMessage, Subscribe, Unsubscribe, Welcome,
+};
 use crate::{
     ClientSession, EventOrderViolation, RequestError, SessionUpdate, timestamp_from_proto,
 };
@@ -186,20 +188,34 @@ impl ClientTask {
 
     fn remove_dropped_chats(&mut self) {
         for conversation_id in self.readers.remove_dropped() {
+            self.unsubscribe(conversation_id);
+        }
+    }
+
+    fn unsubscribe(&mut self, conversation_id: String) {
+        self.session.unfollow_conversation(&conversation_id);
+        let request = Request::Unsubscribe(Unsubscribe { conversation_id });
+        self.session.queue_best_effort_request(request);
+    }
+
+    /// The server subscribes every connection of an agent to the agent's chats, and limits the
+    /// subscriptions of a connection. A visitor who unsubscribes would count as gone.
+    fn ignore_unopened_chat(&mut self, conversation_id: String) {
+        let kind = self.status.borrow().welcome.participant.as_ref().map(Participant::kind);
+        if kind == Some(ParticipantKind::Visitor) {
             self.session.unfollow_conversation(&conversation_id);
-            let request = Request::Unsubscribe(Unsubscribe { conversation_id });
-            self.session.queue_best_effort_request(request);
+        } else {
+            self.unsubscribe(conversation_id);
         }
     }
 
     async fn handle_update(&mut self, update: SessionUpdate) {
         match update {
             SessionUpdate::Event(push) => {
-                // The server also subscribes a connection to chats that the program has not opened.
                 if !self.readers.pass_event(&push)
-                    && let Some(event) = &push.event
+                    && let Some(event) = push.event
                 {
-                    self.session.unfollow_conversation(&event.conversation_id);
+                    self.ignore_unopened_chat(event.conversation_id);
                 }
             }
             SessionUpdate::Answer { id, frame } => self.handle_answer(id, frame).await,
