@@ -1,12 +1,13 @@
 """Disks that are full or lost."""
 
 import contextlib
+import itertools
 import os
 import shutil
 import time
 import urllib.error
 
-from deployments import Cluster, OneProcess, expect, run, wait_until
+from deployments import Cluster, OneProcess, Unexpected, expect, run, wait_until
 from load import Load
 
 FULL_SECONDS = 10
@@ -32,22 +33,25 @@ def full_disk(folder):
         filler.unlink()
 
 
-def can_agent_read_own_chat(deployment, tokens, conversation):
-    for token in tokens:
-        with contextlib.suppress(urllib.error.HTTPError):
-            return deployment.read_events(token, conversation)
-    return False
+def expect_agent_can_read(deployment, tokens, chats):
+    """A supervisor could not read the chats, because that needs an entry in the audit log."""
+    statuses = set()
+    for chat, token in itertools.product(chats, tokens):
+        try:
+            return expect(deployment.read_events(token, chat), f"{chat} has no events")
+        except urllib.error.HTTPError as refusal:
+            statuses.add(refusal.code)
+    raise Unexpected(f"no agent can read a chat while the disk is full: statuses {statuses}")
 
 
 def play_full_store(stage, deployment, folder, logged_error):
     tokens = [deployment.sign_in(account) for account in deployment.accounts("agent")]
     load = Load(stage, deployment)
-    # The newest chat stays open longest. A supervisor could not read it: that needs the audit log.
-    chat = max(listed["conversationId"] for listed in deployment.list_conversations() if "ASSIGNED" in listed["phase"])
+    chats = [listed["conversationId"] for listed in deployment.list_conversations()]
     with full_disk(folder):
         wait_until(f"the log contains {logged_error!r}", lambda: deployment.has_logged(logged_error), 40)
         time.sleep(FULL_SECONDS / 2)
-        expect(can_agent_read_own_chat(deployment, tokens, chat), "no agent can read a chat while the disk is full")
+        expect_agent_can_read(deployment, tokens, sorted(chats, reverse=True))
         time.sleep(FULL_SECONDS / 2)
     load.wait_for_recovery()
     return load.finish("`journal.commit_failed` names the cause; people can read their chats; clients repeat their messages")
