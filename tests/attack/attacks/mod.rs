@@ -30,6 +30,7 @@ static ATTACKS: &[Attack] = &[
     attack!("stalled-transcripts", files::stall_transcripts, accepted: 1, refused: 100),
     attack!("slow-uploads", files::upload_slowly, accepted: 1, refused: 1),
     attack!("upload-flood", files::flood_with_uploads, accepted: 1, refused: 1),
+    attack!("crafted-files", files::upload_crafted_files, accepted: 10, refused: 0),
     attack!("half-bodies", sockets::send_half_bodies, accepted: 100, refused: 0),
     attack!("stream-resets", sockets::open_and_reset_streams, accepted: 100, refused: 0),
     attack!("endless-headers", sockets::send_endless_headers, accepted: 100, refused: 0),

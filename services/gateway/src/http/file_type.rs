@@ -3,19 +3,19 @@
 /// Browsers only save a file of this type. Every file that is not known to be harmless gets it.
 const DOWNLOAD_MEDIA_TYPE: &str = "application/octet-stream";
 
-/// Binary types that pages may show.
-const HARMLESS_MEDIA_TYPES: [&str; 6] =
-    ["image/png", "image/jpeg", "image/gif", "image/webp", "application/pdf", "application/zip"];
+/// Office documents are ZIP archives whose first entry has one of these names.
+const DOCUMENT_ENTRY_NAMES: [&str; 7] =
+    ["[Content_Types].xml", "_rels/", "docProps/", "word/", "xl/", "ppt/", "mimetype"];
+
+/// The position of the first entry's name in a ZIP archive.
+const ZIP_ENTRY_NAME_OFFSET: usize = 30;
 
 /// Text that browsers or shells might run. A file with any of these near its start is no text.
 const ACTIVE_CONTENT_MARKERS: [&str; 8] =
     ["<script", "<html", "<!doctype", "<svg", "<?xml", "<iframe", "<body", "<?php"];
 
 /// The number of bytes in which markup is searched for.
-const MARKUP_SEARCH_BYTES: usize = 4 * 1024;
-
-/// The number of bytes by which binary types are recognised.
-const HEAD_BYTES: usize = 32 * 1024;
+const HEAD_BYTES: usize = 4 * 1024;
 
 /// Browsers skip these characters before they look for markup.
 const SKIPPED_CHARACTERS: [char; 6] = ['\u{feff}', ' ', '\t', '\n', '\r', '\u{c}'];
@@ -58,19 +58,29 @@ impl FileTypeDetector {
 
     /// The media type of the complete file.
     pub(super) fn media_type(&self) -> &'static str {
-        let harmless_type = match infer::get(&self.head) {
-            Some(kind) => HARMLESS_MEDIA_TYPES.into_iter().find(|known| *known == kind.mime_type()),
-            None => self.is_harmless_text().then_some("text/plain"),
-        };
-        harmless_type.unwrap_or(DOWNLOAD_MEDIA_TYPE)
+        // Only leading bytes are compared, because a crafted file can keep a parser busy.
+        match self.head.as_slice() {
+            [0x89, b'P', b'N', b'G', ..] => "image/png",
+            [0xff, 0xd8, 0xff, ..] => "image/jpeg",
+            [b'G', b'I', b'F', b'8', b'7' | b'9', b'a', ..] => "image/gif",
+            [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => "image/webp",
+            [b'%', b'P', b'D', b'F', ..] => "application/pdf",
+            [b'P', b'K', 3, 4, ..] if !self.is_office_document() => "application/zip",
+            _ if self.is_harmless_text() => "text/plain",
+            _ => DOWNLOAD_MEDIA_TYPE,
+        }
+    }
+
+    fn is_office_document(&self) -> bool {
+        let entry = self.head.get(ZIP_ENTRY_NAME_OFFSET..).unwrap_or_default();
+        DOCUMENT_ENTRY_NAMES.iter().any(|name| entry.starts_with(name.as_bytes()))
     }
 
     fn is_harmless_text(&self) -> bool {
         if self.head.is_empty() || self.is_binary || !self.split_character.is_empty() {
             return false;
         }
-        let searched = &self.head[..self.head.len().min(MARKUP_SEARCH_BYTES)];
-        let searched = String::from_utf8_lossy(searched).to_ascii_lowercase();
+        let searched = String::from_utf8_lossy(&self.head).to_ascii_lowercase();
         !self.text_start.starts_with('<')
             && !self.text_start.starts_with("#!")
             && !ACTIVE_CONTENT_MARKERS.iter().any(|a| searched.contains(a))
@@ -104,6 +114,8 @@ mod tests {
             (b"%PDF-1.7\n", Some("application/pdf")),
             (b"PK\x03\x04\x14\0\0\0\0\0", Some("application/zip")),
             ("grüße 你好\n".as_bytes(), Some("text/plain")),
+            (b"PK\x03\x04..........................[Content_Types].xml", None),
+            (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", None),
             (b"MZ\x90\0", None),
             (b"\x7fELF\x02\x01\x01", None),
             (b"\xff\xfe\xfd", None),
