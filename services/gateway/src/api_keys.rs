@@ -45,14 +45,21 @@ fn parse_api_key(key: &str, origin: SignInTimeAndAddress) -> Option<ApiKeySignIn
     Some(ApiKeySignIn { site, key_id, key_hash: hash_key_secret(secret), origin })
 }
 
-/// Counts against the network like a sign-in with a password, but takes no place among the password
-/// checks. Nobody can guess a key, so wrong keys do not block the account.
+/// The site that a key names. Empty if the key is malformed.
+pub(crate) fn site_of_api_key(key: &str) -> &str {
+    let parts = key.trim().strip_prefix(KEY_PREFIX).and_then(|rest| rest.split_once('_'));
+    parts.map_or("", |(site, _)| site)
+}
+
+/// Counts among the network's sign-in attempts. Nobody can guess a key, so wrong keys neither block
+/// the account nor delay sign-ins with a password.
 pub(crate) async fn sign_in_with_api_key(
     shared: &GatewayState,
     address: IpAddr,
     key: &str,
 ) -> Result<v1::Token, TokenRefusal> {
-    admit_key_check(shared, address).inspect_err(|_| {
+    let requester = Requester::from_address(address);
+    shared.limiter.spend(Resource::SignInAttempts, &requester, 1).inspect_err(|_| {
         counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
     })?;
     let origin = SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() };
@@ -68,17 +75,10 @@ pub(crate) async fn sign_in_with_api_key(
     if let Err(error @ ApiError::Unauthenticated(_)) = result {
         return Err(TokenRefusal::with_reason("api_key_refused", error));
     }
-    shared.login_throttle.forgive_attempt(address);
     let ApiKeyWithAccount { key, account } = result?;
     let scopes = scopes_to_proto(&key.scopes);
     let basis = SessionBasis::ApiKey { id: key.id, scopes: key.scopes };
     Ok(v1::Token { scopes, ..issue_account_token(shared, &account, &basis)? })
-}
-
-fn admit_key_check(shared: &GatewayState, address: IpAddr) -> Result<(), ApiError> {
-    shared.limiter.spend(Resource::SignInAttempts, &Requester::from_address(address), 1)?;
-    let throttled = |retry_after| ApiError::RateLimited { retry_after };
-    shared.login_throttle.begin_attempt(address).map_err(throttled)
 }
 
 /// Whether the token rests on a revoked key. While `desk` does not answer, the cached configuration

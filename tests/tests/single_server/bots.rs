@@ -143,7 +143,7 @@ async fn key_works_only_for_an_enabled_bot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn wrong_keys_are_refused_and_throttle_their_network() {
+async fn wrong_keys_are_limited_but_do_not_delay_passwords() {
     let server = ServerOptions::default().with_default_limits().start_server().await;
     let key = create_key(&server, "Helper");
     for wrong in
@@ -152,10 +152,28 @@ async fn wrong_keys_are_refused_and_throttle_their_network() {
         assert_eq!(sign_in_with_key(&server, &wrong).await, Err(KEY_REFUSED.to_owned()), "{wrong}");
     }
     for _ in 0..120 {
+        assert_eq!(sign_in_with_key(&server, "x").await, Err(KEY_REFUSED.to_owned()));
+    }
+    server.sign_in(&server.agent_account(0)).await;
+    for _ in 0..2_000 {
         let refusal = sign_in_with_key(&server, "x").await.expect_err("a wrong key was accepted");
         if refusal.starts_with("429") {
             return;
         }
     }
     panic!("wrong keys are not throttled");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn foreign_page_cannot_try_keys() {
+    let server = ServerOptions::default().expect_log_event("gateway.origin_refused");
+    let server = server.start_server().await;
+    let (key, http) = (create_key(&server, "Helper"), server.http_client());
+    let (foreign, allowed) = ("https://evil.example", "http://localhost:3000");
+    for (key, origin, status) in [("x", foreign, 403), (&key, foreign, 403), (&key, allowed, 200)] {
+        let request = http.build_request(http::Method::POST, "/v1/agent/sign-in");
+        let body = json!({ "apiKey": key }).to_string();
+        let response = http.send_request(request.header("origin", origin), body.into()).await;
+        assert_eq!(response.status, status, "{origin}");
+    }
 }

@@ -1,6 +1,7 @@
 //! `POST /v1/visitor/token`, `POST /v1/visitor/challenge` and `POST /v1/agent/sign-in`.
 
 use super::error::{HttpError, json_response};
+use crate::api_keys::site_of_api_key;
 use crate::auth;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::page_origins::{CallingPage, check_page_origin, page_refused_error};
@@ -55,16 +56,18 @@ pub(super) async fn serve_account_sign_in(
     body: Body,
 ) -> Result<Response, HttpError> {
     let request: v1::SignInRequest = read_json_body(body).await?;
-    // Nobody can guess a key. The page's origin is checked when it uses the token.
-    if request.api_key.is_empty() {
-        check_sign_in_origin(&shared, &headers, &request.site).await?;
-    }
+    let site = match request.api_key.as_str() {
+        "" => request.site.as_str(),
+        key => site_of_api_key(key),
+    };
+    check_sign_in_origin(&shared, &headers, site).await?;
     let token = auth::sign_in_to_account(&shared, address, &request).await?;
     Ok(json_response(StatusCode::OK, &token))
 }
 
 /// Refuses pages of other sites before any password is checked. Otherwise such a page could use its
-/// visitors' browsers to guess passwords. An unknown site allows no page.
+/// visitors' browsers to guess passwords, or to use up their network's sign-in attempts. An unknown
+/// site allows no page.
 async fn check_sign_in_origin(
     shared: &GatewayState,
     headers: &HeaderMap,
