@@ -87,7 +87,7 @@ impl ReaderRegistry {
             return result;
         };
         let mut shared = SharedPushEncoder::new(frame);
-        for reader in topic.followers.iter().map(|s| &s.reader) {
+        for reader in topic.followers.iter().filter(|s| s.is_authorized).map(|s| &s.reader) {
             let is_hidden = is_staff_only && reader.audience() == Audience::Public;
             if is_hidden || reader.principal.id.as_bytes() == excluded_person {
                 continue;

@@ -66,6 +66,8 @@ impl ReaderConnection {
 struct FollowingReader {
     reader: Arc<ReaderConnection>,
     progress: ReadProgress,
+    /// Whether the owner has allowed the reader to follow. Until then it gets no hints.
+    is_authorized: bool,
 }
 
 struct FollowedConversation {
@@ -126,7 +128,11 @@ impl ReaderRegistry {
             attach_lock: Arc::new(Semaphore::new(1)),
         });
         let progress = ReadProgress::starting_after(cursor);
-        topic.followers.push(FollowingReader { reader: reader.clone(), progress });
+        topic.followers.push(FollowingReader {
+            reader: reader.clone(),
+            progress,
+            is_authorized: false,
+        });
         Ok(topic.attach_lock.clone())
     }
 
@@ -139,7 +145,10 @@ impl ReaderRegistry {
         cursor: Seq,
         head: Seq,
     ) {
-        let restart = |s: &mut FollowingReader| s.progress.restart_after_cursor(cursor, head);
+        let restart = |s: &mut FollowingReader| {
+            s.is_authorized = true;
+            s.progress.restart_after_cursor(cursor, head);
+        };
         if self.run_on_follower(id, reader.connection_id, restart).is_some() {
             reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));
         }
@@ -152,7 +161,7 @@ impl ReaderRegistry {
 
     pub(crate) fn describe_readers(&self, id: ConversationId) -> Vec<ConversationReader> {
         let describe =
-            |FollowingReader { reader, progress }: &FollowingReader| ConversationReader {
+            |FollowingReader { reader, progress, .. }: &FollowingReader| ConversationReader {
                 connection: reader.connection_id.to_string(),
                 role: reader.principal.role,
                 person: reader.principal.id.to_string(),

@@ -118,6 +118,15 @@ fn visitor_never_receives_internal_events() {
 }
 
 #[test]
+fn reader_gets_no_hints_before_the_owner_allows_it() {
+    let registry = ReaderRegistry::new();
+    let stranger = new_reader(UserRole::Visitor, 1);
+    registry.add_follower(conversation_id(), &stranger, Seq::ZERO).unwrap();
+    let typing = codec::build_push_frame(Frame::Typing(v1::TypingPush::default())).encode_to_vec();
+    assert_eq!(registry.deliver_hint(conversation_id(), false, &[], &typing).queued_count, 0);
+}
+
+#[test]
 fn missed_event_is_read_from_history() {
     let registry = ReaderRegistry::new();
     let visitor = new_reader(UserRole::Visitor, 1);
