@@ -51,9 +51,19 @@ impl Conversation {
                 is_visitor || self.is_assigned_to(principal) || is_supervisor || self.is_closed(),
                 "only the assigned agent or a supervisor may do this",
             ),
-            Command::Note { .. } | Command::SetTags { .. } => {
-                forbid_unless(!is_visitor, "only the staff may do this")
+            Command::Note { mentions, .. } => {
+                forbid_unless(!is_visitor, "only the staff may do this")?;
+                // A mention gives access that outlasts an offer.
+                let has_more_than_offer = is_supervisor
+                    || self.is_assigned_to(principal)
+                    || self.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id)
+                    || self.involved_staff().is_staff_reader(principal.id);
+                forbid_unless(
+                    mentions.is_empty() || has_more_than_offer,
+                    "accept the offer before you mention anybody",
+                )
             }
+            Command::SetTags { .. } => forbid_unless(!is_visitor, "only the staff may do this"),
             Command::Transfer { target, note, warm } => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 forbid_unless(
