@@ -352,8 +352,27 @@ pub(super) fn list_conversations(
         for summary in listed {
             conversations.push(client.visible_conversation_state(summary).await);
         }
+        fit_list_into_one_reply(&mut conversations);
         Ok(Some(Frame::ConversationList(v1::ConversationList { conversations })))
     })))
+}
+
+/// Visitors choose the size of attributes, and a reply that overfills the outbox ends the
+/// connection. Sizes are those of JSON, the largest format.
+fn fit_list_into_one_reply(conversations: &mut Vec<v1::ConversationState>) {
+    const MAX_BYTES_WITH_ATTRIBUTES: usize = 512 * 1024;
+    const MAX_REPLY_BYTES: usize = 1024 * 1024;
+    let json_bytes =
+        |state: &v1::ConversationState| serde_json::to_vec(state).map_or(0, |json| json.len());
+    let mut used_bytes = 0;
+    conversations.retain_mut(|state| {
+        if used_bytes > MAX_BYTES_WITH_ATTRIBUTES {
+            state.attributes.clear();
+            state.customer = None;
+        }
+        used_bytes += json_bytes(state);
+        used_bytes <= MAX_REPLY_BYTES
+    });
 }
 
 /// Returns the default for 0, and an error above the maximum.
