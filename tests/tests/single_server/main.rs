@@ -12,6 +12,7 @@ mod customers;
 mod file_transfers;
 mod files_and_pages;
 mod http_fallback;
+mod loopholes;
 mod metrics_and_logs;
 mod open_conversation_limit;
 mod operator_questions;

@@ -2,9 +2,14 @@
 
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
-use super::{RequestExecution, StartedRequest, submit_and_answer_done};
+use super::{
+    RequestAnswer, RequestExecution, StartedRequest, submit_and_answer_done, submit_command,
+};
 use crate::connection::ConnectedClient;
-use frontdesk_core::conversation::{Command, ContactDetails};
+use crate::customers::check_anonymous_visitors_allowed;
+use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -47,11 +52,28 @@ pub(super) fn provide_contact_details(
     client.require_visitor()?;
     let v1::ProvideContact { conversation_id, email, phone, text } = request;
     let [email, phone, text] = [email, phone, text].map(|given| given.trim().into());
-    submit_and_answer_done(
-        client,
-        &conversation_id,
-        Command::ProvideContact(ContactDetails { email, phone, text }),
-    )
+    let command = Command::ProvideContact(ContactDetails { email, phone, text });
+    let (client, id) = (client.clone(), conversation_id.parse()?);
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(submit_contact_details(&client, id, command).await)
+    })))
+}
+
+/// Contact details reopen a closed conversation, so the limits for reopening apply to it.
+async fn submit_contact_details(
+    client: &ConnectedClient,
+    id: ConversationId,
+    command: Command,
+) -> RequestAnswer {
+    let visitor = Some(client.principal().clone());
+    let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
+    let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
+    if matches!(summary.phase, ConversationPhase::Closed { .. }) {
+        client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
+        return submit_reopening_command(client, id, command).await;
+    }
+    submit_command(client, id, command).await?;
+    Ok(Some(Frame::Done(v1::Done {})))
 }
 
 pub(super) fn reopen_conversation(
@@ -60,11 +82,24 @@ pub(super) fn reopen_conversation(
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
-    let origin = Origin::Client(client.principal().clone());
-    let envelope = CommandEnvelope { conversation: id.parse()?, origin, command: Command::Reopen };
-    let client = client.clone();
+    let (client, id) = (client.clone(), id.parse()?);
     Ok(RequestExecution::Ordered(Box::pin(async move {
-        let reopened = submit_opening_command(&client, envelope).await;
-        StartedRequest::with_answer(reopened.map(|()| Some(Frame::Done(v1::Done {}))))
+        StartedRequest::with_answer(submit_reopening_command(&client, id, Command::Reopen).await)
     })))
+}
+
+async fn submit_reopening_command(
+    client: &ConnectedClient,
+    conversation: ConversationId,
+    command: Command,
+) -> RequestAnswer {
+    if client.basis.customer().is_none() {
+        let call = client.shared.deps.desk.find_site_config(&client.principal().site);
+        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+        check_anonymous_visitors_allowed(&site)?;
+    }
+    let origin = Origin::Client(client.principal().clone());
+    submit_opening_command(client, CommandEnvelope { conversation, origin, command }).await?;
+    Ok(Some(Frame::Done(v1::Done {})))
 }

@@ -1,0 +1,135 @@
+//! Tests that clients cannot get around a limit or a permission by an indirect request.
+
+use crate::unserved_visitors::apply_configuration;
+use frontdesk_client::{Transport, TypedRequest};
+use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{
+    AddNote, AgentStatus, Cursor, ErrorCode, ListConversations, ProvideContact, ReopenConversation,
+    StartConversation, Subscribe, Typing,
+};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use serde_json::json;
+
+const TRANSPORT: Transport = Transport::WebSocketJson;
+const QUEUES: &str = "calendars: [{ name: never, zone: UTC, holidays: { 2099-01-01: ['09:00-10:00'] } }]\n\
+                      queues: [{ name: general }, { name: closed, hours: never }]\n";
+
+async fn refusal_code(connection: &mut TestConnection, request: impl TypedRequest) -> ErrorCode {
+    let reply = connection.request_reply(request.into_request()).await;
+    reply.expect_err("the request was accepted").code()
+}
+
+/// Starts a chat that ends at once with a request for contact details.
+async fn start_unserved_chat(visitor: &mut TestConnection) -> String {
+    let start = StartConversation { queue: "closed".into(), ..Default::default() };
+    let id = visitor.request_or_panic(start).await.conversation_id;
+    visitor.wait_for_event("the end", |event| matches!(event.body, Some(Body::Closed(_)))).await;
+    id
+}
+
+fn contact_details(conversation: &str) -> ProvideContact {
+    ProvideContact { conversation_id: conversation.into(), phone: "1".into(), ..Default::default() }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn contact_details_do_not_open_a_sixth_chat() {
+    let server = TestServer::start().await;
+    apply_configuration(&server, QUEUES).await;
+    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let closed = start_unserved_chat(&mut visitor).await;
+    let mut open = String::new();
+    for _ in 0..5 {
+        open = visitor.start_conversation("Hello").await.conversation_id;
+    }
+    let refusal = refusal_code(&mut visitor, contact_details(&closed)).await;
+    assert_eq!(refusal, ErrorCode::FailedPrecondition);
+    visitor.request_or_panic(contact_details(&open)).await;
+    visitor.close_conversation(&open).await;
+    visitor.request_or_panic(contact_details(&closed)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn anonymous_visitor_cannot_reopen_on_a_site_for_customers() {
+    let server = TestServer::start().await;
+    apply_configuration(&server, QUEUES).await;
+    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let id = start_unserved_chat(&mut visitor).await;
+    apply_configuration(&server, &format!("{QUEUES}identity: {{ allow_anonymous: false }}")).await;
+    let body = json!({ "siteKey": server.ready_message().site_key });
+    wait_until("the gateway refuses anonymous visitors", || async {
+        let response = server.http_client().post_json("/v1/visitor/token", &body).await;
+        (!response.status.is_success()).then_some(())
+    })
+    .await;
+    assert_eq!(refusal_code(&mut visitor, contact_details(&id)).await, ErrorCode::PermissionDenied);
+    let reopen = ReopenConversation { conversation_id: id };
+    assert_eq!(refusal_code(&mut visitor, reopen).await, ErrorCode::PermissionDenied);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_attributes_do_not_end_the_connection_that_lists_them() {
+    const CHAT_COUNT: usize = 46;
+    let server = TestServer::start().await;
+    let account = server.agent_account(0);
+    let agent =
+        format!("{{ email: {}, name: Ann, capacity: 100, queues: [general] }}", account.email);
+    apply_configuration(&server, &format!("{QUEUES}agents: [{agent}]")).await;
+    let mut agent = TestConnection::connect_staff(&server, Transport::Grpc, &account).await;
+    agent.set_status(AgentStatus::Online).await;
+    for _ in 0..CHAT_COUNT {
+        // JSON needs six bytes for each of these characters.
+        let attributes = (0..8).map(|n| (format!("k{n}"), "\u{1}".repeat(1_020))).collect();
+        let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+        let chat = visitor.start_conversation_with_attributes("Hello", attributes).await;
+        agent.wait_for_offer_and_accept(&chat.conversation_id).await;
+    }
+    let mut console = TestConnection::connect_staff(&server, TRANSPORT, &account).await;
+    let listed = console.request_or_panic(ListConversations::default()).await.conversations;
+    assert_eq!((listed.len(), listed[0].attributes.len()), (CHAT_COUNT, 8));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn agent_mentions_nobody_before_accepting_the_offer() {
+    let server = TestServer::start().await;
+    let mut agent =
+        TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(0)).await;
+    let own_id = agent.set_status(AgentStatus::Online).await.agent.expect("no agent").id;
+    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let offer = agent.wait_for_offer(&id).await;
+    let note = AddNote {
+        conversation_id: id,
+        client_msg_id: new_uuid(),
+        text: "Mine".into(),
+        mention_agent_ids: vec![own_id],
+    };
+    assert_eq!(refusal_code(&mut agent, note.clone()).await, ErrorCode::PermissionDenied);
+    agent.accept_offer(&offer).await;
+    agent.request_or_panic(note).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_subscriber_receives_no_hints() {
+    let server = TestServer::start().await;
+    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let mut stranger = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let cursor = Some(Cursor { conversation_id: id.clone(), ..Cursor::default() });
+    for round in 0..20 {
+        let mut requests = Vec::new();
+        for _ in 0..30 {
+            let subscribe = Request::Subscribe(Subscribe { cursor: cursor.clone() });
+            requests.push(stranger.send_request(subscribe).await);
+        }
+        let typing = Typing { conversation_id: id.clone(), typing: round % 2 == 0 };
+        visitor.send_request(Request::Typing(typing)).await;
+        for request in requests {
+            stranger.wait_for_reply(request).await.expect_err("a stranger has subscribed");
+        }
+    }
+    assert!(!stranger.unread_frames().any(|frame| matches!(frame, Frame::Typing(_))));
+}
