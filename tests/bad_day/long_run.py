@@ -28,7 +28,7 @@ connection_seconds = 30
 conversations_per_second = {chats_per_second}
 idle_connections = 100
 [agents]
-count = 2
+count = 4
 [supervisors]
 count = 1
 watched_share = 0.05

@@ -27,6 +27,8 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+/// How often an agent who wants to leave a chat checks whether its messages have answers.
+const ANSWER_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long an agent waits at the end for visitors to close their conversations.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(12);
 
@@ -119,11 +121,25 @@ impl VirtualAgent {
                 _ if self.user.stage >= RunStage::Draining => {}
                 UserAction::SendMessage(key) => self.user.send_due_message(key),
                 UserAction::ShowTyping(key) => self.user.show_typing(key),
+                UserAction::CloseConversation(key) | UserAction::TransferConversation(key)
+                    if self.stop_sending_and_check_unanswered(key) =>
+                {
+                    let at = self.user.context.time_since_start() + ANSWER_POLL_INTERVAL;
+                    self.user.schedule.add_action(at, action);
+                }
                 UserAction::CloseConversation(key) => self.user.close_conversation(key),
                 UserAction::TransferConversation(key) => self.transfer_to_queue(key),
                 UserAction::Disconnect | UserAction::Leave => {}
             }
         }
+    }
+
+    /// Returns whether a message still has no answer. The event that ends the agent's part in a chat
+    /// can overtake that answer, and the audit would then miss it.
+    fn stop_sending_and_check_unanswered(&mut self, key: u32) -> bool {
+        let Some(conversation) = self.user.conversations.get_mut(&key) else { return false };
+        conversation.is_sending = false;
+        conversation.first_unanswered_message().is_some()
     }
 
     async fn handle_session_update(&mut self, incoming: SessionUpdate) {
