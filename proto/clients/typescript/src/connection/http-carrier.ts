@@ -19,6 +19,8 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
   const sender = new AbortController();
   const knownOffers = new Set<string>();
   let listener: AbortController | undefined;
+  /** The newest listener that has received a batch. */
+  let answeredListener: AbortController | undefined;
   let listenerKey = "";
   /** WatchBoard holds only for one HTTP request, so each listener repeats it. */
   let boardFrames: string[] = [];
@@ -46,6 +48,10 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
         const text = line.replace(/^data: ?/, "");
         if (!response.ok || text[0] !== "{" || signal.aborted) return;
         hasBatch = hasListened = true;
+        if (signal === listener?.signal && listener !== answeredListener) {
+          answeredListener?.abort();
+          answeredListener = listener;
+        }
         host.receiveBatch(text, isListening);
       });
       if (hasBatch && (isPolling || !isListening)) return true;
@@ -57,7 +63,8 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
   }
 
   async function listen(): Promise<void> {
-    listener?.abort();
+    // A stream stays open until the next one answers. Without any, an agent counts as disconnected.
+    if (isPolling || listener !== answeredListener) listener?.abort();
     listener = new AbortController();
     const { signal } = listener;
     while (!signal.aborted) {
@@ -92,6 +99,7 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
       clearTimeout(streamTimer);
       sender.abort();
       listener?.abort();
+      answeredListener?.abort();
     },
     observeRequest(frame) {
       if ("watchBoard" in frame)
