@@ -1,4 +1,4 @@
-// Who the visitor is: signed-in customers, logging out, several tabs, and browsers with broken
+// Tests identity: signed-in customers, logging out, several tabs, and browsers with broken
 // storage or a wrong clock.
 
 import assert from "node:assert/strict";
@@ -142,6 +142,7 @@ test("the next customer sees nothing of a customer who did not log out", async (
   await openPanel(page);
   await fixture.startAcceptedChat(page, "Lise's secret");
   await findComposer(page).fill("Lise's draft");
+  await callWidget(page, "track", "saw", "telescope");
   await page.addInitScript(() => {
     window.sawLise = false;
     const inspect = () => {
@@ -155,6 +156,26 @@ test("the next customer sees nothing of a customer who did not log out", async (
   await page.getByText("Hi Otto").waitFor();
   assert.equal(await findFirstMessageField(page).inputValue(), "");
   assert.equal(await page.evaluate(() => sawLise), false);
+  await fixture.startAcceptedChat(page, "Otto's question");
+  await fixture.agent.page.getByText("id-Otto").waitFor();
+  assert.equal(await fixture.agent.page.getByText("telescope").count(), 0);
+});
+
+test("a late answer about the previous customer does not replace the next one", async (t) => {
+  const { page } = await fixture.visit(t, fixture.shop.addPage({ script: RECORD_EVENTS }));
+  await openPanel(page);
+  await findFirstMessageField(page).waitFor();
+  await page.evaluate((jwt) => {
+    const answer = new Promise((resolve) => {
+      window.answerLate = () => resolve(undefined);
+    });
+    frontdesk("identify", () => answer);
+    frontdesk("identify", jwt);
+  }, signJwt("Kurt"));
+  await page.getByText("Hi Kurt").waitFor();
+  await page.evaluate(() => answerLate());
+  await fixture.startAcceptedChat(page, "Kurt's question");
+  await expectOnPage(page, readIdentityEvents, ["Kurt"]);
 });
 
 test("tabs share one chat", async (t) => {

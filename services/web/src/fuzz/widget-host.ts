@@ -14,6 +14,7 @@ export const WIDGET_HOST: WidgetHost = {
   addStyles: () => {},
   close: () => {},
   showUnreadCount: () => {},
+  forgetTrackedValues: () => {},
   emit: () => {},
   reportProblem: () => {},
 };

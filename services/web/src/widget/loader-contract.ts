@@ -3,8 +3,8 @@
 
 import type { WidgetTexts } from "./widget-texts";
 
-/** Gives the JWT of the signed-in customer, or undefined when nobody is signed in. */
-export type CustomerJwtSource = () => Promise<string | undefined>;
+/** The customer's JWT, or a function that returns it, or undefined when nobody is signed in. */
+export type CustomerJwtSource = string | (() => Promise<string | undefined>);
 
 /** The page's values for the next chat. */
 export interface StartDetails {
@@ -49,6 +49,7 @@ export interface WidgetHost {
   addStyles(css: string): void;
   close(): void;
   showUnreadCount(count: number): void;
+  forgetTrackedValues(): void;
   emit<Name extends keyof PageEvents>(name: Name, detail: PageEvents[Name]): void;
   /** Writes to the browser's console and emits `error`. */
   reportProblem(code: string, message: string): void;

@@ -47,7 +47,7 @@ export class PanelStore extends ObservableStore {
     this.isMuted = readStoredText("localStorage", this.#storageKeys.muted) !== "";
     this.desk = new Frontdesk(host.baseUrl, {
       siteKey: host.siteKey,
-      identity: host.customerJwtSource && this.#askForJwt,
+      identity: host.customerJwtSource,
       program: PROGRAM,
     });
     this.uploads = new UploadList(
@@ -93,8 +93,9 @@ export class PanelStore extends ObservableStore {
   }
 
   checkIdentity(): void {
+    const source = this.host.customerJwtSource;
     // The client reports a failure as a warning or an error.
-    this.desk.identify(this.#askForJwt).catch(() => {});
+    if (source) this.desk.identify(source).catch(() => {});
   }
 
   /** Starts a chat with the draft. The visitor has agreed to the consent text, if there is one. */
@@ -165,6 +166,7 @@ export class PanelStore extends ObservableStore {
   /** Starts again as a new visitor after the server has refused this one for good. */
   async restartAsNewVisitor(): Promise<void> {
     await this.desk.logout();
+    this.checkIdentity();
     this.desk.connect();
   }
 
@@ -178,8 +180,6 @@ export class PanelStore extends ObservableStore {
     this.#connectionWarning.hide();
   }
 
-  readonly #askForJwt = () => this.host.customerJwtSource?.();
-
   #uploadFile(file: File, options: UploadOptions): Promise<Attachment> {
     return this.chat?.upload(file, options) ?? Promise.reject(new Error("no chat"));
   }
@@ -190,6 +190,7 @@ export class PanelStore extends ObservableStore {
   }
 
   #forgetInput(): void {
+    this.host.forgetTrackedValues();
     // Input from before the first answer of the shop is that of the new person.
     if (!this.#knowsPerson) return;
     this.personNumber += 1;

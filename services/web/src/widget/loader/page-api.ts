@@ -25,7 +25,7 @@ const listenerCall =
 const CALLS: Record<string, CallHandler> = {
   identify(widget, jwt) {
     if (typeof jwt === "function") return widget.identify(async () => (await jwt()) || undefined);
-    if (typeof jwt === "string" && jwt) return widget.identify(async () => jwt);
+    if (typeof jwt === "string" && jwt) return widget.identify(jwt);
     return "a JWT, or a function that returns one";
   },
   logout: (widget) => widget.logout(),

@@ -153,6 +153,10 @@ export class WidgetController implements WidgetHost {
     this.emit("unread", { count });
   }
 
+  forgetTrackedValues(): void {
+    this.#tracked = {};
+  }
+
   emit<Name extends keyof PageEvents>(name: Name, detail: PageEvents[Name]): void {
     if (name === "start") this.#queueOfOpenCall = undefined;
     this.events.emit(name, detail);
