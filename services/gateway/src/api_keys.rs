@@ -70,8 +70,10 @@ pub(crate) async fn sign_in_with_api_key(
         }
         None => Err(ApiError::Unauthenticated("an API key has the form fdk_SITE_ID_SECRET".into())),
     };
-    let label = if result.is_ok() { "ok" } else { "refused" };
-    counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
+    if let Ok(_) | Err(ApiError::Unauthenticated(_)) = result {
+        let label = if result.is_ok() { "ok" } else { "refused" };
+        counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
+    }
     if let Err(error @ ApiError::Unauthenticated(_)) = result {
         return Err(TokenRefusal::with_reason("api_key_refused", error));
     }
