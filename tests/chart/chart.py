@@ -265,7 +265,7 @@ ALL_SETTINGS = {
         "oidc": {
             "issuer": "https://login.example/realms/support",
             "client_id": "frontdesk",
-            "public_url": "https://chat.example",
+            "public_address": "https://chat.example",
             "label": "Example",
             "scopes": ["openid", "email", "groups"],
             "email_claim": "mail",

@@ -40,7 +40,7 @@ impl SignInCookieAttributes {
     /// The name of the cookie. With TLS it has a prefix that prevents other hosts of the domain
     /// from setting it.
     fn prefixed_cookie_name(&self, oidc: &OidcClient) -> String {
-        let prefix = if oidc.is_public_url_https() { "__Host-" } else { "" };
+        let prefix = if oidc.is_public_address_https() { "__Host-" } else { "" };
         format!("{prefix}{}", self.name)
     }
 
@@ -51,7 +51,7 @@ impl SignInCookieAttributes {
         lifetime: Millis,
     ) -> Option<(HeaderName, HeaderValue)> {
         let (name, seconds) = (self.prefixed_cookie_name(oidc), lifetime.get() / 1_000);
-        let secure = if oidc.is_public_url_https() { "; Secure" } else { "" };
+        let secure = if oidc.is_public_address_https() { "; Secure" } else { "" };
         let same_site = self.same_site;
         let text = format!(
             "{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}"
@@ -84,7 +84,7 @@ pub(super) async fn serve_sign_in_methods(State(shared): State<Arc<GatewayState>
     let provider = oidc.map(|oidc| {
         serde_json::json!({
             "label": oidc.settings.label,
-            "start": format!("{}/auth/oidc/start", oidc.settings.public_url),
+            "start": format!("{}/auth/oidc/start", oidc.settings.public_address),
         })
     });
     json_response(StatusCode::OK, &serde_json::json!({ "password": password, "oidc": provider }))
@@ -230,7 +230,7 @@ fn redirect_rate_limited(oidc: &OidcClient, page: SignInPage) -> Response {
 }
 
 fn sign_in_result_url(oidc: &OidcClient, page: SignInPage, result_code: &str) -> String {
-    let (gateway, path) = (&oidc.settings.public_url, page.page_path());
+    let (gateway, path) = (&oidc.settings.public_address, page.page_path());
     format!("{gateway}{path}#sign-in={result_code}")
 }
 

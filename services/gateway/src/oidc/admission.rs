@@ -107,7 +107,7 @@ mod tests {
     fn settings_with(overrides: Value) -> OidcSettings {
         let mut all = json!({
             "issuer": "https://login.example", "client_id": "c",
-            "public_url": "https://chat.example",
+            "public_address": "https://chat.example",
             "grants": [
                 { "site": "demo", "role": "supervisor", "claim": "groups", "values": ["leads"] },
                 { "site": "demo", "claim": "realm.roles", "values": ["support", "sales"] },

@@ -73,7 +73,7 @@ pub fn fuzz_id_token_claims(bytes: &[u8]) -> bool {
         return false;
     };
     let settings: OidcSettings = serde_json::from_value(json!({
-        "issuer": ISSUER, "client_id": CLIENT_ID, "public_url": "https://chat.example",
+        "issuer": ISSUER, "client_id": CLIENT_ID, "public_address": "https://chat.example",
         "allowed_domains": ["shop.example"],
         "grants": [{ "site": "demo", "claim": "realm.roles", "values": ["support"] }],
     }))

@@ -128,7 +128,7 @@ impl OidcClient {
         settings.validate()?;
         Ok(Self {
             client_secret: settings.load_client_secret()?,
-            redirect_uri: format!("{}{CALLBACK_PATH}", settings.public_url),
+            redirect_uri: format!("{}{CALLBACK_PATH}", settings.public_address),
             http_client: ProviderHttpClient::new(settings.ca.as_deref())?,
             provider: OidcProvider::new(settings.issuer.clone()),
             cookie_sealer: CookieSealer::new(keys),
@@ -139,13 +139,13 @@ impl OidcClient {
     }
 
     pub(crate) fn public_origin(&self) -> String {
-        let endpoint = ProviderEndpoint::parse_endpoint(&self.settings.public_url);
+        let endpoint = ProviderEndpoint::parse_endpoint(&self.settings.public_address);
         endpoint.map(|endpoint| endpoint.origin()).unwrap_or_default()
     }
 
     /// Whether browsers connect with TLS.
-    pub(crate) fn is_public_url_https(&self) -> bool {
-        ProviderEndpoint::parse_endpoint(&self.settings.public_url)
+    pub(crate) fn is_public_address_https(&self) -> bool {
+        ProviderEndpoint::parse_endpoint(&self.settings.public_address)
             .is_ok_and(|origin| origin.is_tls())
     }
 

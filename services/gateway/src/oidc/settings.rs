@@ -25,7 +25,7 @@ pub struct OidcSettings {
     /// The address of the gateways for browsers: `https://chat.example`, or
     /// `https://shop.example/chat` behind a proxy that removes the path. The provider must allow
     /// its `/auth/oidc/callback` as a redirect URI.
-    pub public_url: String,
+    pub public_address: String,
     /// The provider's name on the sign-in button.
     #[serde(default = "OidcSettings::default_label")]
     pub label: String,
@@ -118,12 +118,13 @@ impl OidcSettings {
     /// Validates the settings. The error is one line.
     pub(super) fn validate(&self) -> Result<(), String> {
         ProviderEndpoint::parse_endpoint(&self.issuer).map_err(|e| format!("issuer: {e}"))?;
-        ProviderEndpoint::parse_endpoint(&self.public_url)
-            .map_err(|e| format!("public_url: {e}"))?;
-        let plain_url = self.public_url.split('?').next().unwrap_or_default().trim_end_matches('/');
-        if plain_url != self.public_url {
+        ProviderEndpoint::parse_endpoint(&self.public_address)
+            .map_err(|e| format!("public_address: {e}"))?;
+        let plain_url =
+            self.public_address.split('?').next().unwrap_or_default().trim_end_matches('/');
+        if plain_url != self.public_address {
             return Err(format!(
-                "public_url: write {plain_url:?}, without a query or a final slash"
+                "public_address: write {plain_url:?}, without a query or a final slash"
             ));
         }
         let problem = if self.client_id.is_empty() {

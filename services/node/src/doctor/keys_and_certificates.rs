@@ -81,7 +81,7 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
 
 /// The host name under which browsers reach the gateways, if the settings reveal it.
 fn public_host(settings: &FrontdeskSettings) -> Option<String> {
-    let url = &settings.gateway.oidc.as_ref()?.public_url;
+    let url = &settings.gateway.oidc.as_ref()?.public_address;
     let host = url.split_once("://")?.1.split('/').next()?;
     let host = host
         .rsplit_once(':')
@@ -276,7 +276,7 @@ mod tests {
         let host = |origin: &str| {
             let mut settings = FrontdeskSettings::default();
             settings.gateway.oidc = toml::from_str(&format!(
-                "issuer = \"https://p\"\nclient_id = \"f\"\npublic_url = \"{origin}\"\ngrants = []"
+                "issuer = \"https://p\"\nclient_id = \"f\"\npublic_address = \"{origin}\"\ngrants = []"
             ))
             .unwrap();
             public_host(&settings).unwrap()

@@ -37,7 +37,7 @@ mod tests {
     async fn unreachable_provider_fails() {
         assert_eq!(check_openid_provider(&GatewaySettings::default()).await, None);
         let oidc: OidcSettings = toml::from_str(
-            "issuer = \"https://127.0.0.1:1\"\nclient_id = \"f\"\npublic_url = \"https://f.example\"\n\
+            "issuer = \"https://127.0.0.1:1\"\nclient_id = \"f\"\npublic_address = \"https://f.example\"\n\
              [[grants]]\nsite = \"demo\"\nrole = \"agent\"\n",
         )
         .unwrap();

@@ -15,7 +15,7 @@ pub(super) const ORIGIN: &str = "http://127.0.0.1:8080";
 pub(super) fn oidc_settings(issuer: &str, overrides: Value) -> OidcSettings {
     let mut all = json!({
         "issuer": issuer, "client_id": CLIENT_ID, "client_secret": CLIENT_SECRET,
-        "public_url": ORIGIN, "grants": [{ "site": "demo" }],
+        "public_address": ORIGIN, "grants": [{ "site": "demo" }],
     });
     all.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
     serde_json::from_value(all).unwrap()

@@ -364,14 +364,14 @@ async fn sign_in_methods_follow_the_settings() {
 #[tokio::test]
 async fn sign_in_works_below_a_path() {
     let provider = HostileProvider::start().await;
-    let public_url = format!("{ORIGIN}/chat");
-    let fixture = start_gateway_with(&provider, json!({ "public_url": public_url })).await;
+    let public_address = format!("{ORIGIN}/chat");
+    let fixture = start_gateway_with(&provider, json!({ "public_address": public_address })).await;
     let mut browser = Browser::default();
     let start = browser.send_get(&fixture, "/auth/oidc/start").await;
     assert!(start.location().contains("%2Fchat%2Fauth%2Foidc%2Fcallback"), "{}", start.location());
     let back = callback_path(&provider.sign_person_in(start.location()));
     let answer = browser.send_get(&fixture, &back).await;
-    assert_eq!(answer.location(), format!("{public_url}/console/#sign-in=ok"));
+    assert_eq!(answer.location(), format!("{public_address}/console/#sign-in=ok"));
     let own = [("origin", ORIGIN), ("host", "10.0.0.1")];
     let answer = browser.send_request(&fixture, Method::POST, "/auth/oidc/token", &own).await;
     assert_eq!(answer.status, StatusCode::OK);
@@ -382,10 +382,13 @@ fn invalid_settings_are_reported_in_one_line() {
     for (overrides, expected) in [
         (json!({ "issuer": "http://login.example" }), "issuer: http:// is allowed only"),
         (
-            json!({ "public_url": "https://a.example/x/" }),
-            "public_url: write \"https://a.example/x\"",
+            json!({ "public_address": "https://a.example/x/" }),
+            "public_address: write \"https://a.example/x\"",
         ),
-        (json!({ "public_url": "http://a.example" }), "public_url: http:// is allowed only"),
+        (
+            json!({ "public_address": "http://a.example" }),
+            "public_address: http:// is allowed only",
+        ),
         (json!({ "scopes": ["email"] }), "`openid` is missing"),
         (json!({ "grants": [] }), "grants: at least one"),
         (json!({ "grants": [{ "site": "a", "claim": "groups" }] }), "a claim needs values"),
