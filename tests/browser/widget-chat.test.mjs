@@ -1,4 +1,4 @@
-// What visitors meet in a chat: nobody online, long texts, files, a hand-over, a blocked WebSocket.
+// Tests situations in a chat: nobody online, long texts, files, a hand-over, a blocked WebSocket.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";

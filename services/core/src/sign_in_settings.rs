@@ -99,7 +99,7 @@ impl fmt::Display for ApiKeyId {
     }
 }
 
-/// The revoked keys of a site at one moment. A cached copy never condemns a newer key.
+/// The revoked keys of a site at one moment. A cached copy accepts keys that are newer than it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiKeyRevocations {
     last_id: ApiKeyId,

@@ -167,7 +167,7 @@ export class Frontdesk extends Observable {
   async start(options: StartOptions = {}): Promise<Chat> {
     if (this.#openIdentifications > 0) await this.#whenReady();
     if (this.#isClosed) throw createCancellation("the client is closed");
-    // The storage still holds the data of a customer whom this page has not named.
+    // The storage still holds a customer's data, and this page has not identified that customer.
     if (!this.#session.visitor) this.#forgetPerson("reset");
     const { text, name = "", ...details } = options;
     const conversationId = createUuidV7(this.serverTimeMs());
@@ -278,7 +278,7 @@ export class Frontdesk extends Observable {
     clearBrowserStorage(this.#prefix);
   }
 
-  /** Drops a customer whom this page cannot confirm, but leaves the storage to the other tabs. */
+  /** Unloads a customer that this page has not identified. The other tabs keep the stored data. */
   #suspend(): void {
     this.#unload();
     this.#session.visitor = undefined;

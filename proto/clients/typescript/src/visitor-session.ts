@@ -1,7 +1,7 @@
 // The visitor's identity and token.
 //
-// Stored data belongs to the customer whom the page named, whether the server accepted the JWT or
-// not. The session uses that data only after this page or an open tab has named the same customer.
+// Stored data belongs to the customer in the page's JWT, even if the server refused that JWT. The
+// session uses the data only after this page or an open tab has identified the same customer.
 
 import type { TokenSource } from "./connection/chat-client-types.js";
 import { HttpError } from "./errors.js";
@@ -41,7 +41,7 @@ const MIN_TOKEN_LIFETIME_MS = 2_000;
 
 export class VisitorSession implements TokenSource {
   readonly #options: VisitorSessionOptions;
-  /** `undefined` while the storage holds the data of a customer whom nobody has named. */
+  /** `undefined` while the storage holds a customer's data and no page has identified them. */
   visitor: Visitor | undefined;
   identity: Identity | undefined;
   /** A JWT that the server has not seen yet. */

@@ -11,7 +11,7 @@ import {
 
 export const decodeStoredChat = messageDecoder({ id: decodeId, closed: decodeBool }, "id");
 
-/** The key of the visitor's record: the token, and the customer whom the stored data belongs to. */
+/** The key of the visitor's record: the token, and the customer who owns the stored data. */
 export const VISITOR_KEY = "token";
 export const CHAT_KEY = "conversation";
 

@@ -10,7 +10,7 @@ pub(crate) enum BotsCommand {
         /// Name that visitors see, or the e-mail address of an account with `bot: true`.
         #[arg(value_name = "NAME|EMAIL")]
         bot: String,
-        /// What the key allows.
+        /// Permissions of the key.
         #[arg(
             long = "scope",
             value_name = "SCOPE",

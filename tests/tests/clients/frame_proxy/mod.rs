@@ -27,7 +27,7 @@ pub(crate) enum LastingFault {
     Unreachable,
     /// Drops acknowledgements and events.
     LoseAnswers,
-    /// Of every seven events, drops one, repeats one and swaps two.
+    /// Drops one event, repeats one and swaps two in each group of seven.
     DisorderEvents,
     /// Refuses the next message with this `retry_after`. The fault then ends.
     RefuseOneMessage(Duration),

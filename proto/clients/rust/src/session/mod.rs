@@ -297,8 +297,8 @@ impl ClientSession {
         }
     }
 
-    /// Follows no longer; a conversation that is over should not be resumed.
-    /// What still comes of it is dropped, until it begins again.
+    /// Stops following a conversation, so that a reconnect does not resume it. The session drops
+    /// its further events, unless the server sends the conversation again from its first event.
     pub fn unfollow_conversation(&mut self, conversation: &str) {
         if self.event_trackers.remove(conversation).is_some() {
             if self.unfollowed_conversations.len() == MAX_UNFOLLOWED_CONVERSATIONS {
