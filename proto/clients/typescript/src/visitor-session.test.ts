@@ -142,7 +142,8 @@ describe("a refused JWT", () => {
     await tab.startChat("Secret");
     jwt = createJwt("ada", "expired");
     await letTokenExpire(tab);
-    await vi.advanceTimersByTimeAsync(2_000);
+    // The client tries the JWT again, after random delays that add up to at most 7 s.
+    await vi.advanceTimersByTimeAsync(7_000);
     expect([tab.texts, (await tab.accept()).token]).toEqual([
       undefined,
       expect.stringMatching(/^guest/),

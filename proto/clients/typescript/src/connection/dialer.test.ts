@@ -163,9 +163,11 @@ describe("over HTTP", () => {
     await last().welcome();
     await last().write({ id: last().frames[1]?.id, conversation: { conversationId: "c" } });
     await last().end();
-    expect(exchanges[0]?.signal?.aborted).toBe(true);
     expect(last().frames).toMatchObject([{ hello: { resumeCursors: [{ conversationId: "c" }] } }]);
+    // The old stream stays open until the new one answers.
+    expect(exchanges[0]?.signal?.aborted).toBe(false);
     await last().welcome();
+    expect(exchanges[0]?.signal?.aborted).toBe(true);
     await last().write({
       event: { event: { conversationId: "c", seq: 1, at: "", message: { text: "你好" } } },
     });
