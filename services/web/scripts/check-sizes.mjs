@@ -7,16 +7,21 @@ import { gzipSync } from "node:zlib";
 const MAX_GZIPPED_BYTES = {
   "widget/loader.js": 10_000,
   "widget/app.js": 60_000,
-  "console/assets/": 60 * 1024,
-  "supervisor/assets/": 60 * 1024,
+  "console/assets/": 80 * 1024,
+  "supervisor/assets/": 80 * 1024,
 };
+
+/** A page downloads only one of its translations, so they do not count. */
+const TRANSLATION = /^(de|es|fr|zh)-/;
 
 const dist = new URL("../dist/", import.meta.url);
 
 async function listScripts(path) {
   if (!path.endsWith("/")) return [path];
   const names = await readdir(new URL(path, dist));
-  return names.filter((name) => name.endsWith(".js")).map((name) => path + name);
+  return names
+    .filter((name) => name.endsWith(".js") && !TRANSLATION.test(name))
+    .map((name) => path + name);
 }
 
 async function measureGzippedSize(path) {

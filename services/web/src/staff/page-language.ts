@@ -1,5 +1,41 @@
-// The language for times and numbers on the staff's pages.
+// The one language of a staff page: for its texts, dates and numbers.
 
+import { decodeString } from "@frontdesk/client/decode";
+import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
 import { firstSupportedLanguage } from "../ui/format";
+import { chooseLanguage } from "../widget/widget-texts";
 
-export const PAGE_LANGUAGE = firstSupportedLanguage(navigator.language);
+/** Each language under its own name. */
+export const LANGUAGE_NAMES: Record<string, string> = {
+  en: "English",
+  de: "Deutsch",
+  es: "Español",
+  fr: "Français",
+  zh: "中文",
+};
+
+const STORAGE_KEY = "frontdesk.language";
+
+/** The file of texts, and the tag for dates and numbers, which keeps the browser's region. */
+export function chooseStaffLanguage(chosen: string | undefined, wanted: readonly string[]) {
+  const textsLanguage = chooseLanguage([chosen ?? "", ...wanted], Object.keys(LANGUAGE_NAMES));
+  const regionalTags = wanted.filter((tag) => tag.toLowerCase().startsWith(`${textsLanguage}-`));
+  return { textsLanguage, language: firstSupportedLanguage(...regionalTags, textsLanguage) };
+}
+
+const choice = chooseStaffLanguage(
+  readStoredJson(getBrowserStorage("localStorage"), STORAGE_KEY, decodeString),
+  globalThis.navigator?.languages ?? [],
+);
+
+/** A key of `LANGUAGE_NAMES`. */
+export const TEXTS_LANGUAGE = choice.textsLanguage;
+
+/** The tag to pass to `Intl`, such as "de-CH". */
+export const PAGE_LANGUAGE = choice.language;
+
+/** Remembers the language for all staff pages, and loads this page again. */
+export function switchLanguage(language: string): void {
+  writeStoredJson(getBrowserStorage("localStorage"), STORAGE_KEY, language);
+  location.reload();
+}

@@ -3,6 +3,7 @@
 import { HttpError } from "@frontdesk/client/staff";
 import { type ComponentType, render } from "preact";
 import { useState } from "preact/hooks";
+import { PAGE_LANGUAGE } from "./page-language";
 import { consumeSignInOutcome, signInOutcomeText } from "./provider-sign-in";
 import { SignInForm, type StaffPageName } from "./sign-in-form";
 import { StaffSession } from "./staff-session";
@@ -20,6 +21,7 @@ export async function renderStaffPage<S extends StaffStore>(
   id: StaffPageName,
   pageOptions: StaffPageOptions<S>,
 ): Promise<void> {
+  document.documentElement.lang = PAGE_LANGUAGE;
   const session = new StaffSession();
   const container = document.getElementById(id);
   const reason = await completeProviderSignIn(session);
