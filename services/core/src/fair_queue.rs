@@ -94,12 +94,6 @@ impl<K: Ord + Clone, T> FairQueue<K, T> {
         std::iter::from_fn(|| self.pop_next_if(|_, _| true)).collect()
     }
 
-    /// A lane other than `except` that has a matching item. Reads all these lanes.
-    pub fn find_other_lane(&self, except: &K, matches: impl Fn(&T) -> bool) -> Option<&K> {
-        let mut lanes = self.lanes.iter().filter(|(key, _)| *key != except);
-        lanes.find(|(_, lane)| lane.items.iter().any(|(item, _)| matches(item))).map(|(key, _)| key)
-    }
-
     /// Moves the matching items of a lane to the end of another one, in their order.
     pub fn move_to_lane(&mut self, from: &K, to: &K, matches: impl Fn(&T) -> bool) {
         let Some(lane) = self.lanes.get_mut(from) else { return };
@@ -155,7 +149,6 @@ mod tests {
         }
         assert_eq!(queue.pop_next_if(|_, _| false), None);
         assert_eq!(queue.pop_next_if(|lane, _| *lane != 0), Some('b'));
-        assert_eq!(queue.find_other_lane(&0, |item| *item == 'c'), Some(&2));
         assert_eq!(queue.take_all(), ['a', 'c', 'd']);
     }
 

@@ -5,9 +5,13 @@ use frontdesk_core::fair_queue::FairQueue;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::shard::{SHARD_COUNT, ShardId};
 use parking_lot::{Mutex, RwLock};
+use std::collections::hash_map::{Entry, HashMap};
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::{Poll, Waker};
+
+/// An empty mailbox keeps room for this many conversations.
+const SPARE_BACKLOG_ENTRIES: usize = 32;
 
 /// The data of a request that decides its place in the mailbox.
 pub(crate) trait MailboxRequest {
@@ -31,8 +35,15 @@ type SharedMailbox<M> = Arc<Mutex<MailboxState<M>>>;
 
 struct MailboxState<M> {
     requests: FairQueue<Option<SiteId>, M>,
+    /// One entry for each conversation with waiting requests, so that no post reads a backlog.
+    backlogs: HashMap<ConversationId, ConversationBacklog>,
     is_closed: bool,
     waiting_receiver: Option<Waker>,
+}
+
+struct ConversationBacklog {
+    lane: Option<SiteId>,
+    request_count: usize,
 }
 
 impl<M: MailboxRequest> MailboxState<M> {
@@ -41,14 +52,36 @@ impl<M: MailboxRequest> MailboxState<M> {
     /// of another site may name the conversation, so the lane is not always that of the request.
     fn push_request(&mut self, request: M) -> Result<(), M> {
         let id = request.conversation_id();
-        let is_for_conversation = |waiting: &M| waiting.conversation_id() == id;
-        let mut lane = request.site().cloned();
-        match self.requests.find_other_lane(&lane, is_for_conversation).cloned() {
-            Some(None) => self.requests.move_to_lane(&None, &lane, is_for_conversation),
-            Some(other_site) => lane = other_site,
-            None => {}
+        let Some(backlog) = self.backlogs.get_mut(&id) else {
+            let lane = request.site().cloned();
+            self.requests.try_push(lane.clone(), request, 1)?;
+            self.backlogs.insert(id, ConversationBacklog { lane, request_count: 1 });
+            return Ok(());
+        };
+        if backlog.lane.is_none() && request.site().is_some() {
+            backlog.lane = request.site().cloned();
+            self.requests.move_to_lane(&None, &backlog.lane, |other| other.conversation_id() == id);
         }
-        self.requests.try_push(lane, request, 1)
+        self.requests.try_push(backlog.lane.clone(), request, 1)?;
+        backlog.request_count += 1;
+        Ok(())
+    }
+
+    fn pop_request(&mut self, paused_sites: &[SiteId]) -> Option<M> {
+        let may_run = |lane: &Option<SiteId>, _: &M| {
+            lane.as_ref().is_none_or(|site| !paused_sites.contains(site))
+        };
+        let request = self.requests.pop_next_if(may_run)?;
+        if let Entry::Occupied(mut backlog) = self.backlogs.entry(request.conversation_id()) {
+            backlog.get_mut().request_count -= 1;
+            if backlog.get().request_count == 0 {
+                backlog.remove();
+            }
+        }
+        if self.backlogs.is_empty() {
+            self.backlogs.shrink_to(SPARE_BACKLOG_ENTRIES);
+        }
+        Some(request)
     }
 }
 
@@ -67,8 +100,8 @@ impl<M: MailboxRequest> ShardMailboxes<M> {
     /// Opens a shard's mailbox, in which one site may have `capacity` requests. Closes its previous
     /// mailbox, if any.
     pub(crate) fn open_mailbox(&self, shard: ShardId, capacity: usize) -> MailboxReceiver<M> {
-        let requests = FairQueue::new(capacity);
-        let state = MailboxState { requests, is_closed: false, waiting_receiver: None };
+        let (requests, backlogs) = (FairQueue::new(capacity), HashMap::new());
+        let state = MailboxState { requests, backlogs, is_closed: false, waiting_receiver: None };
         let mailbox = Arc::new(Mutex::new(state));
         self.replace_mailbox(shard, Some(mailbox.clone()));
         MailboxReceiver(mailbox)
@@ -128,7 +161,7 @@ impl<M> Drop for ShardMailboxes<M> {
 /// The shard's end of its mailbox. Dropping it closes the mailbox and drops the waiting requests.
 pub(crate) struct MailboxReceiver<M>(SharedMailbox<M>);
 
-impl<M> MailboxReceiver<M> {
+impl<M: MailboxRequest> MailboxReceiver<M> {
     pub(crate) fn depth(&self) -> usize {
         self.0.lock().requests.len()
     }
@@ -144,12 +177,9 @@ impl<M> MailboxReceiver<M> {
     ) -> usize {
         // A mailbox that is never empty must not keep other tasks from running.
         tokio::task::consume_budget().await;
-        let may_run = |lane: &Option<SiteId>, _: &M| {
-            lane.as_ref().is_none_or(|site| !paused_sites.contains(site))
-        };
         poll_fn(|context| {
             let mut state = self.0.lock();
-            batch.extend(std::iter::from_fn(|| state.requests.pop_next_if(may_run)).take(limit));
+            batch.extend(std::iter::from_fn(|| state.pop_request(paused_sites)).take(limit));
             if batch.is_empty() && !(state.is_closed && state.requests.is_empty()) {
                 state.waiting_receiver = Some(context.waker().clone());
                 return Poll::Pending;
@@ -255,6 +285,7 @@ mod tests {
             }
             received.extend(receive(&mailbox, 100).unwrap_or_default());
             prop_assert_eq!(received.len(), count);
+            prop_assert!(mailbox.0.lock().backlogs.is_empty());
             for conversation in 0..6 {
                 let own = received.iter().filter(|request| request.conversation == conversation);
                 prop_assert!(own.map(|request| request.number).is_sorted());

@@ -86,7 +86,7 @@ impl Shard {
 
     fn run_request(&mut self, id: ConversationId, request: ShardRequest, now: Timestamp) {
         // An erasure is repeated when its steps fail, as they do if the journal has lost its event.
-        if self.actors.get(id).is_some_and(|active| repeats_erasure(active, &request)) {
+        if is_erasure(&request) && self.actors.get(id).is_some_and(is_durably_erased) {
             self.schedule_journal_check(id);
         }
         let Some(active) = self.actors.get_mut(id) else { return };
@@ -177,11 +177,13 @@ fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
     matches!(command, Command::RaiseAlarm(DueQueueAlarm { kind: AlarmKind::VisitorLost, .. }))
 }
 
-fn repeats_erasure(active: &ActiveConversation, request: &ShardRequest) -> bool {
+fn is_erasure(request: &ShardRequest) -> bool {
     let ShardRequest::Command(pending_command) = request else { return false };
     matches!(pending_command.envelope.command, Command::Erase { .. })
-        && active.is_durable()
-        && active.conversation.as_ref().is_some_and(Conversation::is_erased)
+}
+
+fn is_durably_erased(active: &ActiveConversation) -> bool {
+    active.is_durable() && active.conversation.as_ref().is_some_and(Conversation::is_erased)
 }
 
 fn apply_command(
