@@ -150,7 +150,7 @@ pub enum AttachmentState {
     Uploaded,
     /// A message that names the file was submitted, and may have been stored.
     Sending,
-    /// A message names the file.
+    /// A message names the file, or its sender never learned whether it was stored.
     Sent,
     /// The file was not sent in time and is being deleted.
     Discarded,

@@ -66,10 +66,9 @@ pub(super) fn send_message_with_files(
             Ok(message) => StartedRequest::AnswerPending(Box::pin(async move {
                 let answer = message.wait_for_answer().await;
                 match &answer {
-                    Ok(_) => files.mark_as_sent(&client).await,
-                    // The message may have been stored.
-                    Err(error) if error.is_retryable() => {}
-                    Err(_) => files.mark_as_unsent(&client).await,
+                    Err(error) if !error.is_retryable() => files.mark_as_unsent(&client).await,
+                    // After a temporary error, the message may have been stored too.
+                    _ => files.mark_as_sent(&client).await,
                 }
                 answer
             })),
