@@ -1,7 +1,7 @@
 //! Tests the parts of the Rust package that the drivers do not use, and the code in its README.
 
 use crate::site::ConformanceSite;
-use frontdesk_client::v1::{ErrorCode, Event};
+use frontdesk_client::v1::{AgentStatus, ErrorCode, Event, SetStatus};
 use frontdesk_client::{Chat, Client, ClientError, Login};
 use frontdesk_tests::deadline::{with_step_timeout, with_timeout};
 use frontdesk_tests::dialogue_corpus::repository_path;
@@ -71,7 +71,11 @@ async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
 
         let bot = open_client(&site, login.clone()).await;
         drop((chat, first_life));
+        let away = SetStatus { status: AgentStatus::Away.into(), reason: String::new() };
+        bot.request(away).await.unwrap();
         let mut chat = bot.assigned_chats().next().await.unwrap();
+        let welcome = open_client(&site, login.clone()).await.welcome();
+        assert_eq!(welcome.agent_state.as_ref().unwrap().status(), AgentStatus::Away);
         assert_eq!(chat.id(), question.id());
         assert!(chat.send("Refunded").id("refund").await.unwrap().duplicate);
         chat.hand_over("general", "Please check").await.unwrap();

@@ -2,7 +2,7 @@
 
 use super::{Chat, Client, ClientError, ClientNotice, ClientNotices};
 use crate::v1::server_frame::Frame;
-use crate::v1::{AcceptOffer, AgentStatus, ConversationPhase, ErrorCode, OfferPush, SetStatus};
+use crate::v1::{AcceptOffer, ConversationPhase, ErrorCode, OfferPush};
 use std::collections::{HashMap, VecDeque};
 use std::sync::Weak;
 
@@ -19,7 +19,7 @@ pub struct AssignedChats {
 
 #[derive(Debug, Clone)]
 enum AssignmentStep {
-    GoOnline,
+    SetChosenStatus,
     ListChats,
     Accept(AcceptOffer),
     Follow(String),
@@ -34,7 +34,7 @@ impl AssignmentStep {
 
 impl AssignedChats {
     pub(super) fn new(client: Client) -> Self {
-        let steps = [AssignmentStep::GoOnline, AssignmentStep::ListChats].into();
+        let steps = [AssignmentStep::SetChosenStatus, AssignmentStep::ListChats].into();
         let notices = ClientNotices::new(client.clone(), client.0.notices.resubscribe());
         Self { notices, client, steps, served: HashMap::new() }
     }
@@ -67,7 +67,7 @@ impl AssignedChats {
     fn plan_steps(&mut self, notice: ClientNotice) {
         match notice {
             ClientNotice::Connected(_) | ClientNotice::Missed(_) => {
-                self.steps.extend([AssignmentStep::GoOnline, AssignmentStep::ListChats]);
+                self.steps.extend([AssignmentStep::SetChosenStatus, AssignmentStep::ListChats]);
             }
             ClientNotice::Push(frame) => {
                 if let Frame::Offer(offer) = *frame {
@@ -80,9 +80,9 @@ impl AssignedChats {
 
     async fn run_step(&mut self, step: AssignmentStep) -> Result<Option<Chat>, ClientError> {
         match step {
-            AssignmentStep::GoOnline => {
-                let status = AgentStatus::Online.into();
-                self.client.request(SetStatus { status, reason: String::new() }).await?;
+            AssignmentStep::SetChosenStatus => {
+                let status = self.client.lock_chosen_status().clone();
+                self.client.request(status).await?;
             }
             AssignmentStep::ListChats => self.plan_listed_chats().await?,
             AssignmentStep::Accept(accept) => {

@@ -16,7 +16,10 @@ pub use chat::Chat;
 pub use error::ClientError;
 pub use notices::{ClientNotice, ClientNotices};
 
-use crate::v1::{ConversationState, ListConversations, Participant, Welcome};
+use crate::v1::client_frame::Request;
+use crate::v1::{
+    AgentStatus, ConversationState, ListConversations, Participant, SetStatus, Welcome,
+};
 use crate::{
     ClientSession, ClientSessionSettings, GatewayAddress, Login, RequestError, SessionUpdate,
     Transport, TypedRequest,
@@ -24,7 +27,7 @@ use crate::{
 use std::fmt;
 use std::ops::ControlFlow;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use storage::ClientStorage;
 use task::{ClientCommand, ClientStatus, ClientTask};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
@@ -55,6 +58,8 @@ struct SharedClient {
     first_notices: Mutex<Option<broadcast::Receiver<ClientNotice>>>,
     /// Never read. Later readers subscribe through it.
     notices: broadcast::Receiver<ClientNotice>,
+    /// The last status that the program has set. [`AssignedChats`] sets it after each reconnect.
+    chosen_status: Mutex<SetStatus>,
     _task: JoinSet<()>,
 }
 
@@ -110,8 +115,17 @@ impl Client {
         task.restore_from_storage().await?;
         let mut tasks = JoinSet::new();
         tasks.spawn(task.run(command_receiver));
-        let shared =
-            SharedClient { address, commands, status, first_notices, notices, _task: tasks };
+        let online = SetStatus { status: AgentStatus::Online.into(), reason: String::new() };
+        let chosen_status = Mutex::new(online);
+        let shared = SharedClient {
+            address,
+            commands,
+            status,
+            first_notices,
+            notices,
+            chosen_status,
+            _task: tasks,
+        };
         Ok(Self(Arc::new(shared)))
     }
 
@@ -151,7 +165,8 @@ impl Client {
         Ok(self.request(request).await?.conversations)
     }
 
-    /// For bots and agents: goes online, accepts every offer, and hands out the chats.
+    /// For bots and agents: goes online, accepts every offer, and hands out the chats. If the
+    /// program has chosen another status with [`SetStatus`], the client keeps that one.
     pub fn assigned_chats(&self) -> AssignedChats {
         AssignedChats::new(self.clone())
     }
@@ -171,8 +186,21 @@ impl Client {
     /// [`ClientError::refusal`] has the server's final refusal.
     pub async fn request<R: TypedRequest>(&self, request: R) -> Result<R::Answer, ClientError> {
         let (reply, answer) = oneshot::channel();
-        self.send_command(ClientCommand::Request(Box::new(request.into_request()), reply)).await?;
-        self.receive_answer::<R>(answer).await
+        let request = Box::new(request.into_request());
+        let new_status = match &*request {
+            Request::SetStatus(status) => Some(status.clone()),
+            _ => None,
+        };
+        self.send_command(ClientCommand::Request(request, reply)).await?;
+        let answer = self.receive_answer::<R>(answer).await?;
+        if let Some(status) = new_status {
+            *self.lock_chosen_status() = status;
+        }
+        Ok(answer)
+    }
+
+    fn lock_chosen_status(&self) -> MutexGuard<'_, SetStatus> {
+        self.0.chosen_status.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether this participant, such as the `by` of an event, is the signed-in person.
