@@ -13,6 +13,10 @@ from load import Load
 
 MESSAGES_PER_CHAT = 40
 SAMPLE_COUNT = 60
+# An agent has 100 slots, and a busy slot carries about two messages a second.
+MESSAGES_PER_SECOND_AND_AGENT = 100
+# This much text fills the caches of the database in the first half, and 2 GB of disk in an hour.
+TEXT_BYTES_PER_SECOND = 500_000
 # For each resource: the allowed growth as a factor, and on top of it as an amount for each process.
 ALLOWED_GROWTH = {"MiB": (1.15, 4), "file handles": (1.15, 10), "tasks": (1.15, 20)}
 
@@ -28,15 +32,14 @@ connection_seconds = 30
 conversations_per_second = {chats_per_second}
 idle_connections = 100
 [agents]
-count = 4
+count = {agents}
 [supervisors]
 count = 1
 watched_share = 0.05
 [conversation]
 messages = {messages}
 think_seconds = 0.3
-# Long messages fill the caches of the database early.
-message_bytes = 2000
+message_bytes = {message_bytes}
 typing_share = 0.2
 read_receipt_share = 0.2
 attachment_share = 0.002
@@ -60,8 +63,14 @@ def sample_process(deployment, name):
 
 
 def play_long_run(stage, deployment):
-    seconds, chats_per_second = stage.options.minutes * 60, stage.options.rate / MESSAGES_PER_CHAT
-    scenario = SCENARIO.format(seconds=seconds, chats_per_second=chats_per_second, messages=MESSAGES_PER_CHAT)
+    seconds, rate = stage.options.minutes * 60, stage.options.rate
+    scenario = SCENARIO.format(
+        seconds=seconds,
+        chats_per_second=rate / MESSAGES_PER_CHAT,
+        agents=max(4, rate // MESSAGES_PER_SECOND_AND_AGENT),
+        messages=MESSAGES_PER_CHAT,
+        message_bytes=max(128, min(2_000, TEXT_BYTES_PER_SECOND // rate)),
+    )
     load, started_at, samples = Load(stage, deployment, scenario), time.monotonic(), []
     for number in range(1, SAMPLE_COUNT + 1):
         time.sleep(max(0, started_at + number * seconds / SAMPLE_COUNT - time.monotonic()))
