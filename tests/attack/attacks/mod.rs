@@ -5,6 +5,7 @@ mod chats;
 mod every_request;
 mod files;
 mod floods;
+mod http_frames;
 mod queries;
 mod readers;
 mod request_generator;
@@ -45,6 +46,9 @@ static ATTACKS: &[Attack] = &[
     attack!("message-flood", chats::flood_with_messages, accepted: 100, refused: 0),
     attack!("invented-accounts", sign_ins::invent_accounts, accepted: 1, refused: 100),
     attack!("account-lockout", sign_ins::lock_out_colleagues, accepted: 20, refused: 4),
+    attack!("forged-credentials", sign_ins::forge_credentials, accepted: 2, refused: 100),
+    attack!("http-polls", http_frames::hold_polls_and_streams, accepted: 50, refused: 0),
+    attack!("http-reconnects", http_frames::flood_with_short_connections, accepted: 3, refused: 0),
     attack!("costly-text", texts::start_with_costly_text, accepted: 5, refused: 0),
     attack!("control-characters", texts::send_control_characters, accepted: 0, refused: 40),
     attack!("statistics-flood", queries::flood_with_statistics, accepted: 0, refused: 50),

@@ -1,9 +1,10 @@
-//! Attacks with wrong passwords. They aim at the sign-ins of others.
+//! Attacks with wrong passwords, keys and JWTs. They aim at the sign-ins of others.
 
 use crate::clients::Refusal;
 use crate::suite::{Attacker, Pace};
 use frontdesk_proto::v1::SignInRequest;
 use http::StatusCode;
+use serde_json::json;
 
 /// Signs in with a new address each time, to fill the tables of the throttles.
 pub(super) async fn invent_accounts(attacker: &Attacker) -> Result<(), Refusal> {
@@ -20,6 +21,25 @@ pub(super) async fn lock_out_colleagues(attacker: &Attacker) -> Result<(), Refus
     attacker.repeat(Pace { at_once: 4, per_second: 200 }, guess).await
 }
 
+/// Sends invented API keys, and JWTs of the largest size with a wrong signature.
+pub(super) async fn forge_credentials(attacker: &Attacker) -> Result<(), Refusal> {
+    let (client, site) = (&attacker.client, &attacker.site);
+    let jwt = format!("eyJhbGciOiJFZERTQSJ9.{}.{}", "A".repeat(8_000), "A".repeat(86));
+    let forge = async |number: usize| {
+        let (path, body) = if number.is_multiple_of(2) {
+            let key = format!("fdk_{}_{number}_{}", site.name, "0".repeat(48));
+            ("/v1/agent/sign-in", json!({ "apiKey": key }))
+        } else {
+            ("/v1/visitor/token", json!({ "siteKey": site.key, "identityToken": jwt }))
+        };
+        expect_wrong_credentials(
+            attacker,
+            client.call(client.build_json_request(path), body.to_string()).await,
+        )
+    };
+    attacker.repeat(Pace { at_once: 100, per_second: 2_500 }, forge).await
+}
+
 /// Succeeds if the server has checked the password.
 async fn guess_password(attacker: &Attacker, email: String) -> Result<(), Refusal> {
     let guess = SignInRequest {
@@ -28,10 +48,17 @@ async fn guess_password(attacker: &Attacker, email: String) -> Result<(), Refusa
         password: "wrong".into(),
         ..SignInRequest::default()
     };
-    match attacker.client.sign_in(&guess).await {
+    expect_wrong_credentials(attacker, attacker.client.sign_in(&guess).await)
+}
+
+fn expect_wrong_credentials<T>(
+    attacker: &Attacker,
+    answer: Result<T, Refusal>,
+) -> Result<(), Refusal> {
+    match answer {
         Err(Refusal::Http(StatusCode::UNAUTHORIZED, _)) => {}
         Err(refusal) => return Err(refusal),
-        Ok(_) => attacker.report_breach("a wrong password was accepted".into()),
+        Ok(_) => attacker.report_breach("wrong credentials were accepted".into()),
     }
     Ok(())
 }
