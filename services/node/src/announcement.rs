@@ -35,6 +35,7 @@ pub(crate) struct DevAnnouncement<'a> {
     demo: String,
     console: String,
     supervisor: String,
+    admin: String,
     site: &'a str,
     site_key: &'a str,
     agents: &'a [DemoAccount],
@@ -56,6 +57,7 @@ impl<'a> DevAnnouncement<'a> {
             demo: format!("{listen}/demo/"),
             console: format!("{listen}/console/"),
             supervisor: format!("{listen}/supervisor/"),
+            admin: format!("{listen}/admin/"),
             listen,
             health,
             site,
@@ -81,6 +83,7 @@ impl<'a> DevAnnouncement<'a> {
         println!("  Demo shop      {}", self.demo);
         println!("  Agent console  {}", self.console);
         println!("  Board          {}", self.supervisor);
+        println!("  Settings       {}", self.admin);
         println!("  Site           {}   (key {})", self.site, self.site_key);
         println!("  Widget         {}", widget_script_tag(&self.listen, self.site_key));
         for account in self.agents {

@@ -132,6 +132,8 @@ fn routes_without_role_calls() -> RouteList {
         .add_get_route("/console/{*path}", pages::serve_console_file)
         .add_get_route("/supervisor/", pages::serve_supervisor_index)
         .add_get_route("/supervisor/{*path}", pages::serve_supervisor_file)
+        .add_get_route("/admin/", pages::serve_admin_index)
+        .add_get_route("/admin/{*path}", pages::serve_admin_file)
         .add_get_route("/demo/", pages::serve_demo_index)
         .add_get_route("/demo/{*path}", pages::serve_demo_file)
 }

@@ -22,6 +22,7 @@ enum EmbeddedWebApp {
     Widget,
     Console,
     Supervisor,
+    Admin,
     Demo,
 }
 
@@ -31,6 +32,7 @@ impl EmbeddedWebApp {
             Self::Widget => "widget",
             Self::Console => "console",
             Self::Supervisor => "supervisor",
+            Self::Admin => "admin",
             Self::Demo => "demo",
         }
     }
@@ -39,7 +41,7 @@ impl EmbeddedWebApp {
     fn frame_ancestors(self) -> &'static str {
         match self {
             // The widget is part of the page that embeds it and needs no frame.
-            Self::Widget | Self::Console | Self::Supervisor => "'none'",
+            Self::Widget | Self::Console | Self::Supervisor | Self::Admin => "'none'",
             Self::Demo => "'self'",
         }
     }
@@ -71,6 +73,14 @@ pub(super) async fn serve_supervisor_file(
     headers: HeaderMap,
 ) -> Response {
     serve_web_file(EmbeddedWebApp::Supervisor, &path, &headers)
+}
+
+pub(super) async fn serve_admin_index(headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Admin, "", &headers)
+}
+
+pub(super) async fn serve_admin_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Admin, &path, &headers)
 }
 
 pub(super) async fn serve_demo_index(

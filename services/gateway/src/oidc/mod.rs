@@ -58,6 +58,7 @@ pub(crate) enum SignInPage {
     #[default]
     Console,
     Supervisor,
+    Admin,
 }
 
 impl SignInPage {
@@ -65,6 +66,7 @@ impl SignInPage {
         match self {
             Self::Console => "/console/",
             Self::Supervisor => "/supervisor/",
+            Self::Admin => "/admin/",
         }
     }
 }

@@ -98,6 +98,8 @@ const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 25] = [
 
 const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 24] = [
     ("GET /", NOT_LOGGED_NO_EFFECT),
+    ("GET /admin/", NOT_LOGGED_NO_EFFECT),
+    ("GET /admin/{path}", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/methods", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/oidc/callback", LoggedAs("sign_in")),
     ("GET /auth/oidc/start", NOT_LOGGED_NO_EFFECT),
