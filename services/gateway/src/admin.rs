@@ -2,23 +2,21 @@
 
 mod callers;
 mod conversation_list;
+mod streams;
 
 use crate::accounts;
-use crate::admin_stream::{AdminStream, AdminStreamPermit};
+use crate::admin_stream::AdminStream;
 use crate::audit;
 use crate::auth;
-use crate::conversation_follower::{load_history_page, start_conversation_follower};
+use crate::conversation_follower::load_history_page;
 use crate::customers::resolve_visitor_selector;
 use crate::expensive_queries::begin_expensive_query;
-use crate::file_transfers::DownloadPlace;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
 use crate::peer_address::PeerAddress;
-use crate::recorded_arrivals::stream_recorded_conversations;
 use crate::request_handlers::common::{history_event_to_push, resolve_page_limit};
 use crate::route_explanation::explain_queue_choice;
-use crate::statistics_requests::{check_period, check_statistics_request};
-use crate::visitor_export::export_visitor;
+use crate::statistics_requests::check_statistics_request;
 use crate::{api_keys, identity_secrets};
 use conversation_list::{MAX_LIST_LIMIT, list_conversations_in_phases};
 use frontdesk_core::audit::AuditAction;
@@ -33,22 +31,13 @@ use frontdesk_rpc::ApiError;
 use frontdesk_rpc::convert::{
     queue_view_to_proto, routing_explanation_to_proto, site_config_result_to_proto,
 };
-use frontdesk_telemetry::tasks;
-use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::mpsc;
 use tonic::{Request, Response, Status};
 
 const DEFAULT_LIST_LIMIT: u32 = 100;
 /// Long, because each new account's password is hashed, which takes about 50 ms.
 const APPLY_DEADLINE: Duration = Duration::from_secs(300);
-/// Events that may wait for a caller who follows a conversation.
-const MAX_QUEUED_EVENTS: usize = 64;
-/// Pages of an export that may wait for the caller.
-const MAX_QUEUED_EXPORT_PAGES: usize = 4;
-/// Pages of recorded conversations that may wait for the caller.
-const MAX_QUEUED_RECORDED_CONVERSATION_PAGES: usize = 2;
 
 pub(crate) struct GrpcAdminService {
     shared: Arc<GatewayState>,
@@ -66,12 +55,6 @@ impl GrpcAdminService {
         let principal = self.authenticate_supervisor(request).await?;
         let permit = begin_expensive_query(&self.shared, &principal, peer_of_request(request));
         Ok((principal, permit.map_err(|e| error_to_client_grpc_status(&e))?))
-    }
-
-    fn admit_stream<T>(&self, request: &Request<T>) -> Result<AdminStreamPermit, Status> {
-        let (token, peer) = (bearer_token_of_request(request)?, peer_of_request(request));
-        AdminStreamPermit::admit_stream(&self.shared, token, peer)
-            .map_err(|e| error_to_client_grpc_status(&e))
     }
 
     /// Records in the audit log that the caller reads a conversation, then returns it.
@@ -354,83 +337,21 @@ impl AdminService for GrpcAdminService {
         &self,
         request: Request<v1::ListRecordedArrivalsRequest>,
     ) -> Result<Response<Self::ListRecordedArrivalsStream>, Status> {
-        let (principal, query_permit) =
-            self.authenticate_and_begin_expensive_query(&request).await?;
-        let permit = self.admit_stream(&request)?;
-        let v1::ListRecordedArrivalsRequest { from, to } = request.get_ref();
-        check_period(*from, *to)?;
-        let (action, details) = (AuditAction::READ_ARRIVALS, json!({ "from": from, "to": to }));
-        audit::record_principal_action_if_supervisor(
-            &self.shared,
-            &principal,
-            peer_of_request(&request),
-            action,
-            principal.site.clone(),
-            details,
-        )
-        .await
-        .map_err(|e| error_to_client_grpc_status(&e))?;
-        let (pages, stream) = mpsc::channel(MAX_QUEUED_RECORDED_CONVERSATION_PAGES);
-        // The task ends when everything is sent, the caller disconnects or the gateway stops.
-        let shared = self.shared.clone();
-        tasks::spawn_tracked(
-            &self.shared.tasks,
-            "gateway.recorded_arrivals",
-            stream_recorded_conversations(
-                shared,
-                principal,
-                request.into_inner(),
-                pages,
-                query_permit,
-            ),
-        );
-        Ok(Response::new(permit.forward_until_token_ends(stream)))
+        self.stream_recorded_arrivals(request).await
     }
 
     async fn follow_conversation(
         &self,
         request: Request<v1::FollowConversationRequest>,
     ) -> Result<Response<Self::FollowConversationStream>, Status> {
-        let (principal, credentials) =
-            self.authenticate_supervisor_returning_credentials(&request).await?;
-        let permit = self.admit_stream(&request)?;
-        let peer = peer_of_request(&request);
-        let cursor = request.into_inner().cursor.unwrap_or_default();
-        let id = parse_conversation_id(&cursor.conversation_id)?;
-        self.audit_and_load_conversation_summary(&principal, peer, AuditAction::WATCH, id)
-            .await
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        let (events, stream) = mpsc::channel(MAX_QUEUED_EVENTS);
-        start_conversation_follower(
-            &self.shared,
-            principal,
-            credentials,
-            id,
-            (&cursor).into(),
-            events,
-        )
-        .await
-        .map_err(|e| error_to_client_grpc_status(&e))?;
-        Ok(Response::new(permit.forward_until_token_ends(stream)))
+        self.stream_conversation_events(request).await
     }
 
     async fn export_visitor(
         &self,
         request: Request<v1::ExportVisitorRequest>,
     ) -> Result<Response<Self::ExportVisitorStream>, Status> {
-        let (principal, peer) =
-            (self.authenticate_supervisor(&request).await?, peer_of_request(&request));
-        let permit = self.admit_stream(&request)?;
-        let place = DownloadPlace::reserve(&self.shared, &peer.signed_in_requester(&principal))
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        let (pages, stream) = mpsc::channel(MAX_QUEUED_EXPORT_PAGES);
-        let visitor = resolve_visitor_selector(&principal.site, &request.get_ref().visitor);
-        export_visitor(&self.shared, &principal, peer, &visitor, pages)
-            .await
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        let mut response = Response::new(permit.forward_until_token_ends(stream));
-        response.extensions_mut().insert(place);
-        Ok(response)
+        self.stream_visitor_export(request).await
     }
 
     async fn erase_visitor(

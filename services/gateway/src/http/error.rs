@@ -6,9 +6,12 @@ use axum::response::{IntoResponse, Response};
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::LimitExceeded;
 use frontdesk_proto::client_errors;
+use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde::Serialize;
+use std::time::Duration;
+use tonic::Code;
 
 #[derive(Debug)]
 pub(super) struct HttpError {
@@ -56,20 +59,48 @@ impl IntoResponse for HttpError {
         }
         let reason = self.reason.unwrap_or_default().to_owned();
         let body = v1::Error { reason, ..client_errors::error_to_client_error(&self.error) };
-        let mut response = json_response(self.status, &body);
-        if let Some(wait) = self.error.retry_after() {
-            // Whole seconds, rounded up. An earlier retry would be refused again.
-            let seconds = wait.as_millis().div_ceil(1_000);
-            if let Ok(value) = HeaderValue::from_str(&seconds.to_string()) {
-                response.headers_mut().insert(header::RETRY_AFTER, value);
-            }
-        }
-        if self.status == StatusCode::UNAUTHORIZED {
-            let bearer = HeaderValue::from_static("Bearer");
-            response.headers_mut().insert(header::WWW_AUTHENTICATE, bearer);
-        }
-        response
+        error_response(self.status, &body, self.error.retry_after())
     }
+}
+
+/// The answer to a call that failed with a gRPC status.
+pub(super) fn grpc_status_to_response(status: &tonic::Status) -> Response {
+    let (code, http_status) = match status.code() {
+        Code::InvalidArgument => (v1::ErrorCode::InvalidArgument, StatusCode::BAD_REQUEST),
+        Code::Unauthenticated => (v1::ErrorCode::Unauthenticated, StatusCode::UNAUTHORIZED),
+        Code::PermissionDenied => (v1::ErrorCode::PermissionDenied, StatusCode::FORBIDDEN),
+        Code::NotFound => (v1::ErrorCode::NotFound, StatusCode::NOT_FOUND),
+        Code::FailedPrecondition => (v1::ErrorCode::FailedPrecondition, StatusCode::CONFLICT),
+        Code::ResourceExhausted => (v1::ErrorCode::RateLimited, StatusCode::TOO_MANY_REQUESTS),
+        Code::Unavailable => (v1::ErrorCode::Unavailable, StatusCode::SERVICE_UNAVAILABLE),
+        Code::Unimplemented => (v1::ErrorCode::Unimplemented, StatusCode::NOT_IMPLEMENTED),
+        _ => (v1::ErrorCode::Internal, StatusCode::INTERNAL_SERVER_ERROR),
+    };
+    let retry_after = client_errors::grpc_retry_delay(status);
+    let body = v1::Error {
+        code: code.into(),
+        message: status.message().to_owned(),
+        retryable: retry_after.is_some(),
+        retry_after: retry_after.map(duration_to_proto),
+        ..v1::Error::default()
+    };
+    error_response(http_status, &body, retry_after)
+}
+
+fn error_response(status: StatusCode, body: &v1::Error, retry_after: Option<Duration>) -> Response {
+    let mut response = json_response(status, body);
+    if let Some(wait) = retry_after {
+        // Whole seconds, rounded up. An earlier retry would be refused again.
+        let seconds = wait.as_millis().div_ceil(1_000);
+        if let Ok(value) = HeaderValue::from_str(&seconds.to_string()) {
+            response.headers_mut().insert(header::RETRY_AFTER, value);
+        }
+    }
+    if status == StatusCode::UNAUTHORIZED {
+        let bearer = HeaderValue::from_static("Bearer");
+        response.headers_mut().insert(header::WWW_AUTHENTICATE, bearer);
+    }
+    response
 }
 
 /// The answer to a request that is refused before it reaches a route. Any page may read it.
@@ -95,8 +126,4 @@ pub(super) fn json_response(status: StatusCode, body: &impl Serialize) -> Respon
             StatusCode::INTERNAL_SERVER_ERROR.into_response()
         }
     }
-}
-
-pub(super) async fn unknown_path_error() -> HttpError {
-    ApiError::NotFound("this path".into()).into()
 }

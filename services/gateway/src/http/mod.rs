@@ -1,5 +1,6 @@
 //! The HTTP routes: chat, tokens, files, transcripts, health and pages.
 
+mod admin_calls;
 mod attachments;
 mod error;
 mod file_type;
@@ -16,6 +17,7 @@ mod pages;
 mod tests;
 mod tokens;
 mod transcript;
+mod unknown_paths;
 mod upload;
 mod upload_body;
 #[cfg(test)]
@@ -35,7 +37,7 @@ use axum::Router;
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::http::{HeaderMap, HeaderValue, Method, header};
-use axum::middleware::{from_fn_with_state, map_request};
+use axum::middleware::{from_fn, from_fn_with_state, map_request};
 use axum::routing::{MethodFilter, on};
 use error::HttpError;
 use frontdesk_core::principal::Principal;
@@ -109,6 +111,11 @@ fn chat_routes() -> RouteList {
     RouteList::new(false).add_post_route("/v1/frames", frames::serve_frames)
 }
 
+/// Only the gateway's own pages and programs can call these routes.
+fn admin_routes() -> RouteList {
+    RouteList::new(true).add_post_route("/v1/admin/{method}", admin_calls::serve_admin_call)
+}
+
 /// Routes for signing in with an identity provider.
 fn oidc_routes() -> RouteList {
     RouteList::new(true)
@@ -142,9 +149,11 @@ pub(crate) fn build_http_router(shared: Arc<GatewayState>) -> Router {
     let router = Router::new()
         .merge(cross_origin_routes().router.route_layer(headers::cors_layer()))
         .merge(chat_routes().router.route_layer(headers::cors_layer()))
+        .merge(admin_routes().router)
         .merge(oidc_routes().router)
         .merge(routes_without_role_calls().router)
-        .fallback(error::unknown_path_error)
+        .fallback(unknown_paths::serve_unknown_path)
+        .layer(from_fn(unknown_paths::show_page_if_not_found))
         .layer(map_request(copy_authority_to_host_header));
     let defaults = headers::default_header_layers(shared.settings.tls.is_some());
     defaults.fold(router, Router::layer).with_state(shared)

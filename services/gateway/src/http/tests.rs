@@ -1,8 +1,8 @@
 //! Tests of the HTTP routes.
 
 use super::{
-    build_http_router, chat_routes, cross_origin_routes, oidc_routes, operator_routes,
-    routes_without_role_calls,
+    admin_routes, build_http_router, chat_routes, cross_origin_routes, oidc_routes,
+    operator_routes, routes_without_role_calls,
 };
 use crate::peer_address::PeerAddress;
 use crate::settings::DemoSettings;
@@ -96,6 +96,7 @@ async fn openapi_describes_exactly_the_served_routes() {
         .endpoints
         .into_iter()
         .chain(chat_routes().endpoints)
+        .chain(admin_routes().endpoints)
         .chain(oidc_routes().endpoints)
         .chain(routes_without_role_calls().endpoints);
     let served: BTreeSet<_> =
@@ -327,6 +328,25 @@ async fn operator_routes_and_root_answer() {
 }
 
 #[tokio::test]
+async fn address_without_its_last_slash_redirects() {
+    let fixture = GatewayFixture::start().await;
+    for (path, target) in [("/console", "console/"), ("/admin?site=a", "admin/?site=a")] {
+        assert_eq!(send_get(&fixture, path, &[]).await.header("location"), target);
+    }
+}
+
+#[tokio::test]
+async fn wrong_address_is_a_page_for_browsers_and_json_for_programs() {
+    let fixture = GatewayFixture::start().await;
+    for (path, link) in [("/nothing", "\"console/\""), ("/console/a/b", "\"../../console/\"")] {
+        let page = send_get(&fixture, path, &[("accept", "text/html,*/*")]).await;
+        assert_eq!(page.status, StatusCode::NOT_FOUND);
+        assert!(String::from_utf8_lossy(&page.body).contains(link), "{path}");
+        assert_eq!(send_get(&fixture, path, &[]).await.json()["code"], "ERROR_CODE_NOT_FOUND");
+    }
+}
+
+#[tokio::test]
 async fn pages_have_strict_csp_and_revalidate() {
     let fixture = GatewayFixture::start_with_settings(|s| {
         s.demo = Some(DemoSettings { site_key: SITE_KEY.into() })
@@ -354,6 +374,7 @@ async fn every_answer_has_security_headers() {
     let routes = cross_origin_routes()
         .endpoints
         .into_iter()
+        .chain(admin_routes().endpoints)
         .chain(oidc_routes().endpoints)
         .chain(routes_without_role_calls().endpoints)
         .chain([(Method::GET, "/nothing")]);

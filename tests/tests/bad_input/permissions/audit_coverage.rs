@@ -6,7 +6,7 @@
 use super::permission_fixture::PermissionFixture;
 use super::{
     AccessResult, CallerRole, ConversationScope, grpc_calls, http_routes, permission_table,
-    sample_requests,
+    sample_requests, table_names,
 };
 use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::client_frame::Request;
@@ -68,7 +68,7 @@ fn request_audit_requirement(request: &Request) -> AuditRequirement {
     }
 }
 
-const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 25] = [
+const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/ApplyConfiguration", LoggedAs("apply_configuration")),
     ("AdminService/CreateApiKey", LoggedAs("create_api_key")),
     ("AdminService/CreateIdentitySecret", LoggedAs("create_identity_secret")),
@@ -96,7 +96,7 @@ const GRPC_CALL_AUDITS: [(&str, AuditRequirement); 25] = [
     ("ChatService/Chat", NotLogged("each request on the connection has its own entry")),
 ];
 
-const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 24] = [
+const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("GET /", NOT_LOGGED_NO_EFFECT),
     ("GET /admin/", NOT_LOGGED_NO_EFFECT),
     ("GET /admin/{path}", NOT_LOGGED_NO_EFFECT),
@@ -118,6 +118,7 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 24] = [
     ("GET /v1/ws", NotLogged("each request on the connection has its own entry")),
     ("GET /widget/{path}", NOT_LOGGED_NO_EFFECT),
     ("POST /auth/oidc/token", NotLogged("the sign-in is logged at the callback")),
+    ("POST /v1/admin/{method}", NotLogged("each method has its own entry")),
     ("POST /v1/agent/sign-in", LoggedAs("sign_in")),
     ("POST /v1/conversations/{id}/attachments", NOT_LOGGED_PARTICIPANTS_ONLY),
     ("POST /v1/frames", NotLogged("each request in the body has its own entry")),
@@ -126,7 +127,7 @@ const HTTP_ROUTE_AUDITS: [(&str, AuditRequirement); 24] = [
 ];
 
 /// The commands of operators and supervisors, as typed.
-const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 40] = [
+const CTL_COMMAND_AUDITS: &[(&str, AuditRequirement)] = &[
     ("agents", NOT_LOGGED_OVERVIEW),
     ("agents sign-out", LoggedAs("sign_out_account")),
     ("agents unlink-provider", LoggedAs("unlink_provider")),
@@ -170,7 +171,7 @@ const CTL_COMMAND_AUDITS: [(&str, AuditRequirement); 40] = [
 ];
 
 /// The requests that gateways send to the desk.
-const DESK_CALL_AUDITS: [(&str, AuditRequirement); 24] = [
+const DESK_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("find_site_by_widget_key", NOT_LOGGED_NO_EFFECT),
     ("find_site_config", NOT_LOGGED_NO_EFFECT),
     ("list_site_configs", NOT_LOGGED_NO_EFFECT),
@@ -205,14 +206,14 @@ fn sort_names(names: impl IntoIterator<Item = String>) -> Vec<String> {
 
 #[test]
 fn every_call_and_command_has_an_audit_requirement() {
-    assert_eq!(sort_names(grpc_calls::list_schema_calls()), GRPC_CALL_AUDITS.map(|(name, _)| name));
-    assert_eq!(sort_names(list_ctl_commands("")), CTL_COMMAND_AUDITS.map(|(name, _)| name));
-    assert_eq!(<dyn Desk>::CALLS, DESK_CALL_AUDITS.map(|(name, _)| name));
+    assert_eq!(sort_names(grpc_calls::list_schema_calls()), table_names(GRPC_CALL_AUDITS));
+    assert_eq!(sort_names(list_ctl_commands("")), table_names(CTL_COMMAND_AUDITS));
+    assert_eq!(<dyn Desk>::CALLS, table_names(DESK_CALL_AUDITS));
     for audit in GRPC_CALL_AUDITS
         .iter()
-        .chain(&DESK_CALL_AUDITS)
-        .chain(&HTTP_ROUTE_AUDITS)
-        .chain(&CTL_COMMAND_AUDITS)
+        .chain(DESK_CALL_AUDITS)
+        .chain(HTTP_ROUTE_AUDITS)
+        .chain(CTL_COMMAND_AUDITS)
         .map(|(_, audit)| audit)
     {
         let (LoggedAs(text) | NotLogged(text)) = audit;
@@ -330,7 +331,7 @@ async fn supervisors_actions_on_others_conversations_are_logged() {
     let id = fixture.caller_conversation(role, scope).await;
     let token = fixture.caller_token(role, scope).to_owned();
     let mut admin_client = audit_log.admin_client.clone();
-    for (name, audit) in GRPC_CALL_AUDITS {
+    for &(name, audit) in GRPC_CALL_AUDITS {
         // Requests about people who do not exist have no effect, so they are not logged.
         if !name.starts_with("AdminService/") || grpc_calls::is_about_people(name) {
             continue;
@@ -345,11 +346,11 @@ async fn supervisors_actions_on_others_conversations_are_logged() {
         fixture.server.http_client().get("/openapi.json").await.expect_ok().parse_json_body();
     assert_eq!(
         http_routes::list_described_routes(&api_description),
-        HTTP_ROUTE_AUDITS.map(|(route, _)| route)
+        table_names(HTTP_ROUTE_AUDITS)
     );
     let attachment_id = http_routes::upload_file(&mut fixture, role, scope).await;
     audit_log.read_new_actions().await;
-    for (route, audit) in HTTP_ROUTE_AUDITS {
+    for &(route, audit) in HTTP_ROUTE_AUDITS {
         if !route.contains("{id}") {
             continue;
         }

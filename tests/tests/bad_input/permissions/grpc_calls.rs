@@ -36,7 +36,7 @@ enum CallPermission {
     SupervisorOfPerson,
 }
 
-const CALL_PERMISSIONS: [(&str, CallPermission); 25] = [
+const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AuthService/IssueVisitorToken", CallPermission::Anybody),
     ("AuthService/IssueVisitorChallenge", CallPermission::Anybody),
     ("AuthService/SignIn", CallPermission::Anybody),
@@ -94,7 +94,7 @@ async fn every_call_enforces_its_permission() {
     let mut admin_client = AdminServiceClient::connect(fixture.server.base_url().to_owned())
         .await
         .expect("cannot connect to the admin service");
-    let permissions: BTreeMap<&str, CallPermission> = CALL_PERMISSIONS.into_iter().collect();
+    let permissions: BTreeMap<&str, CallPermission> = CALL_PERMISSIONS.iter().copied().collect();
     let mut mismatches = Vec::new();
     for (name, permission) in permissions {
         let needs_conversation = match permission {
@@ -153,6 +153,24 @@ async fn every_call_enforces_its_permission() {
         mismatches.len(),
         mismatches.join("\n  ")
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_call_with_a_single_answer_is_served_as_json() {
+    let fixture = PermissionFixture::start().await;
+    let schema = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("cannot decode the schema");
+    let services = schema.file.iter().flat_map(|file| &file.service);
+    let methods = services.filter(|s| s.name() == "AdminService").flat_map(|s| &s.method);
+    let http = fixture.server.http_client();
+    let visitor = fixture.caller_token(CallerRole::Visitor, ConversationScope::Own);
+    for method in methods {
+        let path = format!("/v1/admin/{}", method.name());
+        for (token, refusal) in [("nonsense", 401), (visitor, 403)] {
+            let request = http.build_request_with_token(token, http::Method::POST, &path);
+            let status = http.send_request(request, bytes::Bytes::new()).await.status.as_u16();
+            assert_eq!(status, if method.server_streaming() { 501 } else { refusal }, "{path}");
+        }
+    }
 }
 
 pub(super) async fn call_by_name(

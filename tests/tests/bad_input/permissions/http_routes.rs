@@ -1,7 +1,7 @@
 //! Tests the permissions for every HTTP route in the API description.
 
 use super::permission_fixture::PermissionFixture;
-use super::{CALLER_CASES, CallerRole, ConversationScope};
+use super::{CALLER_CASES, CallerRole, ConversationScope, table_names};
 use bytes::Bytes;
 use frontdesk_tests::test_connection::new_uuid;
 use http::Method;
@@ -18,8 +18,10 @@ enum RoutePermission {
     AttachmentReaders,
 }
 
-const ROUTE_PERMISSIONS: [(&str, RoutePermission); 24] = [
+const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("GET /", RoutePermission::Anybody),
+    ("GET /admin/", RoutePermission::Anybody),
+    ("GET /admin/{path}", RoutePermission::Anybody),
     ("GET /auth/methods", RoutePermission::Anybody),
     // These routes need cookies that only the browser of a sign-in has.
     ("GET /auth/oidc/callback", RoutePermission::Anybody),
@@ -40,6 +42,8 @@ const ROUTE_PERMISSIONS: [(&str, RoutePermission); 24] = [
     ("GET /v1/ws", RoutePermission::Anybody),
     ("GET /widget/{path}", RoutePermission::Anybody),
     ("POST /auth/oidc/token", RoutePermission::Anybody),
+    // The table of the gRPC calls lists the permission of each method.
+    ("POST /v1/admin/{method}", RoutePermission::Anybody),
     ("POST /v1/agent/sign-in", RoutePermission::Anybody),
     ("POST /v1/conversations/{id}/attachments", RoutePermission::ConversationReaders),
     // The same requests as on the WebSocket.
@@ -67,12 +71,12 @@ async fn every_route_enforces_its_permission() {
         fixture.server.http_client().get("/openapi.json").await.expect_ok().parse_json_body();
     assert_eq!(
         list_described_routes(&api_description),
-        ROUTE_PERMISSIONS.map(|(route, _)| route),
+        table_names(ROUTE_PERMISSIONS),
         "each route needs an entry in ROUTE_PERMISSIONS"
     );
 
     let mut mismatches = Vec::new();
-    for (route, permission) in ROUTE_PERMISSIONS {
+    for &(route, permission) in ROUTE_PERMISSIONS {
         if permission == RoutePermission::Anybody {
             continue;
         }

@@ -106,3 +106,8 @@ pub(crate) fn requests_with_access(
     assert!(!requests.is_empty(), "the table has no request with this access");
     requests
 }
+
+/// The first column of a table.
+fn table_names<T>(table: &[(&'static str, T)]) -> Vec<&'static str> {
+    table.iter().map(|(name, _)| *name).collect()
+}

@@ -1,0 +1,99 @@
+//! `POST /v1/admin/{method}`: the calls of `AdminService` that have a single answer, as JSON.
+//!
+//! This module decides nothing. It runs the same code as gRPC, so permissions, limits and the audit
+//! log cannot differ.
+
+use super::error::{HttpError, grpc_status_to_response, json_response};
+use super::tokens::read_limited_body;
+use crate::admin::GrpcAdminService;
+use crate::client_json::parse_client_json;
+use crate::gateway_state::GatewayState;
+use crate::peer_address::PeerAddress;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use frontdesk_proto::v1::admin_service_server::AdminService as _;
+use frontdesk_rpc::ApiError;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::sync::Arc;
+use tonic::metadata::MetadataMap;
+
+/// As large as a gRPC message may be.
+const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
+
+macro_rules! admin_calls {
+    ($($name:literal => $method:ident,)*) => {
+        async fn run_admin_call(
+            service: GrpcAdminService,
+            name: &str,
+            call: JsonCall,
+        ) -> Result<Response, HttpError> {
+            match name {
+                $($name => Ok(encode_answer(service.$method(call.decode().await?).await)),)*
+                _ => Err(ApiError::Unimplemented("this method is not served as JSON".into()).into()),
+            }
+        }
+    };
+}
+
+admin_calls! {
+    "ApplyConfiguration" => apply_configuration,
+    "CreateApiKey" => create_api_key,
+    "CreateIdentitySecret" => create_identity_secret,
+    "EraseVisitor" => erase_visitor,
+    "ExplainAssignment" => explain_assignment,
+    "ExplainQueueChoice" => explain_queue_choice,
+    "GetConversation" => get_conversation,
+    "GetStatistics" => get_statistics,
+    "ListAgents" => list_agents,
+    "ListApiKeys" => list_api_keys,
+    "ListAuditEntries" => list_audit_entries,
+    "ListConversations" => list_conversations,
+    "ListIdentitySecrets" => list_identity_secrets,
+    "ListQueues" => list_queues,
+    "RemoveIdentitySecret" => remove_identity_secret,
+    "RevokeApiKey" => revoke_api_key,
+    "SignOutAccount" => sign_out_account,
+    "UnlinkProvider" => unlink_provider,
+}
+
+struct JsonCall {
+    peer: PeerAddress,
+    headers: HeaderMap,
+    body: Body,
+}
+
+impl JsonCall {
+    /// An empty body stands for a request without fields.
+    async fn decode<T: DeserializeOwned>(self) -> Result<tonic::Request<T>, HttpError> {
+        let body = read_limited_body(self.body, MAX_BODY_BYTES).await?;
+        let text = std::str::from_utf8(&body)
+            .map_err(|_| ApiError::InvalidArgument("the body is not UTF-8".into()))?;
+        let message = parse_client_json(if text.is_empty() { "{}" } else { text })
+            .map_err(|e| ApiError::InvalidArgument(format!("the body is not valid JSON: {e}")))?;
+        let mut request = tonic::Request::new(message);
+        *request.metadata_mut() = MetadataMap::from_headers(self.headers);
+        request.extensions_mut().insert(self.peer);
+        Ok(request)
+    }
+}
+
+fn encode_answer<T: Serialize>(answer: Result<tonic::Response<T>, tonic::Status>) -> Response {
+    match answer {
+        Ok(response) => json_response(StatusCode::OK, response.get_ref()),
+        Err(status) => grpc_status_to_response(&status),
+    }
+}
+
+pub(super) async fn serve_admin_call(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(peer): Extension<PeerAddress>,
+    Path(method): Path<String>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    run_admin_call(GrpcAdminService::new(shared), &method, JsonCall { peer, headers, body }).await
+}
