@@ -17,7 +17,9 @@ pub fn client_status_codes(error: &ApiError) -> (ErrorCode, Code, u16) {
     match error {
         ApiError::InvalidArgument(_) => (ErrorCode::InvalidArgument, Code::InvalidArgument, 400),
         ApiError::Unauthenticated(_) => (ErrorCode::Unauthenticated, Code::Unauthenticated, 401),
-        ApiError::Forbidden(_) => (ErrorCode::PermissionDenied, Code::PermissionDenied, 403),
+        ApiError::Forbidden(_) | ApiError::VisitorBlocked => {
+            (ErrorCode::PermissionDenied, Code::PermissionDenied, 403)
+        }
         ApiError::NotFound(_) => (ErrorCode::NotFound, Code::NotFound, 404),
         ApiError::InvalidState(_) => (ErrorCode::FailedPrecondition, Code::FailedPrecondition, 409),
         ApiError::RateLimited { .. } => (ErrorCode::RateLimited, Code::ResourceExhausted, 429),
@@ -37,7 +39,8 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
         retryable: error.is_retryable(),
         retry_after: error.retry_after().map(duration_to_proto),
         conversation_id: String::new(),
-        reason: String::new(),
+        reason: if *error == ApiError::VisitorBlocked { "visitor_blocked" } else { "" }.to_owned(),
+        details: Default::default(),
     }
 }
 

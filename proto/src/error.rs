@@ -17,6 +17,9 @@ pub enum ApiError {
     /// The role may not do this. Final.
     #[error("not allowed: {0}")]
     Forbidden(String),
+    /// The staff has blocked the caller. Only gateways return it. Final.
+    #[error("not allowed: the visitor is blocked")]
+    VisitorBlocked,
     /// Absent for this caller. Final.
     #[error("not found: {0}")]
     NotFound(String),
@@ -55,7 +58,7 @@ impl ApiError {
         match self {
             Self::InvalidArgument(_) => "invalid",
             Self::Unauthenticated(_) => "unauthenticated",
-            Self::Forbidden(_) => "forbidden",
+            Self::Forbidden(_) | Self::VisitorBlocked => "forbidden",
             Self::NotFound(_) => "not_found",
             Self::InvalidState(_) => "state",
             Self::RateLimited { .. } => "rate_limited",

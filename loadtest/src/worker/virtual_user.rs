@@ -258,6 +258,7 @@ impl VirtualUser {
             self.session.queue_best_effort_request(Request::Typing(Typing {
                 conversation_id,
                 typing: true,
+                text: String::new(),
             }));
             self.count_event(CountedEvent::TypingShown);
         }

@@ -5,7 +5,9 @@ use super::consent_and_erasure::consent_to_proto;
 use super::customer::customer_to_proto;
 use super::{participant_to_proto, timestamp_to_proto};
 use crate::v1;
-use frontdesk_core::conversation::{AlarmInputs, ConversationPhase, ConversationSummary, Offer};
+use frontdesk_core::conversation::{
+    AlarmInputs, ConversationPhase, ConversationSummary, Offer, VisitorConnection,
+};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
 
@@ -35,6 +37,11 @@ pub fn summary_to_conversation_state(
         _ => None,
     };
     let head = if is_staff { summary.head_seq } else { summary.public_head_seq };
+    let is_open = phase != v1::ConversationPhase::Closed;
+    let visitor_left_at = match summary.alarm_tracker.visitor_connection {
+        Some(VisitorConnection::Disconnected { since }) if is_staff && is_open => Some(since),
+        _ => None,
+    };
     let strings = |v: &[std::sync::Arc<str>]| v.iter().map(ToString::to_string).collect();
     v1::ConversationState {
         conversation_id: summary.id.to_string(),
@@ -71,6 +78,7 @@ pub fn summary_to_conversation_state(
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,
+        visitor_left_at: visitor_left_at.map(timestamp_to_proto),
         customer: summary.customer.as_deref().filter(|_| is_staff).map(customer_to_proto),
     }
 }

@@ -50,7 +50,12 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
             text: text.to_string(),
         }),
         Command::MarkRead { seq } => ProtoCommand::MarkRead(seq.get()),
-        Command::Typing { typing } => ProtoCommand::Typing(*typing),
+        Command::Typing { typing, text } => ProtoCommand::Typing(v1::Typing {
+            conversation_id: String::new(),
+            typing: *typing,
+            text: text.as_deref().unwrap_or_default().to_owned(),
+        }),
+        Command::CloseBlocked => ProtoCommand::CloseBlocked(true),
         Command::Close => ProtoCommand::Close(true),
         Command::Reopen => ProtoCommand::Reopen(true),
         Command::Rate { score, comment } => {
@@ -176,7 +181,10 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             text: whisper.text.into(),
         },
         ProtoCommand::MarkRead(seq) => Command::MarkRead { seq: Seq::new(seq) },
-        ProtoCommand::Typing(typing) => Command::Typing { typing },
+        ProtoCommand::Typing(v1::Typing { typing, text, .. }) => {
+            Command::Typing { typing, text: (!text.is_empty()).then(|| text.into()) }
+        }
+        ProtoCommand::CloseBlocked(_) => Command::CloseBlocked,
         ProtoCommand::Close(_) => Command::Close,
         ProtoCommand::Reopen(_) => Command::Reopen,
         ProtoCommand::Rate(rated) => Command::Rate {
@@ -294,6 +302,7 @@ fn start_request_to_proto(start: &StartRequest) -> internal::StartRequest {
         page: start.page.to_string(),
         language: start.language.to_string(),
         channel: start.channel.as_deref().map(str::to_owned),
+        time_zone: start.time_zone.as_deref().map(str::to_owned),
         extra_priority_minutes: start.extra_priority_minutes,
         consent_version: start.consent_version.as_deref().map(str::to_owned),
         first_message: first_message.map(|(id, text)| new_message_to_proto(id, text)),
@@ -308,6 +317,7 @@ fn start_request_from_proto(start: internal::StartRequest) -> Result<StartReques
         page: start.page.into(),
         language: start.language.into(),
         channel: start.channel.map(Into::into),
+        time_zone: start.time_zone.map(Into::into),
         extra_priority_minutes: start.extra_priority_minutes,
         consent_version: start.consent_version.map(Into::into),
         first_message: start.first_message.as_ref().map(new_message_from_proto).transpose()?,

@@ -125,6 +125,7 @@ impl ArbitraryValues {
             language: self.arbitrary_text(2),
             channel: self.arbitrary_option(1, self.arbitrary_text(3)),
             extra_priority_minutes: self.arbitrary_u32(1) as i32,
+            time_zone: self.arbitrary_option(5, self.arbitrary_text(3)),
             consent_version: self.arbitrary_option(2, self.arbitrary_text(4)),
             first_message: self
                 .arbitrary_option(3, (self.arbitrary_message_id(1), self.arbitrary_text(5))),
@@ -180,8 +181,12 @@ impl ArbitraryValues {
             }
             Command::Note { .. } => Command::Whisper { client_msg_id, text },
             Command::Whisper { .. } => Command::MarkRead { seq: Seq::new(self.arbitrary_u32(1)) },
-            Command::MarkRead { .. } => Command::Typing { typing: self.arbitrary_bool(0) },
-            Command::Typing { .. } => Command::Close,
+            Command::MarkRead { .. } => Command::Typing {
+                typing: self.arbitrary_bool(0),
+                text: self.arbitrary_option(1, "draft".into()),
+            },
+            Command::Typing { .. } => Command::CloseBlocked,
+            Command::CloseBlocked => Command::Close,
             Command::Close => Command::Reopen,
             Command::Reopen => Command::Rate { score: self.seed as u8, comment: text },
             Command::Rate { .. } => {

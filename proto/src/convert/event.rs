@@ -65,7 +65,7 @@ pub fn event_from_proto(event: v1::Event, previous_public_seq: Seq) -> Result<Ev
 
 fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
     match body {
-        EventBody::Started { site, attributes, page, language, channel, consent } => {
+        EventBody::Started { site, attributes, page, language, channel, time_zone, consent } => {
             ProtoEventBody::Started(v1::Started {
                 attributes: attributes
                     .iter()
@@ -75,6 +75,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 language: language.to_string(),
                 site: site.to_string(),
                 channel: channel.to_string(),
+                time_zone: time_zone.as_deref().unwrap_or_default().to_owned(),
                 consent: consent.as_ref().map(consent_and_erasure::consent_to_proto),
             })
         }
@@ -137,6 +138,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                     unserved_reason::unserved_to_closed_reason(*unserved_reason)
                 }
                 ClosedReason::VisitorLost => v1::ClosedReason::VisitorLost,
+                ClosedReason::Blocked => v1::ClosedReason::Blocked,
                 ClosedReason::Erased => v1::ClosedReason::Erased,
             }
             .into(),
@@ -206,6 +208,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
             page: b.page.into(),
             language: b.language.into(),
             channel: b.channel.into(),
+            time_zone: (!b.time_zone.is_empty()).then(|| b.time_zone.into()),
             consent: b.consent.as_ref().map(consent_and_erasure::consent_from_proto).transpose()?,
         },
         ProtoEventBody::Message(b) => EventBody::Message {
@@ -264,6 +267,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
                 v1::ClosedReason::ByVisitor => ClosedReason::ByVisitor,
                 v1::ClosedReason::ByAgent => ClosedReason::ByAgent,
                 v1::ClosedReason::VisitorLost => ClosedReason::VisitorLost,
+                v1::ClosedReason::Blocked => ClosedReason::Blocked,
                 v1::ClosedReason::Erased => ClosedReason::Erased,
                 reason => {
                     ClosedReason::Unserved(unserved_reason::unserved_from_closed_reason(reason)?)

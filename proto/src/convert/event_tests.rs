@@ -25,6 +25,7 @@ fn common_event_bodies() -> Vec<EventBody> {
             page: "https://shop.example/".into(),
             language: "de".into(),
             channel: "web".into(),
+            time_zone: Some("Asia/Kolkata".into()),
             consent: Some(Consent { version: "2".into(), at: Timestamp::from_millis(9) }),
         },
         EventBody::Message {
@@ -60,6 +61,7 @@ fn common_event_bodies() -> Vec<EventBody> {
         },
         EventBody::TagsChanged { tags: vec!["a".into(), "b".into()] },
         EventBody::Closed { reason: ClosedReason::ByAgent },
+        EventBody::Closed { reason: ClosedReason::Blocked },
         EventBody::Closed { reason: ClosedReason::Erased },
         EventBody::Erased { reason: ErasedReason::Request },
         EventBody::Erased { reason: ErasedReason::Retention },

@@ -19,6 +19,7 @@ pub fn error_to_failure(error: &ApiError) -> Failure {
         ApiError::InvalidArgument(m) => (Kind::InvalidArgument, m.as_str()),
         ApiError::Unauthenticated(m) => (Kind::Unauthenticated, m.as_str()),
         ApiError::Forbidden(m) => (Kind::Forbidden, m.as_str()),
+        ApiError::VisitorBlocked => (Kind::Forbidden, "the visitor is blocked"),
         ApiError::NotFound(m) => (Kind::NotFound, m.as_str()),
         ApiError::InvalidState(m) => (Kind::InvalidState, m.as_str()),
         ApiError::RateLimited { .. } => (Kind::RateLimited, ""),

@@ -6,6 +6,7 @@ use crate::conversation::{
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_PAGE_URL_BYTES, is_valid_channel_name,
 };
 use crate::ids::QueueId;
+use crate::opening_hours::NamedTimeZone;
 use crate::site::SiteConfig;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -101,6 +102,14 @@ impl PageInputCorrector {
             self.warn("the channel was ignored: it has 1 to 32 of a-z, 0-9 and -".into());
         }
         is_valid.then(|| channel.into())
+    }
+
+    pub fn correct_time_zone(&mut self, name: &str) -> Option<Arc<str>> {
+        let zone = NamedTimeZone::from_name(name);
+        if zone.is_none() && !name.is_empty() {
+            self.warn("the time zone was ignored: it needs a name such as Europe/Berlin".into());
+        }
+        zone.map(|zone| zone.name().into())
     }
 
     pub fn correct_visitor_name(&mut self, name: &str) -> Arc<str> {

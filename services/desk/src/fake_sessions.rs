@@ -55,6 +55,7 @@ impl FakeSessions {
             language: "".into(),
             channel: None,
             extra_priority_minutes: 0,
+            time_zone: None,
             consent_version: None,
             first_message: None,
             customer: None,

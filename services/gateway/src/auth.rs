@@ -280,6 +280,7 @@ pub(crate) fn issue_token_with_lifetime(
     Ok(v1::Token {
         token: issued.token,
         expires_at: Some(timestamp_to_proto(issued.expires_at)),
+        issued_at: Some(timestamp_to_proto(now)),
         subject: Some(participant_to_proto(&principal.to_participant())),
         site: principal.site.to_string(),
         browser_token: String::new(),

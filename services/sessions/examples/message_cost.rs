@@ -178,6 +178,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         page: "https://shop.example/basket".into(),
         language: "en".into(),
         channel: None,
+        time_zone: None,
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,

@@ -66,7 +66,11 @@ pub(super) async fn flood_with_hints(attacker: &Attacker) -> Result<(), Refusal>
     let send_hints = async |number: usize| {
         let mut chat = chats[number % chats.len()].lock().await;
         let hints = (0..8).flat_map(|seq| {
-            let typing = Typing { conversation_id: chat.id.clone(), typing: seq % 2 == 0 };
+            let typing = Typing {
+                conversation_id: chat.id.clone(),
+                typing: seq % 2 == 0,
+                text: String::new(),
+            };
             let read = MarkRead { conversation_id: chat.id.clone(), seq };
             [Request::Typing(typing), Request::MarkRead(read)]
         });

@@ -85,6 +85,7 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         language: "de-AT".into(),
         channel: Some("web".into()),
         extra_priority_minutes: 3,
+        time_zone: None,
         consent_version: None,
         first_message: Some(("m1".parse().expect("the id is missing"), "grüße".into())),
         customer: None,

@@ -125,7 +125,8 @@ async fn refused_subscriber_receives_no_hints() {
             let subscribe = Request::Subscribe(Subscribe { cursor: cursor.clone() });
             requests.push(stranger.send_request(subscribe).await);
         }
-        let typing = Typing { conversation_id: id.clone(), typing: round % 2 == 0 };
+        let typing =
+            Typing { conversation_id: id.clone(), typing: round % 2 == 0, text: String::new() };
         visitor.send_request(Request::Typing(typing)).await;
         for request in requests {
             stranger.wait_for_reply(request).await.expect_err("a stranger has subscribed");

@@ -187,7 +187,8 @@ async fn conversations_survive_an_orderly_restart() {
 async fn refused_hint_does_not_look_like_the_end_of_a_subscription() {
     let server = TestServer::start().await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let typing = Request::Typing(Typing { conversation_id: new_uuid(), typing: true });
+    let typing =
+        Request::Typing(Typing { conversation_id: new_uuid(), typing: true, text: String::new() });
     visitor.send_frames(vec![ClientFrame { id: 0, request: Some(typing) }]).await;
     let error = visitor.wait_for_reply(0).await.expect_err("the conversation does not exist");
     assert_eq!((error.code(), error.conversation_id.as_str()), (ErrorCode::NotFound, ""));

@@ -115,7 +115,7 @@ async fn decline_and_accept_offer(fixture: &mut WholeConversationFixture) {
 
 async fn exchange_messages_and_notes(fixture: &mut WholeConversationFixture) {
     let id = fixture.conversation_id();
-    let typing = Typing { conversation_id: id.clone(), typing: true };
+    let typing = Typing { conversation_id: id.clone(), typing: true, text: String::new() };
     fixture.visitor.send_request(Request::Typing(typing.clone())).await;
     fixture.second_agent.wait_for_push("the visitor's typing", match_typing_push(&id)).await;
     fixture.second_agent.send_request(Request::Typing(typing)).await;

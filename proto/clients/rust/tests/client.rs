@@ -329,7 +329,9 @@ async fn late_events_of_unfollowed_conversation_are_dropped() {
 async fn hints_are_never_repeated() {
     let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
     let mut client = new_session(&fake);
-    let hint = || Request::Typing(Typing { conversation_id: "c".into(), typing: true });
+    let hint = || {
+        Request::Typing(Typing { conversation_id: "c".into(), typing: true, text: String::new() })
+    };
     let read = Request::MarkRead(MarkRead { conversation_id: "c".into(), seq: 1 });
     client.queue_best_effort_request(hint());
     let serve = async {

@@ -22,6 +22,8 @@ pub struct StartRequest {
     pub language: Arc<str>,
     /// How the visitor came, such as `web`, if known.
     pub channel: Option<Arc<str>>,
+    /// A name of the time zone database, if known.
+    pub time_zone: Option<Arc<str>>,
     /// Minutes of waiting time that the routing rule adds to the queue's priority.
     pub extra_priority_minutes: i32,
     /// The version of the site's consent text that the visitor has accepted.
@@ -89,9 +91,13 @@ pub enum Command {
     Typing {
         /// False when the sender has stopped.
         typing: bool,
+        /// The visitor's unsent text, for the staff. The gateway has checked that the site allows it.
+        text: Option<Arc<str>>,
     },
     /// From the visitor, the assigned agent or a supervisor.
     Close,
+    /// From the gateway, after the staff has blocked the visitor.
+    CloseBlocked,
     /// Visitors only.
     Reopen,
     /// Visitors only.

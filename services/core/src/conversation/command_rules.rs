@@ -43,6 +43,7 @@ pub(super) fn events_for_start(
         page: start.page.clone(),
         language: start.language.clone(),
         channel: start.channel.clone().unwrap_or_else(|| Arc::from("")),
+        time_zone: start.time_zone.clone(),
         consent: start.consent_version.clone().map(|version| Consent { version, at: now }),
     }];
     event_bodies.extend(start.customer.clone().map(EventBody::CustomerIdentified));
@@ -135,7 +136,11 @@ impl Conversation {
             }
             Command::MarkRead { seq } => self.check_read_seq(by, *seq)?,
             Command::Typing { .. } => vec![],
-            Command::Close => self.events_for_close(by),
+            Command::Close if by.id == self.visitor.id => {
+                self.events_for_close(ClosedReason::ByVisitor)
+            }
+            Command::Close => self.events_for_close(ClosedReason::ByAgent),
+            Command::CloseBlocked => self.events_for_close(ClosedReason::Blocked),
             Command::Reopen => self.events_for_reopen(),
             Command::Rate { score, comment } => self.events_for_rating(*score, comment)?,
             Command::Transfer { target, note, warm } => {
@@ -225,9 +230,7 @@ impl Conversation {
         Ok(vec![])
     }
 
-    fn events_for_close(&self, by: &Participant) -> Vec<EventBody> {
-        let reason =
-            if by.id == self.visitor.id { ClosedReason::ByVisitor } else { ClosedReason::ByAgent };
+    fn events_for_close(&self, reason: ClosedReason) -> Vec<EventBody> {
         match &self.phase {
             ConversationPhase::Closed { .. } => vec![],
             ConversationPhase::Offered(offer) => {

@@ -55,7 +55,8 @@ impl Event {
             self.by.name = empty_text();
         }
         match &mut self.body {
-            EventBody::Started { attributes, page, .. } => {
+            EventBody::Started { attributes, page, time_zone, .. } => {
+                *time_zone = None;
                 attributes.clear();
                 *page = empty_text();
             }

@@ -81,6 +81,8 @@ pub enum ClosedReason {
     Unserved(UnservedReason),
     /// The visitor had no connection for a long time.
     VisitorLost,
+    /// The staff blocked the visitor.
+    Blocked,
     /// The conversation was erased.
     Erased,
 }
@@ -108,6 +110,8 @@ pub enum EventBody {
         language: Arc<str>,
         /// How the visitor came, such as `web`; empty if unknown.
         channel: Arc<str>,
+        /// A name of the time zone database, if known.
+        time_zone: Option<Arc<str>>,
         /// Set if the site asks for consent.
         consent: Option<Consent>,
     },

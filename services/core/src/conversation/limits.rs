@@ -30,6 +30,8 @@ pub const MAX_CONTACT_TEXT_BYTES: usize = 4 * 1024;
 pub const MAX_REASON_BYTES: usize = 200;
 /// The visitor's first words, which an offer shows.
 pub const MAX_PREVIEW_BYTES: usize = 200;
+/// The end of a visitor's unsent text, which the staff may see.
+pub const MAX_TYPING_TEXT_BYTES: usize = 500;
 /// Agents who are remembered because they declined or missed an offer.
 pub const MAX_EXCLUDED_AGENTS: usize = 32;
 /// Guests at the same time, besides the assigned agent.

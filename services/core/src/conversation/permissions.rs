@@ -107,6 +107,7 @@ impl Conversation {
             | Command::RaiseAlarm(_)
             | Command::ReturnTransfer { .. }
             | Command::IdentifyCustomer(_)
+            | Command::CloseBlocked
             | Command::Erase { .. }
             | Command::AgentLost { .. } => {
                 Err(CommandError::Forbidden("clients may not send this command"))

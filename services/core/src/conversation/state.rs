@@ -143,7 +143,8 @@ impl Conversation {
 
     /// The state after the first event. `None` if that is not `Started`.
     pub fn from_started_event(event: &Event) -> Option<Self> {
-        let EventBody::Started { site, attributes, page, language, channel, consent } = &event.body
+        let EventBody::Started { site, attributes, page, language, channel, consent, .. } =
+            &event.body
         else {
             return None;
         };

@@ -2,6 +2,7 @@
 //! reads no clock and no file, because the time zones are compiled into the program.
 
 mod local_day;
+mod named_time_zone;
 mod open_times;
 mod shift;
 mod stored_format;
@@ -9,6 +10,7 @@ mod stored_format;
 mod tests;
 
 pub use local_day::day_bounds;
+pub use named_time_zone::NamedTimeZone;
 pub use open_times::OpeningState;
 pub use shift::{OpeningHoursError, OpeningShift};
 

@@ -250,7 +250,9 @@ impl RecordBuilder {
         if let Some(episode) = self.unfinished_episode() {
             let end = match reason {
                 ClosedReason::ByVisitor => EpisodeEnd::ByVisitor,
-                ClosedReason::ByAgent | ClosedReason::Erased => EpisodeEnd::ByStaff,
+                ClosedReason::ByAgent | ClosedReason::Blocked | ClosedReason::Erased => {
+                    EpisodeEnd::ByStaff
+                }
                 ClosedReason::Unserved(reason) => EpisodeEnd::Unserved(reason),
                 ClosedReason::VisitorLost => EpisodeEnd::VisitorLost,
             };

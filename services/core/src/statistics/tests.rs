@@ -49,7 +49,15 @@ impl StatisticsConfig for SixtySecondTarget {
 fn started_event(language: &str) -> EventBody {
     let (site, none) = ("shop".parse().unwrap(), Arc::from(""));
     let (language, page, channel) = (Arc::from(language), Arc::clone(&none), none);
-    EventBody::Started { site, attributes: [].into(), page, language, channel, consent: None }
+    EventBody::Started {
+        site,
+        attributes: [].into(),
+        page,
+        language,
+        channel,
+        time_zone: None,
+        consent: None,
+    }
 }
 
 fn queued_event(name: &str, reason: QueuedReason) -> EventBody {

@@ -32,14 +32,16 @@ const MIN_TRANSFER_RETURN: Millis = Millis::from_secs(5);
 /// Longest time before a transfer returns: a day.
 const MAX_TRANSFER_RETURN: Millis = Millis::from_mins(24 * 60);
 /// The default time after which an absent visitor counts as lost.
-const DEFAULT_LOST_VISITOR_DELAY: Millis = Millis::from_mins(30);
+const DEFAULT_LOST_VISITOR_DELAY: Millis = Millis::from_mins(5);
 /// The default message to a lost visitor.
-const DEFAULT_LOST_VISITOR_MESSAGE: [(&str, &str); 3] = [
+const DEFAULT_LOST_VISITOR_MESSAGE: [(&str, &str); 5] = [
     ("de", "Da Sie länger nicht da waren, ist dieser Chat beendet. Sie können ihn fortsetzen."),
     (
         "en",
         "You have been away for a while, so this chat has ended. You can continue it at any time.",
     ),
+    ("es", "Este chat ha terminado porque no estabas. Puedes continuarlo cuando quieras."),
+    ("fr", "Cette discussion a pris fin en votre absence. Vous pouvez la reprendre à tout moment."),
     ("zh", "您已离开一段时间，本次对话已结束。您可以随时继续。"),
 ];
 
@@ -175,7 +177,7 @@ fn to_localized_text<'t>(
     LocalizedText::new(texts.into_iter().map(|(tag, text)| (tag.into(), text.into())).collect())
 }
 
-/// The default rule for lost visitors: after half an hour the conversation ends with a message.
+/// The default rule for lost visitors: after five minutes the conversation ends with a message.
 fn default_lost_visitor_alarm() -> AlarmRule {
     let message = to_localized_text(DEFAULT_LOST_VISITOR_MESSAGE).map(AlarmAction::Message);
     let actions = message.into_iter().chain([AlarmAction::Close]).collect();

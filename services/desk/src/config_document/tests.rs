@@ -362,7 +362,7 @@ queues:
     assert_eq!(alarm_kinds(general), [AlarmKind::AnswerOverdue, AlarmKind::VisitorLost]);
     assert_eq!(general.alarms[0].actions, [AlarmAction::RaisePriority(10), AlarmAction::Notify]);
     assert_eq!(alarm_kinds(sales), [AlarmKind::LongWait, AlarmKind::VisitorLost]);
-    assert_eq!(sales.alarms[1].after, Some(Millis::from_mins(30)));
+    assert_eq!(sales.alarms[1].after, Some(Millis::from_mins(5)));
     assert_eq!(sales.alarms[1].actions.last(), Some(&AlarmAction::Close));
     assert_eq!(
         (general.return_transfer_after, sales.return_transfer_after),

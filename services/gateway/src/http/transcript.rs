@@ -1,5 +1,5 @@
-//! `GET /v1/conversations/{id}/transcript?format=json|text`: a whole conversation as its reader may
-//! see it, sent page by page.
+//! `GET /v1/conversations/{id}/transcript?format=json|text&time_zone=…`: a whole conversation as
+//! its reader may see it, sent page by page.
 
 use super::authenticate_request;
 use super::error::HttpError;
@@ -18,9 +18,10 @@ use bytes::Bytes;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Requester;
+use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_core::sign_in_settings::ApiKeyScope;
-use frontdesk_proto::convert::summary_to_conversation_state;
+use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_from_proto};
 use frontdesk_proto::v1::{self, event::Body as EventBody};
 use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
 use futures::stream;
@@ -40,6 +41,7 @@ enum TranscriptFormat {
 #[derive(Debug, Deserialize)]
 pub(super) struct TranscriptQuery {
     format: Option<String>,
+    time_zone: Option<String>,
 }
 
 pub(super) async fn serve_transcript(
@@ -55,6 +57,10 @@ pub(super) async fn serve_transcript(
         Some("text") => TranscriptFormat::Text,
         Some(_) => return Err(ApiError::InvalidArgument("format is json or text".into()).into()),
     };
+    let time_zone = NamedTimeZone::from_name(query.time_zone.as_deref().unwrap_or("UTC"))
+        .ok_or_else(|| {
+            ApiError::InvalidArgument("time_zone needs a name such as Europe/Berlin".into())
+        })?;
     let conversation: ConversationId = id.parse()?;
     let call =
         shared.deps.sessions.read_conversation_summary(conversation, Some(principal.clone()));
@@ -80,6 +86,7 @@ pub(super) async fn serve_transcript(
         principal,
         conversation,
         format,
+        time_zone,
         unwritten_start: Some(state),
         unwritten_events: VecDeque::new(),
         next_page_after: Some(Seq::ZERO),
@@ -118,6 +125,8 @@ struct TranscriptWriter {
     principal: Principal,
     conversation: ConversationId,
     format: TranscriptFormat,
+    /// For the format `Text`.
+    time_zone: NamedTimeZone,
     unwritten_start: Option<v1::ConversationState>,
     /// The rest of one page. It stays encoded, because its JSON can be six times as long.
     unwritten_events: VecDeque<EventPageEntry>,
@@ -175,7 +184,8 @@ impl TranscriptWriter {
                 write!(out, "{{\"conversation\":{state},\"events\":[").map_err(transcript_error)
             }
             TranscriptFormat::Text => {
-                writeln!(out, "Conversation {}", state.conversation_id).map_err(transcript_error)
+                let (id, zone) = (&state.conversation_id, self.time_zone.name());
+                writeln!(out, "Conversation {id}\nTime zone: {zone}").map_err(transcript_error)
             }
         }
     }
@@ -195,7 +205,7 @@ impl TranscriptWriter {
             }
             TranscriptFormat::Text => {
                 if let Some(event) = &push.event {
-                    write_event_as_text(event, out).map_err(transcript_error)?;
+                    write_event_as_text(event, &self.time_zone, out).map_err(transcript_error)?;
                 }
             }
         }
@@ -208,9 +218,13 @@ fn transcript_error(error: impl std::fmt::Display) -> ApiError {
 }
 
 /// Writes one event as text.
-fn write_event_as_text(event: &v1::Event, out: &mut String) -> std::fmt::Result {
-    let timestamp = event.at.and_then(|t| serde_json::to_value(t).ok());
-    let timestamp = timestamp.as_ref().and_then(|v| v.as_str()).unwrap_or("-");
+fn write_event_as_text(
+    event: &v1::Event,
+    zone: &NamedTimeZone,
+    out: &mut String,
+) -> std::fmt::Result {
+    let at = event.at.as_ref().and_then(timestamp_from_proto);
+    let timestamp = at.and_then(|at| zone.format_local_time(at)).unwrap_or_default();
     let author = event.by.as_ref().map_or("-", participant_name);
     write!(out, "[{timestamp}] ")?;
     match &event.body {
@@ -266,6 +280,9 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         EventBody::TagsChanged(b) => format!("{author} set the tags {}", b.tags.join(", ")),
         EventBody::Closed(b) if b.reason() == v1::ClosedReason::VisitorLost => {
             "the conversation was closed because the visitor had left".to_owned()
+        }
+        EventBody::Closed(b) if b.reason() == v1::ClosedReason::Blocked => {
+            "the conversation was closed because the visitor was blocked".to_owned()
         }
         EventBody::Closed(_) => format!("{author} closed the conversation"),
         EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),

@@ -196,13 +196,6 @@ impl PendingMessage {
     }
 }
 
-pub(super) fn send_typing_hint(
-    client: &Arc<ConnectedClient>,
-    r: &v1::Typing,
-) -> Result<RequestExecution, ApiError> {
-    submit_and_answer_done(client, &r.conversation_id, Command::Typing { typing: r.typing })
-}
-
 /// Marks all events up to a sequence number as read.
 pub(super) fn mark_read(
     client: &Arc<ConnectedClient>,

@@ -141,6 +141,7 @@ fn build_start_request(
         language,
         channel,
         consent_version,
+        time_zone: corrector.correct_time_zone(&request.time_zone),
         extra_priority_minutes,
         first_message,
         customer,

@@ -15,6 +15,7 @@ mod request_names;
 mod request_tracing;
 mod supervisor;
 mod transfer;
+mod typing;
 mod visitor;
 
 pub(crate) use common::{PendingMessage, submit_message};
@@ -65,7 +66,7 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
         Request::Reopen(r) => visitor::reopen_conversation(client, &r.conversation_id),
         Request::ProvideContact(r) => visitor::provide_contact_details(client, r),
         Request::Send(r) => common::send_message_with_files(client, r),
-        Request::Typing(r) => common::send_typing_hint(client, &r),
+        Request::Typing(r) => typing::send_typing_hint(client, &r),
         Request::MarkRead(r) => common::mark_read(client, &r),
         Request::Close(r) => common::close_conversation(client, &r.conversation_id),
         Request::Subscribe(r) => common::subscribe_to_conversation(client, r),

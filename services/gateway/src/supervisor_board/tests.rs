@@ -276,6 +276,7 @@ fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSumma
         attributes,
         page: "".into(),
         language: "".into(),
+        time_zone: None,
         consent_version: None,
         first_message: None,
         channel: Default::default(),

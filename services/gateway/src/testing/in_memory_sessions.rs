@@ -57,6 +57,7 @@ impl InMemorySessions {
             language: "".into(),
             channel: None,
             extra_priority_minutes: 0,
+            time_zone: None,
             consent_version: None,
             first_message: None,
             customer: None,
@@ -226,10 +227,11 @@ fn audience_of(principal: Option<&Principal>) -> Audience {
 impl ConversationOwner for InMemorySessions {
     fn submit_command(&self, envelope: CommandEnvelope) -> CommandReplyFuture {
         let result = self.apply_command(envelope.conversation, &envelope.origin, &envelope.command);
-        if let (Ok(_), Command::Typing { typing }) = (&result, &envelope.command)
+        if let (Ok(_), Command::Typing { typing, .. }) = (&result, &envelope.command)
             && let Origin::Client(principal) = &envelope.origin
         {
             let push = frontdesk_proto::v1::TypingPush {
+                text: String::new(),
                 conversation_id: envelope.conversation.to_string(),
                 by: None,
                 typing: *typing,

@@ -82,6 +82,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
                     c.reason().as_str_name().trim_start_matches("CLOSED_REASON_").to_lowercase()
                 )
             }
+            ClosedReason::Blocked => "closed: the visitor was blocked".to_owned(),
             ClosedReason::VisitorLost => "closed: the visitor was disconnected".to_owned(),
             _ => format!("{author} closed the chat"),
         },

@@ -55,6 +55,7 @@ fn opened_conversation(n: u128, waiting_since: u64) -> (Conversation, Vec<Event>
         page: "".into(),
         language: "".into(),
         channel: None,
+        time_zone: None,
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,

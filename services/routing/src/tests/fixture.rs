@@ -282,6 +282,7 @@ impl RoutingFixture {
             page: "".into(),
             language: language.into(),
             channel: None,
+            time_zone: None,
             consent_version: None,
             extra_priority_minutes: 0,
             first_message: None,

@@ -44,7 +44,8 @@ impl Shard {
             return;
         }
         let removed_gateways = self.deps.removed_gateways.borrow_and_update().0.clone();
-        self.visitor_presence.remove_gateways(&removed_gateways, self.deps.clock.now());
+        let now = self.deps.clock.now();
+        let newly_absent = self.visitor_presence.remove_gateways(&removed_gateways, now);
         self.attached_gateways.retain(|id, gateways| {
             gateways.retain(|gateway| !removed_gateways.contains(gateway));
             if gateways.is_empty() {
@@ -52,5 +53,6 @@ impl Shard {
             }
             !gateways.is_empty()
         });
+        newly_absent.into_iter().for_each(|id| self.notify_staff_of_absence(id, now));
     }
 }

@@ -11,11 +11,14 @@ use frontdesk_bus::PublishOutcome;
 use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into, participant_to_proto};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::{
+    OutgoingEventDelivery, encode_delivery_into, participant_to_proto, timestamp_to_proto,
+};
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_proto::internal::{Delivery, DeliveryBatch, HintDelivery};
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{ReadReceiptPush, ServerFrame, TypingPush};
+use frontdesk_proto::v1::{ReadReceiptPush, ServerFrame, TypingPush, VisitorPresencePush};
 use prost::Message as _;
 use uuid::Uuid;
 
@@ -55,6 +58,24 @@ impl OutgoingBatches {
                 .encode_length_delimited(batch)
                 .expect("a growing buffer always has enough space");
         }
+    }
+
+    /// Adds a hint for the staff. `left_at` is `None` if the visitor is connected.
+    pub(super) fn add_visitor_presence(
+        &mut self,
+        gateways: &[NodeId],
+        id: ConversationId,
+        left_at: Option<Timestamp>,
+    ) {
+        let left_at = left_at.map(timestamp_to_proto);
+        let push = VisitorPresencePush { conversation_id: id.to_string(), left_at };
+        let hint = HintDelivery {
+            conversation_id: Bytes::copy_from_slice(id.as_bytes()),
+            staff_only: true,
+            excluded_participant_id: Bytes::new(),
+            encoded_frame: encode_server_frame(Frame::VisitorPresence(push)),
+        };
+        self.add_delivery(gateways, Kind::Hint(hint));
     }
 
     pub(super) fn publish_batches(&mut self, deps: &ShardDeps) {
@@ -132,16 +153,25 @@ impl Shard {
             self.actors.get(id).and_then(|conversation| conversation.conversation.as_ref());
         let has_ended = conversation
             .map(|existing| matches!(existing.phase(), ConversationPhase::Closed { .. }));
-        self.visitor_presence.remove_connection(id, gateway, has_ended, self.deps.clock.now());
-        if scope == ReadersToDetach::VisitorOnly {
-            return;
-        }
-        if let Some(gateways) = self.attached_gateways.get_mut(&id) {
+        let now = self.deps.clock.now();
+        let has_left = self.visitor_presence.remove_connection(id, gateway, has_ended, now);
+        if scope != ReadersToDetach::VisitorOnly
+            && let Some(gateways) = self.attached_gateways.get_mut(&id)
+        {
             gateways.retain(|g| g != gateway);
             if gateways.is_empty() {
                 self.attached_gateways.remove(&id);
                 self.durable_heads.remove(&id);
             }
+        }
+        if has_left {
+            self.notify_staff_of_absence(id, now);
+        }
+    }
+
+    pub(super) fn notify_staff_of_absence(&mut self, id: ConversationId, left_at: Timestamp) {
+        if let Some(gateways) = self.attached_gateways.get(&id) {
+            self.outgoing_batches.add_visitor_presence(gateways, id, Some(left_at));
         }
     }
 }
@@ -154,9 +184,15 @@ pub(super) fn encode_typing_frame(
     id: ConversationId,
     principal: &Principal,
     typing: bool,
+    text: &str,
 ) -> Bytes {
     let by = Some(participant_to_proto(&principal.to_participant()));
-    encode_server_frame(Frame::Typing(TypingPush { conversation_id: id.to_string(), by, typing }))
+    encode_server_frame(Frame::Typing(TypingPush {
+        conversation_id: id.to_string(),
+        by,
+        typing,
+        text: text.to_owned(),
+    }))
 }
 
 pub(super) fn encode_read_receipt_frame(

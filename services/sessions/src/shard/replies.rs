@@ -5,7 +5,9 @@ use super::load;
 use super::outgoing::{encode_read_receipt_frame, encode_typing_frame};
 use super::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS};
 use crate::shard_requests::{DeferredReply, PendingCommand};
-use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, Conversation};
+use frontdesk_core::conversation::{
+    Command, CommandError, CommandOutcome, Conversation, ConversationPhase,
+};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_rpc::ApiError;
@@ -46,12 +48,14 @@ impl Shard {
         let Origin::Client(principal) = &pending_command.envelope.origin else { return };
         let id = pending_command.envelope.conversation;
         match pending_command.envelope.command {
-            Command::Typing { typing } => {
+            Command::Typing { typing, ref text } => {
+                // Otherwise a blocked visitor could go on writing to the staff.
+                let text = text.as_deref().filter(|_| self.is_conversation_open(id));
                 self.queue_hint_for_gateways(
                     id,
-                    false,
+                    text.is_some(),
                     Some(principal.id),
-                    encode_typing_frame(id, principal, typing),
+                    encode_typing_frame(id, principal, typing, text.unwrap_or_default()),
                 );
             }
             Command::MarkRead { seq } => {
@@ -65,6 +69,11 @@ impl Shard {
             }
             _ => {}
         }
+    }
+
+    fn is_conversation_open(&self, id: ConversationId) -> bool {
+        let conversation = self.actors.get(id).and_then(|active| active.conversation.as_ref());
+        conversation.is_some_and(|found| !matches!(found.phase(), ConversationPhase::Closed { .. }))
     }
 
     fn record_read_cursor(&mut self, id: ConversationId, principal: &Principal, seq: Seq) {

@@ -114,12 +114,17 @@ impl Shard {
             // The caller no longer waits, so it would never detach.
             ShardRequest::Attach(_, answer) if answer.is_closed() => return,
             ShardRequest::Attach(attach_request, answer) => {
-                let result = build_gateway_attach_reply(active, &attach_request).map(Box::new);
-                if result.is_ok() {
-                    if attach_request.principal.role == UserRole::Visitor {
-                        self.visitor_presence.record_connection(id, &attach_request.gateway);
-                    }
+                let mut result = build_gateway_attach_reply(active, &attach_request).map(Box::new);
+                if let Ok(reply) = &mut result {
                     let gateways = self.attached_gateways.entry(id).or_default();
+                    if attach_request.principal.role == UserRole::Visitor {
+                        if !gateways.is_empty() && !self.visitor_presence.is_connected(id) {
+                            self.outgoing_batches.add_visitor_presence(gateways, id, None);
+                        }
+                        self.visitor_presence.record_connection(id, &attach_request.gateway);
+                    } else {
+                        self.visitor_presence.add_status_to_summary(&mut reply.summary);
+                    }
                     if !gateways.contains(&attach_request.gateway) {
                         gateways.push(attach_request.gateway.clone());
                     }
@@ -128,10 +133,10 @@ impl Shard {
             }
             ShardRequest::ReadSummary { conversation, principal, answer, .. } => {
                 let mut result = summary_for_reader(active, principal.as_ref());
-                if let (Ok(summary), None) = (&mut result, &principal) {
-                    let visitor_connection =
-                        self.visitor_presence.connection_status(id, summary.started_at);
-                    summary.alarm_tracker.visitor_connection = Some(visitor_connection);
+                if let Ok(summary) = &mut result
+                    && reader_audience(principal.as_ref()) == Audience::Internal
+                {
+                    self.visitor_presence.add_status_to_summary(summary);
                 }
                 DeferredReply::ReadSummary { conversation, principal, answer, result }
             }

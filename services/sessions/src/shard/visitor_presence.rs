@@ -2,7 +2,7 @@
 //! shard's owner knows. Never reports an absence as longer than it is. Without data about a
 //! visitor, it returns the latest time at which the visitor may have been connected.
 
-use frontdesk_core::conversation::VisitorConnection;
+use frontdesk_core::conversation::{ConversationSummary, VisitorConnection};
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::time::Timestamp;
 use std::collections::{BTreeSet, HashMap, VecDeque};
@@ -51,28 +51,35 @@ impl VisitorPresence {
     }
 
     /// Records that the visitor has no connection at this gateway any more. `conversation_ended` is
-    /// the state of the conversation, or `None` when it is not in memory.
+    /// the state of the conversation, or `None` when it is not in memory. Returns whether an absence
+    /// began.
     pub(super) fn remove_connection(
         &mut self,
         id: ConversationId,
         gateway: &NodeId,
         conversation_ended: Option<bool>,
         now: Timestamp,
-    ) {
-        let Some(visitor) = self.connected.get_mut(&id) else { return };
+    ) -> bool {
+        let Some(visitor) = self.connected.get_mut(&id) else { return false };
         visitor.gateways.retain(|g| g != gateway);
         if !visitor.gateways.is_empty() {
-            return;
+            return false;
         }
         let conversation_ended = conversation_ended.unwrap_or(visitor.conversation_ended);
         self.connected.remove(&id);
         if !conversation_ended {
             self.record_absence(id, now);
         }
+        !conversation_ended
     }
 
-    /// Removes gateways that have left the cluster.
-    pub(super) fn remove_gateways(&mut self, gateways: &BTreeSet<NodeId>, now: Timestamp) {
+    /// Removes gateways that have left the cluster. Returns the conversations whose visitors are
+    /// absent now.
+    pub(super) fn remove_gateways(
+        &mut self,
+        gateways: &BTreeSet<NodeId>,
+        now: Timestamp,
+    ) -> Vec<ConversationId> {
         let mut newly_absent = Vec::new();
         self.connected.retain(|id, visitor| {
             visitor.gateways.retain(|gateway| !gateways.contains(gateway));
@@ -81,7 +88,8 @@ impl VisitorPresence {
             }
             !visitor.gateways.is_empty()
         });
-        newly_absent.into_iter().for_each(|id| self.record_absence(id, now));
+        newly_absent.iter().for_each(|id| self.record_absence(*id, now));
+        newly_absent
     }
 
     /// Records whether a conversation that is removed from memory has ended.
@@ -119,6 +127,11 @@ impl VisitorPresence {
         VisitorConnection::Disconnected {
             since: self.absent_since.get(&id).copied().unwrap_or(latest_possible),
         }
+    }
+
+    pub(super) fn add_status_to_summary(&self, summary: &mut ConversationSummary) {
+        let status = self.connection_status(summary.id, summary.started_at);
+        summary.alarm_tracker.visitor_connection = Some(status);
     }
 
     fn record_absence(&mut self, id: ConversationId, now: Timestamp) {

@@ -182,6 +182,7 @@ pub(crate) fn start_command() -> Command {
         page: "https://shop.example/".into(),
         language: "en".into(),
         channel: None,
+        time_zone: None,
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,

@@ -83,7 +83,10 @@ async fn typing_and_read_hints_are_not_stored() {
     let fixture = SessionsFixture::start().await;
     let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
-    fixture.submit_command(id, &visitor, Command::Typing { typing: true }).await.unwrap();
+    fixture
+        .submit_command(id, &visitor, Command::Typing { typing: true, text: None })
+        .await
+        .unwrap();
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(4) }).await.unwrap();
     run_ready_tasks().await;
     let hints = fixture.bus.published_hints();

@@ -56,7 +56,11 @@ fn sample_participant_requests(id: &str) -> Vec<Request> {
     let conversation_id = id.to_owned();
     vec![
         Request::Send(new_message(id, "hello")),
-        Request::Typing(Typing { conversation_id: conversation_id.clone(), typing: true }),
+        Request::Typing(Typing {
+            conversation_id: conversation_id.clone(),
+            typing: true,
+            text: String::new(),
+        }),
         Request::MarkRead(MarkRead { conversation_id: conversation_id.clone(), seq: 1 }),
         Request::Subscribe(Subscribe {
             cursor: Some(Cursor {

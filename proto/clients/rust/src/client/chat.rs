@@ -117,7 +117,11 @@ impl Chat {
 
     /// Shows or hides the typing hint. It ends by itself after 6 s, and may be lost.
     pub fn set_typing(&self, typing: bool) {
-        let hint = Request::Typing(Typing { conversation_id: self.id().to_owned(), typing });
+        let hint = Request::Typing(Typing {
+            conversation_id: self.id().to_owned(),
+            typing,
+            text: String::new(),
+        });
         let _ = self.client.0.commands.try_send(ClientCommand::Hint(Box::new(hint)));
     }
 

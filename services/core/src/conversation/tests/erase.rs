@@ -13,6 +13,7 @@ fn start_command_with_marker() -> Command {
         language: Arc::from("en"),
         channel: None,
         extra_priority_minutes: 0,
+        time_zone: None,
         consent_version: Some(Arc::from("v1")),
         first_message: Some(("m1".parse().unwrap(), text)),
         customer: None,

@@ -37,9 +37,11 @@ fn invited_agent_may_read_join_write_and_leave() {
     );
     assert_eq!(events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 122), []);
     assert_eq!(guest_ids(&conversation), [BOB]);
-    for command in
-        [send_command("b1", "hello"), note_command("b2"), Command::Typing { typing: true }]
-    {
+    for command in [
+        send_command("b1", "hello"),
+        note_command("b2"),
+        Command::Typing { typing: true, text: None },
+    ] {
         conversation.apply_command(&agent_origin(BOB), &command, at_secs(123)).unwrap();
     }
     assert_assigned_to(&conversation, ANN);

@@ -77,6 +77,7 @@ fn start_command() -> Command {
         page: Arc::from("https://shop.example/"),
         language: Arc::from("en"),
         channel: None,
+        time_zone: None,
         consent_version: None,
         extra_priority_minutes: 0,
         first_message: None,

@@ -1,0 +1,40 @@
+//! A time zone of the database that is compiled into the program.
+
+use super::TIME_ZONES;
+use crate::time::Timestamp;
+use jiff::tz::TimeZone;
+
+#[derive(Debug, Clone)]
+pub struct NamedTimeZone(TimeZone);
+
+impl NamedTimeZone {
+    /// `None` if there is no such zone.
+    pub fn from_name(name: &str) -> Option<Self> {
+        TIME_ZONES.get(name).ok().filter(|zone| zone.iana_name().is_some()).map(Self)
+    }
+
+    pub fn name(&self) -> &str {
+        self.0.iana_name().unwrap_or("UTC")
+    }
+
+    /// Such as `2026-12-26 14:03:07`. `None` after the year 9999.
+    pub fn format_local_time(&self, at: Timestamp) -> Option<String> {
+        let at = jiff::Timestamp::from_millisecond(i64::try_from(at.as_millis()).ok()?).ok()?;
+        Some(self.0.to_datetime(at).strftime("%Y-%m-%d %H:%M:%S").to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn local_time_has_whole_seconds() {
+        let zone = NamedTimeZone::from_name("Asia/Kolkata").unwrap();
+        let local_time = zone.format_local_time(Timestamp::from_millis(1_999));
+        assert_eq!(local_time.as_deref(), Some("1970-01-01 05:30:01"));
+        for unknown in ["", "Mars/Olympus", "Etc/Unknown"] {
+            assert!(NamedTimeZone::from_name(unknown).is_none(), "{unknown}");
+        }
+    }
+}
