@@ -11,14 +11,8 @@ import { Observable } from "./observable.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
 import type { ClientRequest } from "./wire/client-requests.js";
 import type { Participant } from "./wire/event-decoders.js";
-import type {
-  AgentState,
-  AgentStatus,
-  BoardPush,
-  OfferPush,
-  ServerFrame,
-  Welcome,
-} from "./wire/frame-decoders.js";
+import type { AgentStatus, OfferPush, ServerFrame, Welcome } from "./wire/frame-decoders.js";
+import { type AgentState, type BoardPush, decodeServerBatch } from "./wire/staff-decoders.js";
 
 /** A bot's API key, or the password of a person. */
 export type AgentLogin = { key: string } | { site: string; email: string; password: string };
@@ -62,6 +56,7 @@ export class Agent extends Observable {
     const tokenSource = createTokenSource(baseUrl, options);
     this.#set = new ConversationSet(
       { ...options, baseUrl, tokenSource, outboxStore, followNewConversations: true },
+      decodeServerBatch,
       { kind: "PARTICIPANT_KIND_AGENT" },
       {
         onConnectionState: (state, error) => {

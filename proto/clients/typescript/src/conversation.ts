@@ -14,7 +14,7 @@ import type {
   Message,
   UploadOptions,
 } from "./chat-types.js";
-import type { ChatClient } from "./connection/chat-client.js";
+import type { BaseChatClient } from "./connection/chat-client.js";
 import type { OutboxEntry, OutboxRequest } from "./connection/outbox.js";
 import { createCancellation } from "./errors.js";
 import type { FileTransfer } from "./http/file-transfer.js";
@@ -28,7 +28,7 @@ import type { ConversationState, ServerFrame } from "./wire/frame-decoders.js";
 
 /** The services that all conversations of a client share. */
 export interface ConversationHost {
-  readonly client: ChatClient;
+  readonly client: BaseChatClient;
   readonly files: FileTransfer;
   readonly me: Participant;
   request(request: ClientRequest): Promise<ServerFrame>;

@@ -18,4 +18,5 @@ export {
   mapDecoder,
   messageDecoder,
 } from "./wire/decoder.js";
-export { decodeServerBatch, decodeToken } from "./wire/frame-decoders.js";
+export { decodeToken } from "./wire/frame-decoders.js";
+export { decodeServerBatch } from "./wire/staff-decoders.js";

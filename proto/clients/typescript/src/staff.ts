@@ -7,11 +7,11 @@
 
 export { Agent, type AgentLogin, type AgentOptions, type AgentSnapshot } from "./agent.js";
 export { AgentChat } from "./agent-chat.js";
-export { ChatClient } from "./connection/chat-client.js";
 export type * from "./connection/chat-client-types.js";
 export { isMessageRequest, type OutboxEntry, type OutboxRequest } from "./connection/outbox.js";
 export { OutboxStore } from "./connection/outbox-store.js";
 export { retryDelayMs } from "./connection/reconnect-policy.js";
+export { ChatClient } from "./connection/staff-chat-client.js";
 export { ConnectionLostError } from "./errors.js";
 export { FileTransfer } from "./http/file-transfer.js";
 export { fetchJson, requestStaffToken } from "./http/http-api.js";
@@ -20,18 +20,14 @@ export * from "./index.js";
 export { JsonStore } from "./storage.js";
 export type * from "./wire/client-requests.js";
 export type {
-  AgentState,
   AgentStatus,
-  BoardAgent,
-  BoardPush,
-  BoardQueue,
   EventPush,
   InvitationPush,
   MentionPush,
   OfferPush,
   ReadReceiptPush,
   ServerFrame,
-  Team,
   Token,
   TypingPush,
 } from "./wire/frame-decoders.js";
+export type { AgentState, BoardAgent, BoardPush, BoardQueue, Team } from "./wire/staff-decoders.js";

@@ -8,7 +8,7 @@ import { isSamePerson } from "../messages.js";
 import { parseDurationMs, parseTimestampMs, restartTimer, type Timer } from "../times.js";
 import type { ClientRequest, EventCursor } from "../wire/client-requests.js";
 import type { ConversationEvent, Participant } from "../wire/event-decoders.js";
-import type { ServerFrame, Welcome } from "../wire/frame-decoders.js";
+import type { BatchDecoder, ServerFrame, Welcome } from "../wire/frame-decoders.js";
 import type { ChatClientOptions } from "./chat-client-types.js";
 import type { Connection } from "./connection.js";
 import type { ConnectionState, ConnectionStopReason } from "./connection-types.js";
@@ -29,11 +29,8 @@ const MAX_REFUSED_TOKENS = 3;
 /** The site does not allow this page or this visitor to use the chat. */
 const HTTP_FORBIDDEN = 403;
 
-/**
- * The layer below `Agent`, for programs that keep their own model of conversations, such as the
- * agent console. It connects, resumes, heals gaps and sends the outbox.
- */
-export class ChatClient {
+/** Connects, resumes, heals gaps and sends the outbox, for visitors and for the staff. */
+export class BaseChatClient {
   readonly outbox: Outbox;
   /** Chooses the conversations whose events the handlers receive. */
   readonly follower: ConversationFollower;
@@ -57,7 +54,7 @@ export class ChatClient {
   #clockSkewMs = 0;
   #me: Participant | undefined;
 
-  constructor(options: ChatClientOptions) {
+  constructor(options: ChatClientOptions, decodeBatch: BatchDecoder) {
     const { handlers } = options;
     const random = options.random ?? Math.random;
     const sendRequest = (request: ClientRequest) => this.sendRequest(request);
@@ -79,6 +76,7 @@ export class ChatClient {
       onRefused: handlers.onRequestRefused,
     });
     this.#dialer = new Dialer(options.baseUrl, options, {
+      decodeBatch,
       getCursors: () => this.follower.resumableCursors(),
       onWelcome: (connection, welcome, cursors) =>
         this.#handleWelcome(connection, welcome, cursors),

@@ -8,7 +8,7 @@ import { parseDurationMs, restartTimer, type Timer } from "../times.js";
 import type { ClientFrame, ClientRequest, EventCursor } from "../wire/client-requests.js";
 import { decodeJson } from "../wire/decoder.js";
 import {
-  decodeServerBatch,
+  type BatchDecoder,
   MAX_BATCH_LENGTH,
   type ServerFrame,
   type Welcome,
@@ -18,6 +18,7 @@ import type { Transport } from "./connection-types.js";
 import { LOST_CLOSE_CODE } from "./reconnect-policy.js";
 
 export interface ConnectionHandlers {
+  decodeBatch: BatchDecoder;
   getCursors(): EventCursor[];
   /** Over HTTP, each new stream or poll brings a further Welcome. */
   onWelcome(connection: Connection, welcome: Welcome, cursors: EventCursor[]): void;
@@ -147,7 +148,7 @@ export class Connection {
   }
 
   #receiveBatch(text: string, isListening: boolean): void {
-    const batch = decodeJson(text, decodeServerBatch, MAX_BATCH_LENGTH);
+    const batch = decodeJson(text, this.#handlers.decodeBatch, MAX_BATCH_LENGTH);
     if (!batch) this.#end(LOST_CLOSE_CODE);
     for (const frame of batch?.frames ?? []) if (!this.#ended) this.#handleFrame(frame);
     if (isListening && this.#welcome && !this.#ended) this.#restartSilenceTimer();

@@ -5,9 +5,9 @@ import { JsonStore } from "../storage.js";
 import { acceptClient, FakeChatServer } from "../testing/fake-chat-server.js";
 import type { ClientFrame } from "../wire/client-requests.js";
 import type { ServerFrame } from "../wire/frame-decoders.js";
-import { ChatClient } from "./chat-client.js";
 import type { ConnectionOptions } from "./connection-types.js";
 import { OutboxStore } from "./outbox-store.js";
+import { ChatClient } from "./staff-chat-client.js";
 
 /** One call of `POST /v1/frames`, whose answer the test writes. */
 class FakeExchange {

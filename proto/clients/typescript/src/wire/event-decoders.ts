@@ -6,7 +6,6 @@ import {
   decodeBool,
   decodeEnumName,
   decodeId,
-  decodeInt32,
   decodeString,
   decodeTimestamp,
   decodeUint32,
@@ -17,6 +16,7 @@ import {
   mapDecoder,
   messageDecoder,
 } from "./decoder.js";
+import type { decodeEvent } from "./staff-decoders.js";
 
 export type AlarmKind = EnumName<schema.AlarmKindJson>;
 export type ClosedReason = EnumName<schema.ClosedReasonJson>;
@@ -59,124 +59,71 @@ export const decodeConsent = messageDecoder({
 } satisfies MemberDecoders<schema.ConsentJson>);
 export type Consent = Decoded<typeof decodeConsent>;
 
-/**
- * Only the position of an event is required, because newer servers may send other kinds of events.
- */
-export const decodeEvent = messageDecoder(
-  {
-    conversationId: decodeId,
-    seq: integerDecoder(1, 2 ** 32 - 1),
-    at: (value) => decodeTimestamp(value) ?? EPOCH,
-    audience: decodeEnumName<schema.AudienceJson>,
-    by: decodeParticipant,
+/** The events that visitors receive. `staff-decoders.ts` adds the others. */
+export const publicEventMembers = {
+  conversationId: decodeId,
+  seq: integerDecoder(1, 2 ** 32 - 1),
+  at: (value) => decodeTimestamp(value) ?? EPOCH,
+  audience: decodeEnumName<schema.AudienceJson>,
+  by: decodeParticipant,
 
-    started: messageDecoder({
-      attributes: mapDecoder(decodeString),
-      page: decodeString,
-      language: decodeString,
-      site: decodeString,
-      channel: decodeString,
-      consent: decodeConsent,
-    } satisfies MemberDecoders<schema.StartedJson>),
-    message: messageDecoder({
-      clientMsgId: decodeString,
-      text: decodeString,
-      attachments: listDecoder(decodeAttachment),
-    } satisfies MemberDecoders<schema.MessageJson>),
-    note: messageDecoder({
-      clientMsgId: decodeString,
-      text: decodeString,
-      mentions: listDecoder(decodeParticipant),
-    } satisfies MemberDecoders<schema.NoteJson>),
-    queued: messageDecoder({
-      queue: decodeString,
-      reason: decodeEnumName<schema.QueuedReasonJson>,
-    } satisfies MemberDecoders<schema.QueuedJson>),
-    offered: messageDecoder({
-      offerId: decodeString,
-      agent: decodeParticipant,
-      expiresAt: decodeTimestamp,
-    } satisfies MemberDecoders<schema.OfferedJson>),
-    offerEnded: messageDecoder({
-      offerId: decodeString,
-      agent: decodeParticipant,
-      outcome: decodeEnumName<schema.OfferOutcomeJson>,
-      reason: decodeString,
-    } satisfies MemberDecoders<schema.OfferEndedJson>),
-    assigned: messageDecoder({
-      agent: decodeParticipant,
-    } satisfies MemberDecoders<schema.AssignedJson>),
-    released: messageDecoder({
-      agent: decodeParticipant,
-      reason: decodeEnumName<schema.ReleasedReasonJson>,
-      nextAgentName: decodeString,
-    } satisfies MemberDecoders<schema.ReleasedJson>),
-    transferred: messageDecoder({
-      toQueue: decodeString,
-      toAgent: decodeParticipant,
-      note: decodeString,
-      toSkills: mapDecoder(decodeUint32),
-      warm: decodeBool,
-    } satisfies MemberDecoders<schema.TransferredJson>),
-    tagsChanged: messageDecoder({
-      tags: listDecoder(decodeString),
-    } satisfies MemberDecoders<schema.TagsChangedJson>),
-    closed: messageDecoder({
-      reason: decodeEnumName<schema.ClosedReasonJson>,
-    } satisfies MemberDecoders<schema.ClosedJson>),
-    reopened: messageDecoder({} satisfies MemberDecoders<schema.ReopenedJson>),
-    rated: messageDecoder({
-      score: decodeUint32,
-      comment: decodeString,
-    } satisfies MemberDecoders<schema.RatedJson>),
-    contactRequested: messageDecoder({
-      reason: decodeEnumName<schema.UnservedReasonJson>,
-      opensAt: decodeTimestamp,
-    } satisfies MemberDecoders<schema.ContactRequestedJson>),
-    contactProvided: messageDecoder({
-      email: decodeString,
-      phone: decodeString,
-      text: decodeString,
-    } satisfies MemberDecoders<schema.ContactProvidedJson>),
-    whisper: messageDecoder({
-      clientMsgId: decodeString,
-      text: decodeString,
-    } satisfies MemberDecoders<schema.WhisperJson>),
-    agentInvited: messageDecoder({
-      agent: decodeParticipant,
-      note: decodeString,
-    } satisfies MemberDecoders<schema.AgentInvitedJson>),
-    guestJoined: messageDecoder({
-      agent: decodeParticipant,
-    } satisfies MemberDecoders<schema.GuestJoinedJson>),
-    guestLeft: messageDecoder({
-      agent: decodeParticipant,
-      dismissed: decodeBool,
-    } satisfies MemberDecoders<schema.GuestLeftJson>),
-    priorityChanged: messageDecoder({
-      extraPriorityMinutes: decodeInt32,
-    } satisfies MemberDecoders<schema.PriorityChangedJson>),
-    alarmRaised: messageDecoder({
-      kind: decodeEnumName<schema.AlarmKindJson>,
-      actions: listDecoder(decodeString),
-      queue: decodeString,
-      after: decodeString,
-      since: decodeTimestamp,
-    } satisfies MemberDecoders<schema.AlarmRaisedJson>),
-    transferReturned: messageDecoder({
-      toAgent: decodeParticipant,
-    } satisfies MemberDecoders<schema.TransferReturnedJson>),
-    customerIdentified: messageDecoder({
-      customer: decodeCustomer,
-    } satisfies MemberDecoders<schema.CustomerIdentifiedJson>),
-    erased: messageDecoder({
-      reason: decodeEnumName<schema.ErasedReasonJson>,
-    } satisfies MemberDecoders<schema.ErasedJson>),
-  } satisfies MemberDecoders<schema.EventJson>,
-  "conversationId",
-  "seq",
-  "at",
-);
+  started: messageDecoder({
+    attributes: mapDecoder(decodeString),
+    page: decodeString,
+    language: decodeString,
+    site: decodeString,
+    channel: decodeString,
+    consent: decodeConsent,
+  } satisfies MemberDecoders<schema.StartedJson>),
+  message: messageDecoder({
+    clientMsgId: decodeString,
+    text: decodeString,
+    attachments: listDecoder(decodeAttachment),
+  } satisfies MemberDecoders<schema.MessageJson>),
+  queued: messageDecoder({
+    queue: decodeString,
+    reason: decodeEnumName<schema.QueuedReasonJson>,
+  } satisfies MemberDecoders<schema.QueuedJson>),
+  assigned: messageDecoder({
+    agent: decodeParticipant,
+  } satisfies MemberDecoders<schema.AssignedJson>),
+  released: messageDecoder({
+    agent: decodeParticipant,
+    reason: decodeEnumName<schema.ReleasedReasonJson>,
+    nextAgentName: decodeString,
+  } satisfies MemberDecoders<schema.ReleasedJson>),
+  closed: messageDecoder({
+    reason: decodeEnumName<schema.ClosedReasonJson>,
+  } satisfies MemberDecoders<schema.ClosedJson>),
+  reopened: messageDecoder({} satisfies MemberDecoders<schema.ReopenedJson>),
+  rated: messageDecoder({
+    score: decodeUint32,
+    comment: decodeString,
+  } satisfies MemberDecoders<schema.RatedJson>),
+  contactRequested: messageDecoder({
+    reason: decodeEnumName<schema.UnservedReasonJson>,
+    opensAt: decodeTimestamp,
+  } satisfies MemberDecoders<schema.ContactRequestedJson>),
+  contactProvided: messageDecoder({
+    email: decodeString,
+    phone: decodeString,
+    text: decodeString,
+  } satisfies MemberDecoders<schema.ContactProvidedJson>),
+  guestJoined: messageDecoder({
+    agent: decodeParticipant,
+  } satisfies MemberDecoders<schema.GuestJoinedJson>),
+  guestLeft: messageDecoder({
+    agent: decodeParticipant,
+    dismissed: decodeBool,
+  } satisfies MemberDecoders<schema.GuestLeftJson>),
+  customerIdentified: messageDecoder({
+    customer: decodeCustomer,
+  } satisfies MemberDecoders<schema.CustomerIdentifiedJson>),
+  erased: messageDecoder({
+    reason: decodeEnumName<schema.ErasedReasonJson>,
+  } satisfies MemberDecoders<schema.ErasedJson>),
+} satisfies Partial<MemberDecoders<schema.EventJson>>;
+
 export type ConversationEvent = Decoded<typeof decodeEvent>;
 
 type EventBody<Kind extends keyof ConversationEvent> = NonNullable<ConversationEvent[Kind]>;

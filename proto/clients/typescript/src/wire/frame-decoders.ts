@@ -6,7 +6,6 @@ import {
   type Decoded,
   type Decoder,
   decodeBool,
-  decodeDouble,
   decodeEnumName,
   decodeId,
   decodeInt32,
@@ -19,7 +18,13 @@ import {
   mapDecoder,
   messageDecoder,
 } from "./decoder.js";
-import { decodeConsent, decodeCustomer, decodeEvent, decodeParticipant } from "./event-decoders.js";
+import {
+  decodeConsent,
+  decodeCustomer,
+  decodeParticipant,
+  publicEventMembers,
+} from "./event-decoders.js";
+import type { decodeServerFrame } from "./staff-decoders.js";
 
 export type AgentStatus = EnumName<schema.AgentStatusJson>;
 export type ConversationPhase = EnumName<schema.ConversationPhaseJson>;
@@ -79,7 +84,7 @@ const decodeQueuePosition = messageDecoder(
 );
 export type QueuePosition = Decoded<typeof decodeQueuePosition>;
 
-const decodeOfferPush = messageDecoder(
+export const decodeOfferPush = messageDecoder(
   {
     offerId: decodeId,
     conversationId: decodeId,
@@ -97,7 +102,7 @@ const decodeOfferPush = messageDecoder(
 );
 export type OfferPush = Decoded<typeof decodeOfferPush>;
 
-const decodeConversationState = messageDecoder(
+export const decodeConversationState = messageDecoder(
   {
     conversationId: decodeId,
     phase: decodeEnumName<schema.ConversationPhaseJson>,
@@ -128,19 +133,6 @@ const decodeConversationState = messageDecoder(
 );
 export type ConversationState = Decoded<typeof decodeConversationState>;
 
-const decodeAgentState = messageDecoder({
-  agent: decodeParticipant,
-  status: decodeEnumName<schema.AgentStatusJson>,
-  statusReason: decodeString,
-  statusSince: decodeTimestamp,
-  capacity: decodeUint32,
-  usedSlots: decodeUint32,
-  connectionCount: decodeUint32,
-  languages: listDecoder(decodeString),
-  missedOffers: decodeUint32,
-} satisfies MemberDecoders<schema.AgentStateJson>);
-export type AgentState = Decoded<typeof decodeAgentState>;
-
 const decodeConsentText = messageDecoder(
   {
     version: decodeString,
@@ -151,7 +143,7 @@ const decodeConsentText = messageDecoder(
 );
 export type ConsentText = Decoded<typeof decodeConsentText>;
 
-const decodeWelcome = messageDecoder({
+export const visitorWelcomeMembers = {
   sessionId: decodeString,
   participant: decodeParticipant,
   site: decodeString,
@@ -162,67 +154,25 @@ const decodeWelcome = messageDecoder({
   maxTextBytes: decodeUint32,
   tokenExpiresAt: decodeTimestamp,
   resumedConversations: listDecoder(decodeConversationState),
-  agentState: decodeAgentState,
   consent: decodeConsentText,
   fileExtensions: listDecoder(decodeString),
   maxFileBytes: decodeUint32,
-} satisfies MemberDecoders<schema.WelcomeJson>);
-export type Welcome = Decoded<typeof decodeWelcome>;
+} satisfies Partial<MemberDecoders<schema.WelcomeJson>>;
 
-const decodeEventPush = messageDecoder(
-  { event: decodeEvent, previousSeq: decodeUint32 } satisfies MemberDecoders<schema.EventPushJson>,
+/** Only the position of an event is required, because newer servers may send other kinds. */
+const decodePublicEventPush = messageDecoder(
+  {
+    event: messageDecoder(publicEventMembers, "conversationId", "seq", "at"),
+    previousSeq: decodeUint32,
+  },
   "event",
 );
-export type EventPush = Decoded<typeof decodeEventPush>;
 
-const decodeTeam = messageDecoder({
-  agents: listDecoder(decodeAgentState),
-  queues: listDecoder(decodeString),
-  skills: mapDecoder(decodeUint32),
-} satisfies MemberDecoders<schema.TeamJson>);
-export type Team = Decoded<typeof decodeTeam>;
-
-const decodeBoardQueue = messageDecoder({
-  state: messageDecoder({
-    queue: decodeString,
-    waiting: decodeUint32,
-    offered: decodeUint32,
-    longestWaitSince: decodeTimestamp,
-    estimatedWait: decodeString,
-    agentsOnline: decodeUint32,
-  } satisfies MemberDecoders<schema.QueueStateJson>),
-  assigned: decodeUint32,
-  agentsOnline: decodeUint32,
-  agentsBusy: decodeUint32,
-  agentsAway: decodeUint32,
-  freeSlots: decodeUint32,
-  isOpen: decodeBool,
-  serviceLevel: decodeDouble,
-  arrivals: decodeUint32,
-  served: decodeUint32,
-  abandoned: decodeUint32,
-} satisfies MemberDecoders<schema.BoardQueueJson>);
-export type BoardQueue = Decoded<typeof decodeBoardQueue>;
-
-const decodeBoardAgent = messageDecoder({
-  state: decodeAgentState,
-  conversationCount: decodeUint32,
-} satisfies MemberDecoders<schema.BoardAgentJson>);
-export type BoardAgent = Decoded<typeof decodeBoardAgent>;
-
-const decodeBoardPush = messageDecoder({
-  at: decodeTimestamp,
-  queues: listDecoder(decodeBoardQueue),
-  agents: listDecoder(decodeBoardAgent),
-  conversations: listDecoder(decodeConversationState),
-  hasMoreConversations: decodeBool,
-} satisfies MemberDecoders<schema.BoardPushJson>);
-export type BoardPush = Decoded<typeof decodeBoardPush>;
-
-const decodeServerFrame = messageDecoder({
+/** The frames that visitors receive. `staff-decoders.ts` adds the others. */
+export const visitorFrameMembers = {
   id: decodeUint32,
 
-  welcome: decodeWelcome,
+  welcome: messageDecoder(visitorWelcomeMembers),
   done: messageDecoder({} satisfies MemberDecoders<schema.DoneJson>),
   // An error that cannot be decoded must still count as an error.
   error: (value) => decodeServerError(value) ?? (value == null ? undefined : {}),
@@ -234,11 +184,6 @@ const decodeServerFrame = messageDecoder({
     duplicate: decodeBool,
   } satisfies MemberDecoders<schema.SentJson>),
   conversation: decodeConversationState,
-  history: messageDecoder({
-    conversationId: decodeString,
-    events: listDecoder(decodeEventPush),
-    hasMore: decodeBool,
-  } satisfies MemberDecoders<schema.HistoryJson>),
   conversationList: messageDecoder({
     conversations: listDecoder(decodeConversationState),
   } satisfies MemberDecoders<schema.ConversationListJson>),
@@ -250,9 +195,8 @@ const decodeServerFrame = messageDecoder({
     "token",
     "expiresAt",
   ),
-  team: decodeTeam,
 
-  event: decodeEventPush,
+  event: decodePublicEventPush,
   typing: messageDecoder(
     {
       conversationId: decodeId,
@@ -270,16 +214,6 @@ const decodeServerFrame = messageDecoder({
     "conversationId",
   ),
   queuePosition: decodeQueuePosition,
-  offer: decodeOfferPush,
-  offerRemoved: messageDecoder(
-    {
-      offerId: decodeId,
-      conversationId: decodeString,
-      outcome: decodeEnumName<schema.OfferOutcomeJson>,
-    } satisfies MemberDecoders<schema.OfferRemovedPushJson>,
-    "offerId",
-  ),
-  agentState: decodeAgentState,
   ping: messageDecoder({} satisfies MemberDecoders<schema.PingJson>),
   reconnect: messageDecoder({
     reason: decodeString,
@@ -289,39 +223,18 @@ const decodeServerFrame = messageDecoder({
     code: decodeUint32,
     reason: decodeString,
   } satisfies MemberDecoders<schema.ConnectionClosingJson>),
-  invitation: messageDecoder(
-    {
-      conversationId: decodeId,
-      by: decodeParticipant,
-      note: decodeString,
-      visitor: decodeParticipant,
-      queue: decodeString,
-      preview: decodeString,
-      language: decodeString,
-      seq: decodeUint32,
-      isRepeat: decodeBool,
-    } satisfies MemberDecoders<schema.InvitationPushJson>,
-    "conversationId",
-  ),
-  mention: messageDecoder(
-    {
-      conversationId: decodeId,
-      by: decodeParticipant,
-      seq: decodeUint32,
-      text: decodeString,
-      isRepeat: decodeBool,
-    } satisfies MemberDecoders<schema.MentionPushJson>,
-    "conversationId",
-  ),
-  board: decodeBoardPush,
-} satisfies MemberDecoders<schema.ServerFrameJson>);
-/** A reply (with `id`) or a push (without). Exactly one other member is present. */
-export type ServerFrame = Decoded<typeof decodeServerFrame>;
+} satisfies Partial<MemberDecoders<schema.ServerFrameJson>>;
 
-export const decodeServerBatch = messageDecoder({
-  frames: listDecoder(decodeServerFrame),
+export const decodeVisitorBatch = messageDecoder({
+  frames: listDecoder(messageDecoder(visitorFrameMembers)),
 } satisfies MemberDecoders<schema.ServerBatchJson>);
 
+/** A reply (with `id`) or a push (without). Exactly one other member is present. */
+export type ServerFrame = Decoded<typeof decodeServerFrame>;
+export type BatchDecoder = Decoder<{ frames?: ServerFrame[] }>;
+
+export type Welcome = NonNullable<ServerFrame["welcome"]>;
+export type EventPush = NonNullable<ServerFrame["event"]>;
 export type InvitationPush = NonNullable<ServerFrame["invitation"]>;
 export type MentionPush = NonNullable<ServerFrame["mention"]>;
 export type ReadReceiptPush = NonNullable<ServerFrame["readReceipt"]>;
