@@ -1,5 +1,6 @@
 // Tests functions that handle user text and addresses with any input.
 
+import { runInNewContext } from "node:vm";
 import { decodeServerBatch } from "@frontdesk/client/decode";
 import { parseDurationMs, parseTimestampMs, Refused } from "@frontdesk/client/staff";
 import fc from "fast-check";
@@ -255,16 +256,10 @@ const SLOW_PARTS = [
 ];
 
 describe("regular expressions", () => {
-  /** The shortest time of a few runs, which other programs disturb least. */
-  function shortestRunMs(run: () => void): number {
-    let shortestMs = Number.POSITIVE_INFINITY;
-    for (let round = 0; round < 5; round += 1) {
-      const startedAt = performance.now();
-      run();
-      shortestMs = Math.min(shortestMs, performance.now() - startedAt);
-    }
-    return shortestMs;
-  }
+  /** A linear function needs milliseconds for this length. A quadratic one needs many minutes. */
+  const TEXT_LENGTH = 1_000_000;
+  /** Only stops a function that hangs. A test's own time-out cannot interrupt a match. */
+  const HANG_TIMEOUT_MS = 30_000;
 
   const TEXT_FUNCTIONS: Record<string, (text: string) => unknown> = {
     splitLinks: (text) => splitTextAtLinks(text),
@@ -279,19 +274,11 @@ describe("regular expressions", () => {
     chooseLanguage: (text) => chooseLanguage([`a-${text}`], ["en"]),
   };
 
-  it.each(Object.keys(TEXT_FUNCTIONS))("take linear time: %s", (name) => {
-    const use = TEXT_FUNCTIONS[name];
+  it.each(Object.keys(TEXT_FUNCTIONS))("finish on a very long text: %s", { timeout: 0 }, (name) => {
     for (const part of SLOW_PARTS) {
-      const long = part.repeat(16_000);
-      const short = part.repeat(2_000);
-      // The text is eight times as long. Quadratic time would be 64 times as long.
-      const ratio =
-        shortestRunMs(() => use?.(long)) /
-        Math.max(
-          0.05,
-          shortestRunMs(() => use?.(short)),
-        );
-      expect(ratio, part).toBeLessThan(32);
+      const run = () => TEXT_FUNCTIONS[name]?.(part.repeat(TEXT_LENGTH / part.length));
+      const runUntilHang = () => runInNewContext("run()", { run }, { timeout: HANG_TIMEOUT_MS });
+      expect(runUntilHang, part).not.toThrow();
     }
   });
 });
