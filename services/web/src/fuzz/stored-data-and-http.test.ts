@@ -16,7 +16,6 @@ import { fetchProviderToken, fetchSignInMethods } from "../staff/provider-sign-i
 import { StaffRequestList } from "../staff/staff-requests";
 import { StaffSession } from "../staff/staff-session";
 import { StatusChoiceStore } from "../staff/status-choice";
-import { widgetStorageKeys } from "../widget/loader-contract";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
 import {
@@ -32,7 +31,7 @@ import {
 } from "./client-test-helpers";
 import { WIDGET_HOST } from "./widget-host";
 
-const keys = widgetStorageKeys(WIDGET_HOST.siteKey);
+const keys = { draft: "frontdesk:pk:draft", muted: "frontdesk:pk:muted" };
 const anyId = fc.stringMatching(/^[!-~]{1,20}$/);
 
 beforeEach(() => {

@@ -11,6 +11,8 @@ export const WIDGET_HOST: WidgetHost = {
   customerJwtSource: undefined,
   language: "en",
   texts: {},
+  siteDocument: {},
+  preview: undefined,
   addStyles: () => {},
   close: () => {},
   showUnreadCount: () => {},

@@ -15,33 +15,38 @@ export function getBrowserStorage(kind: "localStorage" | "sessionStorage"): Stor
   }
 }
 
+/** Empty when the text is absent or storage is forbidden. */
+export function readStoredText(storage: Storage | undefined, key: string): string {
+  try {
+    return storage?.getItem(key) ?? "";
+  } catch {
+    return "";
+  }
+}
+
+/** An empty text removes the key. Does nothing when storage is forbidden or full. */
+export function writeStoredText(storage: Storage | undefined, key: string, text: string): void {
+  try {
+    if (text) storage?.setItem(key, text);
+    else storage?.removeItem(key);
+  } catch {
+    // The page continues with the values in memory.
+  }
+}
+
 /** Reads a value; `undefined` when it is absent, forbidden, damaged or of another type. */
 export function readStoredJson<T>(
   storage: Storage | undefined,
   key: string,
   decoder: Decoder<T>,
 ): T | undefined {
-  try {
-    const text = storage?.getItem(key);
-    return text ? decodeJson(text, decoder, MAX_STORED_JSON_LENGTH) : undefined;
-  } catch {
-    return undefined;
-  }
+  return decodeJson(readStoredText(storage, key), decoder, MAX_STORED_JSON_LENGTH);
 }
 
-/** Writes a value. Does nothing when storage is forbidden or full. */
 export function writeStoredJson(storage: Storage | undefined, key: string, value: unknown): void {
-  try {
-    storage?.setItem(key, JSON.stringify(value));
-  } catch {
-    // The page continues with the values in memory.
-  }
+  writeStoredText(storage, key, JSON.stringify(value));
 }
 
 export function removeStoredKey(storage: Storage | undefined, key: string): void {
-  try {
-    storage?.removeItem(key);
-  } catch {
-    // If storage is forbidden, nothing was stored.
-  }
+  writeStoredText(storage, key, "");
 }

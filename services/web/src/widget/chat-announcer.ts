@@ -3,9 +3,8 @@
 
 import type { Chat, ConversationEvent } from "@frontdesk/client";
 import { playTones } from "../ui/tones";
-import { widgetStorageKeys } from "./loader-contract";
 import type { PanelStore } from "./panel-store";
-import { readStoredText, storeText } from "./widget-storage";
+import { SiteStorage } from "./site-storage";
 import { fillCount } from "./widget-texts";
 
 export class ChatAnnouncer {
@@ -69,11 +68,11 @@ export class ChatAnnouncer {
 
   #chime(messageKey: string): void {
     const { host, isMuted } = this.#store;
-    const storageKey = widgetStorageKeys(host.siteKey).chimed;
+    const storage = new SiteStorage(host.siteKey);
     // All tabs receive the message. One sound is enough.
-    if (isMuted || readStoredText("localStorage", storageKey) === messageKey) return;
+    if (isMuted || storage.read("chimed") === messageKey) return;
     if (this.#audio?.state !== "running") return;
-    storeText("localStorage", storageKey, messageKey);
+    storage.write("chimed", messageKey);
     playTones(this.#audio, [660, 880]);
   }
 

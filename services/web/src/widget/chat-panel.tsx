@@ -27,7 +27,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     const root = panel.current?.getRootNode() as ShadowRoot | undefined;
     const isLost =
       document.activeElement === document.body || root?.activeElement === panel.current;
-    if (isFirstRender.current || isLost)
+    if ((isFirstRender.current || isLost) && !store.host.preview)
       (panel.current?.querySelector<HTMLElement>("[data-autofocus]") ?? panel.current)?.focus();
     isFirstRender.current = false;
   }, [

@@ -1,6 +1,7 @@
 // The interface between the loader and the app. A page that stays open during an upgrade loads a
 // newer app into its older loader, so changes may only add members.
 
+import type { WidgetDocument } from "./widget-document";
 import type { WidgetTexts } from "./widget-texts";
 
 /** The customer's JWT, or a function that returns it, or undefined when nobody is signed in. */
@@ -32,6 +33,16 @@ export interface PageEvents {
   error: { code: string; message: string };
 }
 
+/** The samples that an admin page shows in a preview. */
+export interface PreviewContent {
+  /** The text of an invitation. */
+  invitation?: string | undefined;
+  /** A message from the site. With a `kind` of the site's document, it is a question. */
+  question?:
+    | { text: string; kind?: string | undefined; choices?: string[] | undefined }
+    | undefined;
+}
+
 /** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */
 export interface WidgetHost {
   /** The address of Frontdesk with its path, without a slash at the end. */
@@ -44,8 +55,12 @@ export interface WidgetHost {
   readonly customerJwtSource: CustomerJwtSource | undefined;
   /** The tag for dates and numbers, such as "de-CH". */
   readonly language: string;
-  /** The texts of that language. The app has the English ones. */
+  /** The texts of that language, with the site's own. The app has the English ones. */
   readonly texts: Partial<WidgetTexts>;
+  /** Empty until it has loaded. */
+  readonly siteDocument: WidgetDocument;
+  /** Set in the preview of an admin page. A preview never connects. */
+  readonly preview: PreviewContent | undefined;
   addStyles(css: string): void;
   close(): void;
   showUnreadCount(count: number): void;
@@ -70,13 +85,3 @@ export interface WidgetApp {
 export interface WidgetAppModule {
   mountApp(host: WidgetHost): WidgetApp;
 }
-
-/** The widget's own storage keys. Logging out removes all keys with their prefix. */
-export const widgetStorageKeys = (siteKey: string) => ({
-  open: `frontdesk:${siteKey}:panel-open`,
-  tracked: `frontdesk:${siteKey}:tracked`,
-  draft: `frontdesk:${siteKey}:draft`,
-  muted: `frontdesk:${siteKey}:muted`,
-  seen: `frontdesk:${siteKey}:seen`,
-  chimed: `frontdesk:${siteKey}:chimed`,
-});

@@ -6,6 +6,7 @@ import { ChatIcon, ChevronDownIcon, MoreIcon } from "../ui/icons";
 import { saveBlob } from "../ui/save-blob";
 import type { ChatViewProps } from "./conversation-view";
 import type { PanelStore } from "./panel-store";
+import { Picture } from "./picture";
 import { writeTranscript } from "./visitor-lines";
 
 export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): void }) {
@@ -17,9 +18,11 @@ export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): 
       {agent?.name ? (
         <Avatar name={agent.name} />
       ) : (
-        <span class="avatar">
-          <ChatIcon />
-        </span>
+        <Picture class="logo" url={store.findImageUrl("logo")}>
+          <span class="avatar">
+            <ChatIcon />
+          </span>
+        </Picture>
       )}
       <div class="panel-title">
         <h2>{agent?.name || texts.chatTitle}</h2>

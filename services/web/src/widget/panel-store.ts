@@ -12,9 +12,10 @@ import { ConnectionWarning } from "../ui/connection-warning";
 import { ObservableStore } from "../ui/observable-store";
 import type { MessageLine } from "../ui/thread-lines";
 import { UploadList } from "../ui/uploads";
-import { type WidgetHost, widgetStorageKeys } from "./loader-contract";
+import type { WidgetHost } from "./loader-contract";
+import { SiteStorage } from "./site-storage";
 import en from "./texts/en.json";
-import { readStoredText, storeText } from "./widget-storage";
+import { imageUrl } from "./widget-document";
 import type { WidgetTexts } from "./widget-texts";
 
 const PROGRAM = "frontdesk-widget/0.1.0";
@@ -26,7 +27,7 @@ export class PanelStore extends ObservableStore {
   readonly host: WidgetHost;
   readonly desk: Frontdesk;
   readonly uploads: UploadList;
-  readonly #storageKeys: ReturnType<typeof widgetStorageKeys>;
+  readonly #storage: SiteStorage;
   readonly #connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
     this.notifyChange(),
   );
@@ -43,8 +44,8 @@ export class PanelStore extends ObservableStore {
   constructor(host: WidgetHost) {
     super();
     this.host = host;
-    this.#storageKeys = widgetStorageKeys(host.siteKey);
-    this.isMuted = readStoredText("localStorage", this.#storageKeys.muted) !== "";
+    this.#storage = new SiteStorage(host.siteKey);
+    this.isMuted = this.#storage.read("muted") !== "";
     this.desk = new Frontdesk(host.baseUrl, {
       siteKey: host.siteKey,
       identity: host.customerJwtSource,
@@ -92,6 +93,14 @@ export class PanelStore extends ObservableStore {
     return !this.#knowsPerson && hasOpenChat(this.host.siteKey);
   }
 
+  findImageUrl(name: "logo" | "teamPicture"): string | undefined {
+    return imageUrl(this.host.baseUrl, this.host.siteDocument.appearance?.[name]);
+  }
+
+  connect(): void {
+    if (!this.host.preview) this.desk.connect();
+  }
+
   checkIdentity(): void {
     const source = this.host.customerJwtSource;
     // The client reports a failure as a warning or an error.
@@ -100,6 +109,7 @@ export class PanelStore extends ObservableStore {
 
   /** Starts a chat with the draft. The visitor has agreed to the consent text, if there is one. */
   async startChat(name: string): Promise<void> {
+    if (this.host.preview) return;
     const { queue, attributes } = this.host.startDetails;
     const text = this.draft.trim();
     const consentVersion = this.desk.state.consent?.version;
@@ -135,7 +145,7 @@ export class PanelStore extends ObservableStore {
   setDraft(text: string): void {
     this.draft = text;
     const stored = new URLSearchParams({ owner: this.#draftOwner ?? "", text });
-    storeText("localStorage", this.#storageKeys.draft, text && `${stored}`);
+    this.#storage.write("draft", text && `${stored}`);
     this.notifyChange();
   }
 
@@ -152,14 +162,14 @@ export class PanelStore extends ObservableStore {
     if (!chat || lastSeq <= chat.state.readSeq) return;
     const lastEvent = `${chat.id} ${lastSeq}`;
     if (this.host.isOpen && document.visibilityState === "visible")
-      storeText("localStorage", this.#storageKeys.seen, lastEvent);
-    else if (readStoredText("localStorage", this.#storageKeys.seen) !== lastEvent) return;
+      this.#storage.write("seen", lastEvent);
+    else if (this.#storage.read("seen") !== lastEvent) return;
     chat.markRead();
   }
 
   toggleMuted(): void {
     this.isMuted = !this.isMuted;
-    storeText("localStorage", this.#storageKeys.muted, this.isMuted ? "1" : "");
+    this.#storage.write("muted", this.isMuted ? "1" : "");
     this.notifyChange();
   }
 
@@ -202,7 +212,7 @@ export class PanelStore extends ObservableStore {
   #restoreDraft(owner: string): void {
     if (this.#draftOwner) this.setDraft("");
     this.#draftOwner = owner;
-    const stored = new URLSearchParams(readStoredText("localStorage", this.#storageKeys.draft));
+    const stored = new URLSearchParams(this.#storage.read("draft"));
     const isOwn = [owner, ""].includes(stored.get("owner") ?? "");
     const text = this.draft || (isOwn && stored.get("text"));
     if (text) this.setDraft(text);

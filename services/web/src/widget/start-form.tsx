@@ -7,6 +7,7 @@ import { parseWebAddress } from "../ui/links";
 import { countExcessCharacters } from "../ui/text-limit";
 import { excessText, FieldError, FormField } from "./form-field";
 import type { PanelStore } from "./panel-store";
+import { Picture } from "./picture";
 import { chooseLanguage, fillPlaceholders } from "./widget-texts";
 
 const MAX_NAME_CHARACTERS = 80;
@@ -18,7 +19,7 @@ export function StartForm({ store }: { store: PanelStore }) {
   const [agreedVersion, setAgreedVersion] = useState<string>();
   const [wasSubmitted, setWasSubmitted] = useState(false);
   // The connection brings the consent text.
-  useEffect(() => desk.connect(), [desk]);
+  useEffect(() => store.connect(), [store]);
 
   const name = customerName || (typedName ?? store.host.startDetails.name ?? "");
   const nameError = excessText(store, Array.from(name.trim()).length - MAX_NAME_CHARACTERS);
@@ -33,6 +34,7 @@ export function StartForm({ store }: { store: PanelStore }) {
   return (
     <form class="start-form" noValidate onSubmit={submit}>
       <div class="greeting">
+        <Picture class="team-picture" url={store.findImageUrl("teamPicture")} />
         <h3>
           {customerName
             ? fillPlaceholders(texts.greetingByName, { name: customerName })

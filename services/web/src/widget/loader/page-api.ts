@@ -43,6 +43,8 @@ const CALLS: Record<string, CallHandler> = {
     typeof name === "string" && name ? widget.track(name, value) : "a name and a value",
   on: listenerCall("addListener"),
   off: listenerCall("removeListener"),
+  preview: (widget, draft, content) =>
+    widget.preview ? widget.showPreview(draft, { ...(content as object) }) : "an admin page",
   tag(widget, script) {
     if (!(script instanceof HTMLScriptElement) || script.dataset.siteKey !== widget.siteKey)
       return "the same data-site-key in all script tags of a page";

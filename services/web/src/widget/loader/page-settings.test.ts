@@ -49,6 +49,12 @@ it("reports each wrong value and keeps the right ones", () => {
   ]);
 });
 
+it("keeps attributes up to the 8 KiB that its warning names", () => {
+  const withBytes = (count: number) => applyChanges({ attributes: { a: "x".repeat(count - 1) } });
+  expect(withBytes(8192).mistakes).toEqual([]);
+  expect(withBytes(8193).mistakes).toEqual([expect.stringContaining("8 KiB")]);
+});
+
 it("gives valid settings for any input", () => {
   const anyKey = fc.constantFrom(
     "theme",
@@ -60,7 +66,7 @@ it("gives valid settings for any input", () => {
   );
   fc.assert(
     fc.property(fc.dictionary(anyKey, fc.anything()), (changes) => {
-      const { theme, launcher, queue = "", attributes } = applyChanges(changes).settings;
+      const { theme = "auto", launcher, queue = "", attributes } = applyChanges(changes).settings;
       expect(["auto", "light", "dark"]).toContain(theme);
       expect(launcher).toBeTypeOf("boolean");
       for (const text of [queue, ...Object.values(attributes)]) expect(text).toBeTypeOf("string");

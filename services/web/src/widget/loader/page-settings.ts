@@ -5,15 +5,14 @@ export interface PageSettings {
   queue?: string | undefined;
   name?: string | undefined;
   language?: string | undefined;
-  theme: "auto" | "light" | "dark";
-  /** Undefined means the side where the page's lines end. */
+  /** Without a theme or a position, the site's document decides. */
+  theme?: "auto" | "light" | "dark" | undefined;
   position?: "left" | "right" | undefined;
   launcher: boolean;
   attributes: Record<string, string>;
 }
 
 export const DEFAULT_PAGE_SETTINGS: PageSettings = {
-  theme: "auto",
   launcher: true,
   attributes: {},
 };
@@ -21,8 +20,8 @@ export const DEFAULT_PAGE_SETTINGS: PageSettings = {
 type ReportMistake = (message: string) => void;
 
 const ATTRIBUTE_PREFIX = "attribute";
-/** The server cuts attributes to its limits, but the request that carries them must fit first. */
-const MAX_ATTRIBUTES_BYTES = 12 * 1024;
+/** The server's limit for names and values together. It also keeps the request small enough. */
+const MAX_ATTRIBUTES_BYTES = 8 * 1024;
 const CHOICES: Record<string, readonly unknown[]> = {
   theme: ["auto", "light", "dark"],
   position: ["left", "right"],
@@ -70,8 +69,7 @@ export function changeAttributes(
     if (value === null || value === undefined || value === "") changed.delete(name);
     else if (["string", "number", "boolean"].includes(typeof value)) changed.set(name, `${value}`);
     else report(`The value of "${name}" must be a string, a number or a boolean.`);
-    if (new TextEncoder().encode(JSON.stringify([...changed])).length <= MAX_ATTRIBUTES_BYTES)
-      continue;
+    if (new Blob([...changed].flat()).size <= MAX_ATTRIBUTES_BYTES) continue;
     changed.delete(name);
     report(`The attribute "${name}" is left out: a chat keeps at most 8 KiB of attributes.`);
   }

@@ -2,19 +2,20 @@
 // loads when the panel opens, or at once when a chat is still open.
 
 import { forgetVisitor, hasOpenChat } from "@frontdesk/client";
-import {
-  type CustomerJwtSource,
-  type PageEvents,
-  type StartDetails,
-  type WidgetApp,
-  type WidgetHost,
-  widgetStorageKeys,
+import type {
+  CustomerJwtSource,
+  PageEvents,
+  PreviewContent,
+  StartDetails,
+  WidgetApp,
+  WidgetHost,
 } from "../loader-contract";
-import { clearSiteStorage, readStoredText, storeText } from "../widget-storage";
+import { SiteStorage } from "../site-storage";
+import { decodeWidgetDocument, type WidgetDocument } from "../widget-document";
 import type { WidgetTexts } from "../widget-texts";
 import { AppFiles } from "./app-files";
 import { PageEventEmitter } from "./page-events";
-import { choosePageLanguage } from "./page-language";
+import { choosePageLanguage, chooseSiteTexts, listWantedLanguages } from "./page-language";
 import { changeAttributes, changeSettings, DEFAULT_PAGE_SETTINGS } from "./page-settings";
 import { type ElementState, WidgetElement } from "./widget-element";
 
@@ -24,7 +25,7 @@ export class WidgetController implements WidgetHost {
   readonly events = new PageEventEmitter();
   readonly #element: WidgetElement;
   readonly #files: AppFiles;
-  readonly #storageKeys: ReturnType<typeof widgetStorageKeys>;
+  readonly #storage: SiteStorage;
   /** Announces a logout to the loaders of other tabs, which may hold the customer's JWT. */
   readonly #otherTabs: BroadcastChannel | undefined;
   readonly #reportMistake = (message: string) => this.reportProblem("invalid-setting", message);
@@ -36,6 +37,8 @@ export class WidgetController implements WidgetHost {
   #jwtFromUrl: CustomerJwtSource | undefined;
   #app: WidgetApp | undefined;
   #appState: ElementState["appState"] = "absent";
+  #loadedTexts: Partial<WidgetTexts> = {};
+  #siteTexts: Partial<WidgetTexts> | undefined;
   #textsLanguage = "en";
   #requestedTextsLanguage = "";
   #unreadCount = 0;
@@ -43,24 +46,23 @@ export class WidgetController implements WidgetHost {
   #focusBeforeOpen: Element | null = null;
   isOpen = false;
   language = "en";
-  texts: Partial<WidgetTexts> = {};
+  siteDocument: WidgetDocument = {};
+  preview: PreviewContent | undefined;
 
   constructor(baseUrl: string, siteKey: string, nonce: string | undefined) {
     this.baseUrl = baseUrl;
     this.siteKey = siteKey;
     this.#element = new WidgetElement(nonce);
     this.#files = new AppFiles(baseUrl);
-    this.#storageKeys = widgetStorageKeys(siteKey);
+    this.#storage = new SiteStorage(siteKey);
     try {
       this.#otherTabs = new BroadcastChannel(`frontdesk-loader:${siteKey}`);
       this.#otherTabs.onmessage = () => this.#forgetPerson();
     } catch {
       // A browser that forbids storage may forbid channels, too. Its tabs then share nothing.
     }
-    this.isOpen = readStoredText("sessionStorage", this.#storageKeys.open) !== "";
-    const tracked = new URLSearchParams(
-      readStoredText("sessionStorage", this.#storageKeys.tracked),
-    );
+    this.isOpen = this.#storage.read("panel-open") !== "";
+    const tracked = new URLSearchParams(this.#storage.read("tracked"));
     this.#tracked = Object.fromEntries(tracked);
   }
 
@@ -85,7 +87,7 @@ export class WidgetController implements WidgetHost {
 
   track(name: string, value: unknown): void {
     this.#tracked = changeAttributes(this.#tracked, { [name]: value }, this.#reportMistake);
-    storeText("sessionStorage", this.#storageKeys.tracked, `${new URLSearchParams(this.#tracked)}`);
+    this.#storage.write("tracked", `${new URLSearchParams(this.#tracked)}`);
   }
 
   identify(source: CustomerJwtSource): void {
@@ -123,10 +125,23 @@ export class WidgetController implements WidgetHost {
     if (this.#focusBeforeOpen instanceof HTMLElement) this.#focusBeforeOpen.focus();
   }
 
+  showPreview(draft: unknown, content: PreviewContent): void {
+    this.preview = content;
+    this.#applyDocument(draft);
+  }
+
   // ---- Calls of the app ----------------------------------------------------
 
   get container(): HTMLElement {
     return this.#element.container;
+  }
+
+  get wantedLanguages(): string[] {
+    return listWantedLanguages(this.#settings.language);
+  }
+
+  get texts(): Partial<WidgetTexts> {
+    return { ...this.#loadedTexts, ...this.#siteTexts };
   }
 
   get startDetails(): StartDetails {
@@ -168,10 +183,15 @@ export class WidgetController implements WidgetHost {
 
   // ---- Internals -----------------------------------------------------------
 
+  #applyDocument(json: unknown): void {
+    this.siteDocument = decodeWidgetDocument(json) ?? {};
+    this.#refresh();
+  }
+
   #setOpen(isOpen: boolean): void {
     if (isOpen === this.isOpen) return;
     this.isOpen = isOpen;
-    storeText("sessionStorage", this.#storageKeys.open, isOpen ? "1" : "");
+    this.#storage.write("panel-open", isOpen ? "1" : "");
     this.emit(isOpen ? "open" : "close", {});
   }
 
@@ -184,7 +204,7 @@ export class WidgetController implements WidgetHost {
     this.#settings = { ...this.#settings, name: undefined, attributes: {} };
     this.#tracked = {};
     // This tab may have written something after another tab logged out.
-    clearSiteStorage(this.siteKey);
+    this.#storage.clear();
     this.#refresh();
   }
 
@@ -212,12 +232,12 @@ export class WidgetController implements WidgetHost {
 
   /** If the file does not load, the panel keeps the texts that it has. */
   async #loadTexts(): Promise<void> {
-    const wanted = choosePageLanguage(this.#settings.language).textsLanguage;
+    const wanted = choosePageLanguage(this.wantedLanguages).textsLanguage;
     if (wanted === this.#requestedTextsLanguage) return;
     this.#requestedTextsLanguage = wanted;
     try {
       const texts = await this.#files.loadTexts(wanted);
-      if (wanted === this.#requestedTextsLanguage) this.texts = texts;
+      if (wanted === this.#requestedTextsLanguage) this.#loadedTexts = texts;
       this.#app?.update();
     } catch (error) {
       if (!this.#app) this.#requestedTextsLanguage = "";
@@ -230,7 +250,8 @@ export class WidgetController implements WidgetHost {
 
   #refresh(): void {
     if (!this.#isStarted) return;
-    const { language, textsLanguage } = choosePageLanguage(this.#settings.language);
+    const { language, textsLanguage } = choosePageLanguage(this.wantedLanguages);
+    this.#siteTexts = chooseSiteTexts(this.wantedLanguages, this.siteDocument);
     this.language = language;
     this.#textsLanguage = textsLanguage;
     this.#showElement();
@@ -244,6 +265,8 @@ export class WidgetController implements WidgetHost {
   #showElement(): void {
     this.#element.show({
       settings: this.#settings,
+      appearance: this.siteDocument.appearance,
+      openLabel: this.#siteTexts?.openChat,
       textsLanguage: this.#textsLanguage,
       isOpen: this.isOpen,
       appState: this.#appState,

@@ -1,6 +1,7 @@
 // The element `<frontdesk-chat>` with its launcher. It stands beside `<body>`, so that it stays when
 // a single-page application replaces the body.
 
+import type { WidgetDocument } from "../widget-document";
 import { deriveAccentColors, type Rgb } from "./accent-colors";
 import styles from "./launcher.css?inline";
 import { launcherTexts } from "./page-language";
@@ -13,6 +14,10 @@ const RIGHT_TO_LEFT_LANGUAGES = /^(ar|fa|he|ur)\b/;
 
 export interface ElementState {
   settings: PageSettings;
+  /** The page's settings win over it. */
+  appearance: WidgetDocument["appearance"];
+  /** The site's own label of the launcher. */
+  openLabel: string | undefined;
   /** The name of the file of texts, such as "de". */
   textsLanguage: string;
   isOpen: boolean;
@@ -82,7 +87,8 @@ export class WidgetElement {
     }
   }
 
-  show({ settings, textsLanguage, isOpen, appState, unreadCount }: ElementState): void {
+  show(state: ElementState): void {
+    const { settings, appearance, openLabel, textsLanguage, isOpen, appState, unreadCount } = state;
     const { openChat, loadFailed } = launcherTexts(textsLanguage);
     const isPageRightToLeft =
       getComputedStyle(document.body ?? document.documentElement).direction === "rtl";
@@ -90,15 +96,19 @@ export class WidgetElement {
     this.#frame.lang = textsLanguage;
     this.#frame.dir =
       isPageRightToLeft || RIGHT_TO_LEFT_LANGUAGES.test(textsLanguage) ? "rtl" : "ltr";
-    dataset.position = settings.position ?? (isPageRightToLeft ? "left" : "right");
+    dataset.position =
+      settings.position ?? appearance?.position ?? (isPageRightToLeft ? "left" : "right");
     const systemTheme = this.#darkScheme.matches ? "dark" : "light";
-    dataset.theme = settings.theme === "auto" ? systemTheme : settings.theme;
+    const theme = settings.theme ?? appearance?.theme ?? "auto";
+    dataset.theme = theme === "auto" ? systemTheme : theme;
+    this.#frame.style.setProperty("--site-accent", appearance?.color ?? null);
     this.#applyAccentColors();
 
     // The open panel takes the launcher's place and has the one button that closes it.
     this.launcher.hidden = !settings.launcher || (isOpen && appState === "mounted");
     this.launcher.toggleAttribute("data-busy", isOpen && appState === "loading");
-    this.launcher.setAttribute("aria-label", openChat + (unreadCount ? ` (${unreadCount})` : ""));
+    const label = openLabel ?? openChat;
+    this.launcher.setAttribute("aria-label", label + (unreadCount ? ` (${unreadCount})` : ""));
     this.#badge.hidden = unreadCount === 0;
     this.#badge.textContent = unreadCount > 9 ? "9+" : String(unreadCount);
     this.#loadError.hidden = appState !== "failed";

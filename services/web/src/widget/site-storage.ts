@@ -1,0 +1,41 @@
+// The widget's values in the browser's storage. WIDGET.md lists them for privacy notices.
+
+import { getBrowserStorage, readStoredText, writeStoredText } from "../ui/browser-storage";
+
+const TAB_VALUES = ["panel-open", "tracked"] as const;
+type ValueName =
+  | (typeof TAB_VALUES)[number]
+  | "draft"
+  | "muted"
+  | "seen"
+  | "chimed"
+  | "invitations";
+
+export class SiteStorage {
+  readonly #prefix: string;
+
+  constructor(siteKey: string) {
+    this.#prefix = `frontdesk:${siteKey}:`;
+  }
+
+  read(name: ValueName): string {
+    return readStoredText(findStorage(name), this.#prefix + name);
+  }
+
+  /** An empty text removes the value. */
+  write(name: ValueName, text: string): void {
+    writeStoredText(findStorage(name), this.#prefix + name, text);
+  }
+
+  /** Also removes the client's keys. Unlike `forgetVisitor`, it notifies no tab. */
+  clear(): void {
+    for (const storage of [findStorage("draft"), findStorage("tracked")])
+      for (const key of Object.keys(storage ?? {}))
+        if (key.startsWith(this.#prefix)) writeStoredText(storage, key, "");
+  }
+}
+
+function findStorage(name: ValueName): Storage | undefined {
+  const endsWithTab = TAB_VALUES.some((tabValue) => tabValue === name);
+  return getBrowserStorage(endsWithTab ? "sessionStorage" : "localStorage");
+}

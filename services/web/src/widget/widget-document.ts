@@ -1,0 +1,39 @@
+// The site's public document, `GET /v1/widget/{site key}`. A member that is absent or malformed has
+// its default, so the widget works with any answer.
+
+import {
+  type Decoded,
+  type Decoder,
+  decodeBool,
+  decodeString,
+  mapDecoder,
+  messageDecoder,
+} from "@frontdesk/client/decode";
+
+const patternDecoder =
+  <Text extends string>(pattern: RegExp): Decoder<Text> =>
+  (value) =>
+    typeof value === "string" && pattern.test(value) ? (value as Text) : undefined;
+
+/** The id of an image. A preview has the `blob:` address of a file that is not saved yet. */
+const decodeImage = patternDecoder(/^([\w-]+$|blob:)/);
+
+export const decodeWidgetDocument = messageDecoder({
+  appearance: messageDecoder({
+    color: patternDecoder(/^#[\da-f]{6}$/i),
+    position: patternDecoder<"left" | "right">(/^(left|right)$/),
+    theme: patternDecoder<"light" | "dark">(/^(light|dark)$/),
+    logo: decodeImage,
+    teamPicture: decodeImage,
+  }),
+  /** By language, and then by the key in `texts/en.json`. */
+  texts: mapDecoder(mapDecoder(decodeString)),
+  showTypingText: decodeBool,
+  /** The code for invitations decodes them. Only sites that have some load it. */
+  invitations: (value) => (Array.isArray(value) && value[0] ? (value as unknown[]) : undefined),
+});
+export type WidgetDocument = Decoded<typeof decodeWidgetDocument>;
+
+export function imageUrl(baseUrl: string, image: string | undefined): string | undefined {
+  return !image || image.startsWith("blob:") ? image : `${baseUrl}/v1/images/${image}`;
+}
