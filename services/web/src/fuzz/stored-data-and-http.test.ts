@@ -31,7 +31,7 @@ import {
 } from "./client-test-helpers";
 import { WIDGET_HOST } from "./widget-host";
 
-const keys = { draft: "frontdesk:pk:draft", muted: "frontdesk:pk:muted" };
+const keys = { open: "frontdesk:pk:panel-open", draft: "frontdesk:pk:draft" };
 const anyId = fc.stringMatching(/^[!-~]{1,20}$/);
 
 beforeEach(() => {
