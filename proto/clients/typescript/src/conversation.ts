@@ -35,6 +35,9 @@ export interface ConversationHost {
 }
 
 const TYPING_REPEAT_MS = 3_000;
+const TYPING_TEXT_REPEAT_MS = 1_000;
+/** The server keeps the last 500 bytes. */
+const MAX_TYPING_TEXT_CHARACTERS = 500;
 const TYPING_IDLE_MS = 4_000;
 const TYPING_EXPIRY_MS = 6_000;
 
@@ -158,14 +161,24 @@ export class Conversation extends Observable {
     return this.deliver({ close: { conversationId: this.#id } });
   }
 
-  /** Call this with `true` after each input. The hint ends by itself after a pause or a message. */
-  setTyping(typing: boolean): void {
+  /**
+   * Call this with `true` after each input. The hint ends by itself after a pause or a message. The
+   * staff sees a visitor's `text` if the site allows it, so show the visitor a notice.
+   */
+  setTyping(typing: boolean, text = ""): void {
     clearTimeout(this.#ownTypingTimer);
     if (this.#isEnded || this.#facts.phase === "starting") return;
-    if (typing) this.#ownTypingTimer = setTimeout(() => this.setTyping(false), TYPING_IDLE_MS);
-    if (typing ? Date.now() - this.#typingSentAt < TYPING_REPEAT_MS : !this.#typingSentAt) return;
+    const repeatMs = text ? TYPING_TEXT_REPEAT_MS : TYPING_REPEAT_MS;
+    const waitMs = this.#typingSentAt + repeatMs - Date.now();
+    if (typing)
+      this.#ownTypingTimer =
+        text && waitMs > 0
+          ? setTimeout(() => this.setTyping(true, text), waitMs)
+          : setTimeout(() => this.setTyping(false), TYPING_IDLE_MS);
+    if (typing ? waitMs > 0 : !this.#typingSentAt) return;
     this.#typingSentAt = typing ? Date.now() : 0;
-    this.host.client.sendTyping(this.#id, typing);
+    const end = typing ? [...text].slice(-MAX_TYPING_TEXT_CHARACTERS).join("") : "";
+    this.host.client.sendTyping(this.#id, typing, end);
   }
 
   /** Reports that the person has seen all events so far. */

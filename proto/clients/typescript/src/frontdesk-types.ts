@@ -57,6 +57,8 @@ export interface StartOptions {
   page?: string | undefined;
   /** A BCP 47 tag, such as `de-CH`. */
   language?: string | undefined;
+  /** The visitor's time zone, such as `Europe/Zurich`. The agent sees the local time. */
+  timeZone?: string | undefined;
   /** How the visitor came, such as `web`: 1–32 characters of `a-z0-9-`. */
   channel?: string | undefined;
   /** `state.consent.version`, after the visitor has accepted that text. */

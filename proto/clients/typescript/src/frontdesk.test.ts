@@ -92,6 +92,18 @@ describe("a chat", () => {
     expect(tab.socket.takeFrame("subscribe").subscribe.cursor?.seq).toBe(1);
   });
 
+  it("sends the typed text at most once a second, and the last one always", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    for (const text of ["W", "Wh", "Whe"]) chat.setTyping(true, text);
+    await vi.advanceTimersByTimeAsync(999);
+    expect(tab.socket.takeFrame("typing").typing.text).toBe("W");
+    expect(() => tab.socket.takeFrame("typing")).toThrow();
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(tab.socket.takeFrame("typing").typing.text).toBe("Whe");
+    expect(tab.socket.takeFrame("typing").typing.typing).toBe(false);
+  });
+
   it("derives its state from events and pushes, in snapshots that do not change", async () => {
     const tab = await site.openTab();
     const chat = await tab.startChat("Hello");

@@ -150,8 +150,10 @@ export class BaseChatClient {
   }
 
   /** Reports that the person is typing, if connected. */
-  sendTyping(conversationId: string, typing: boolean): void {
-    this.#connection?.sendWithoutReply({ typing: { conversationId, typing } });
+  sendTyping(conversationId: string, typing: boolean, text?: string): void {
+    this.#connection?.sendWithoutReply({
+      typing: { conversationId, typing, ...(text && { text }) },
+    });
   }
 
   /** Reports that all events up to `seq` were read. Recent reports are repeated on reconnect. */

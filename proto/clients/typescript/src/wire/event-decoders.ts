@@ -74,6 +74,7 @@ export const publicEventMembers = {
     site: decodeString,
     channel: decodeString,
     consent: decodeConsent,
+    timeZone: decodeString,
   } satisfies MemberDecoders<schema.StartedJson>),
   message: messageDecoder({
     clientMsgId: decodeString,

@@ -39,6 +39,7 @@ export const decodeToken = messageDecoder(
   {
     token: decodeNonEmptyString,
     expiresAt: decodeTimestamp,
+    issuedAt: decodeTimestamp,
     subject: decodeParticipant,
     site: decodeString,
     browserToken: decodeString,
@@ -68,6 +69,7 @@ export const decodeServerError = messageDecoder({
   retryAfter: decodeString,
   reason: decodeString,
   conversationId: decodeString,
+  details: mapDecoder(decodeString),
 } satisfies MemberDecoders<schema.ErrorJson>);
 export type ServerError = Decoded<typeof decodeServerError>;
 
@@ -128,6 +130,7 @@ export const decodeConversationState = messageDecoder(
     erased: decodeBool,
     customer: decodeCustomer,
     warnings: listDecoder(decodeString),
+    visitorLeftAt: decodeTimestamp,
   } satisfies MemberDecoders<schema.ConversationStateJson>,
   "conversationId",
 );
@@ -202,6 +205,7 @@ export const visitorFrameMembers = {
       conversationId: decodeId,
       by: decodeParticipant,
       typing: decodeBool,
+      text: decodeString,
     } satisfies MemberDecoders<schema.TypingPushJson>,
     "conversationId",
   ),

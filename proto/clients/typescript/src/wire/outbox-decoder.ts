@@ -43,6 +43,7 @@ const decodeOutboxRequests = messageDecoder({
       firstMessage: messageDecoder(messageMemberDecoders, "clientMsgId"),
       channel: decodeString,
       consentVersion: decodeString,
+      timeZone: decodeString,
     } satisfies MemberDecoders<schema.StartConversationJson>,
     "conversationId",
   ),

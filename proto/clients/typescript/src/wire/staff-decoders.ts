@@ -192,6 +192,13 @@ export const decodeServerFrame = messageDecoder({
     "conversationId",
   ),
   board: decodeBoardPush,
+  visitorPresence: messageDecoder(
+    {
+      conversationId: decodeId,
+      leftAt: decodeTimestamp,
+    } satisfies MemberDecoders<schema.VisitorPresencePushJson>,
+    "conversationId",
+  ),
 } satisfies MemberDecoders<schema.ServerFrameJson>);
 
 export const decodeServerBatch = messageDecoder({
