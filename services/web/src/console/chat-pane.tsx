@@ -1,12 +1,17 @@
 // The selected chat: a header with its actions, the messages, and the text field.
 
+import { agentName } from "../staff/agent-name";
 import { AlarmBadges } from "../staff/alarm-badges";
+import { ChatDetailsButton } from "../staff/chat-details";
 import { MessageLog } from "../staff/message-log";
+import { shortcutLabel } from "../staff/shortcut-keys";
 import type { StaffChat } from "../staff/staff-chat";
 import { StaffComposer } from "../staff/staff-composer";
+import { languageName } from "../staff/staff-notices";
 import { Avatar } from "../ui/avatar";
 import { BackIcon, InviteIcon, JoinIcon, LeaveIcon, TransferIcon } from "../ui/icons";
 import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
 
 /** Actions that open a dialog first. */
 export type ChatDialogName = "transfer" | "invite" | "end";
@@ -24,7 +29,7 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
         <button
           type="button"
           class="icon-button back-button"
-          aria-label="Back to the list"
+          aria-label={t("backToList")}
           onClick={() => store.selectChat(undefined)}
         >
           <BackIcon />
@@ -33,11 +38,18 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
         <div class="chat-title">
           <h1>{chat.visitorName}</h1>
           <p class="muted">
-            {[chat.queue, chat.language, participantsText(store, chat)].filter(Boolean).join(" · ")}{" "}
+            {[
+              store.queueTitle(chat.queue),
+              languageName(chat.language),
+              participantsText(store, chat),
+            ]
+              .filter(Boolean)
+              .join(" · ")}{" "}
             <AlarmBadges alarms={chat.alarms} />
           </p>
         </div>
         <ChatActionButtons store={store} chat={chat} openDialog={openDialog} />
+        <ChatDetailsButton store={store} chat={chat} />
       </header>
       <MessageLog store={store} chat={chat} />
       {chat.isOpen ? (
@@ -54,19 +66,29 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   if (chat.role === "assignee") {
     return (
       <>
-        <button type="button" class="secondary" title="Alt+I" onClick={() => openDialog("invite")}>
-          <InviteIcon /> Invite
+        <button
+          type="button"
+          class="secondary"
+          title={shortcutLabel("I")}
+          onClick={() => openDialog("invite")}
+        >
+          <InviteIcon /> {t("invite")}
         </button>
         <button
           type="button"
           class="secondary"
-          title="Alt+T"
+          title={shortcutLabel("T")}
           onClick={() => openDialog("transfer")}
         >
-          <TransferIcon /> Transfer
+          <TransferIcon /> {t("transfer")}
         </button>
-        <button type="button" class="secondary" title="Alt+E" onClick={() => openDialog("end")}>
-          <LeaveIcon /> End
+        <button
+          type="button"
+          class="secondary"
+          title={shortcutLabel("E")}
+          onClick={() => openDialog("end")}
+        >
+          <LeaveIcon /> {t("end")}
         </button>
       </>
     );
@@ -74,7 +96,7 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   if (chat.role === "guest") {
     return (
       <button type="button" class="secondary" onClick={() => void store.leaveChat(chat)}>
-        <LeaveIcon /> Leave
+        <LeaveIcon /> {t("leave")}
       </button>
     );
   }
@@ -82,11 +104,11 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
     <>
       {!chat.isTransferring && (
         <button type="button" class="primary" onClick={() => void store.joinChat(chat.id)}>
-          <JoinIcon /> Join
+          <JoinIcon /> {t("join")}
         </button>
       )}
       <button type="button" class="secondary" onClick={() => store.removeChatFromList(chat)}>
-        Remove from list
+        {t("removeFromList")}
       </button>
     </>
   );
@@ -95,9 +117,9 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
 function FinishedChatFooter({ store, chat }: Omit<ChatPaneProps, "openDialog">) {
   return (
     <footer class="finished-chat">
-      <p>{chat.isClosed ? "This chat has ended." : "This chat is no longer yours."}</p>
+      <p>{chat.isClosed ? t("chatHasEnded") : t("chatIsNotYours")}</p>
       <button type="button" class="secondary" onClick={() => store.removeChatFromList(chat)}>
-        Remove from list
+        {t("removeFromList")}
       </button>
     </footer>
   );
@@ -105,13 +127,13 @@ function FinishedChatFooter({ store, chat }: Omit<ChatPaneProps, "openDialog">) 
 
 /** Lists the other participants and the agent's own role in the chat. */
 function participantsText(store: ConsoleStore, chat: StaffChat): string {
-  if (chat.isClosed) return "ended";
-  if (chat.isTransferring) return "transferred; you join when somebody accepts it";
+  if (chat.isClosed) return t("stateEnded");
+  if (chat.isTransferring) return t("stateTransferring");
   const names = [...(chat.agent ? [chat.agent] : []), ...chat.guests]
     .filter((participant) => participant.id !== store.me.id)
-    .map((participant) => participant.name || "Agent");
-  const others = names.length > 0 ? `with ${names.join(", ")}` : "";
-  if (chat.role === "guest") return ["you are a guest", others].filter(Boolean).join(", ");
-  if (chat.role === "observer") return ["you are reading", others].filter(Boolean).join(", ");
-  return chat.role === "none" ? "no longer yours" : others;
+    .map((participant) => agentName(participant));
+  const others = names.length > 0 ? t("stateWith", { names: names.join(", ") }) : "";
+  if (chat.role === "guest") return [t("stateGuest"), others].filter(Boolean).join(", ");
+  if (chat.role === "observer") return [t("stateReading"), others].filter(Boolean).join(", ");
+  return chat.role === "none" ? t("stateNotYours") : others;
 }

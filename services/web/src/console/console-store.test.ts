@@ -169,7 +169,7 @@ describe("joining a colleague's chat", () => {
     );
     await runPendingPromises();
     expect(server.lastSocket.takeFrame("unsubscribe").unsubscribe.conversationId).toBe("c2");
-    expect(store.finishedChats.map((chat) => chat.id)).toEqual(["c2"]);
+    expect(store.handedOnChats.map((chat) => chat.id)).toEqual(["c2"]);
 
     void store.joinChat("c2");
     await runPendingPromises();
@@ -212,7 +212,7 @@ describe("joining a colleague's chat", () => {
     store.observeChat("c5", 0);
     await runPendingPromises();
     await replyToNextRequest(server, "subscribe", { error: { code: "ERROR_CODE_NOT_FOUND" } });
-    expect([...store.openChats, ...store.finishedChats]).toEqual([]);
+    expect([...store.openChats, ...store.handedOnChats]).toEqual([]);
   });
 });
 
@@ -256,7 +256,7 @@ describe("the agent's own chats", () => {
       ]),
     );
     expect(store.openChats).toEqual([]);
-    expect(store.finishedChats.map((chat) => chat.role)).toEqual(["none"]);
+    expect(store.handedOnChats.map((chat) => chat.role)).toEqual(["none"]);
   });
 
   it("send only mentions whose names are still in the note", async () => {

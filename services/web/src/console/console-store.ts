@@ -21,6 +21,9 @@ export class ConsoleStore extends StaffStore {
       listDecoder(decodeId),
     ) ?? [];
 
+  /** Visitors who wait in the agent's queues. Only current while the agent is not online. */
+  waitingCount = 0;
+
   constructor(session: StaffSession, onSignedOut: (reason: string | undefined) => void) {
     super({
       session,
@@ -33,14 +36,23 @@ export class ConsoleStore extends StaffStore {
 
   // ---- Displayed state ----------------------------------------------------
 
+  get isOnline(): boolean {
+    return this.agentState.status === "AGENT_STATUS_ONLINE";
+  }
+
   /** Open chats in order of arrival, so that their numbers do not change. */
   get openChats(): StaffChat[] {
     return [...this.chats.values()].filter((chat) => chat.isOpen);
   }
 
-  /** Closed and transferred chats until they are removed from the list. */
+  /** Closed chats, until they are removed from the list. */
   get finishedChats(): StaffChat[] {
-    return [...this.chats.values()].filter((chat) => !chat.isOpen);
+    return [...this.chats.values()].filter((chat) => chat.isClosed);
+  }
+
+  /** Chats that go on without the agent, until they are removed from the list. */
+  get handedOnChats(): StaffChat[] {
+    return [...this.chats.values()].filter((chat) => !chat.isOpen && !chat.isClosed);
   }
 
   // ---- Actions of the agent -----------------------------------------------
@@ -87,7 +99,7 @@ export class ConsoleStore extends StaffStore {
     }
     // The server lists the newest chat first; the page numbers chats from the oldest.
     for (const state of states.toReversed()) {
-      if (state.offer) this.addOffer(state.offer, false);
+      if (state.offer) this.offerList.addOffer(state.offer);
       const isParticipant = [state.agent, ...(state.guests ?? [])].some(
         (participant) => participant?.id === this.me.id,
       );

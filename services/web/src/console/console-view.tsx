@@ -6,14 +6,15 @@ import { ChatDetails } from "../staff/chat-details";
 import { Dialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";
 import { Toast } from "../staff/toast";
-import { HelpIcon } from "../ui/icons";
 import { useStore } from "../ui/observable-store";
 import { type ChatDialogName, ChatPane } from "./chat-pane";
 import type { ConsoleStore } from "./console-store";
 import { InviteDialog } from "./invite-dialog";
 import { findShortcutCommand, SHORTCUT_DESCRIPTIONS } from "./shortcuts";
 import { Sidebar } from "./sidebar";
+import { t } from "./texts";
 import { TransferDialog } from "./transfer-dialog";
+import { GoOnlineButton, waitingText } from "./waiting-notice";
 
 type ConsoleDialogName = "help" | ChatDialogName | undefined;
 
@@ -51,7 +52,7 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
 
   return (
     <div class="console" data-chat-selected={selectedChat !== undefined}>
-      <Sidebar store={store} searchField={searchField} />
+      <Sidebar store={store} searchField={searchField} showShortcuts={() => setDialog("help")} />
       {selectedChat ? (
         <>
           <ChatPane
@@ -65,15 +66,6 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       ) : (
         <NoChatSelected store={store} />
       )}
-      <button
-        type="button"
-        class="help-button icon-button"
-        aria-label="Keyboard shortcuts"
-        title="Keyboard shortcuts (?)"
-        onClick={() => setDialog("help")}
-      >
-        <HelpIcon />
-      </button>
       {dialog === "help" && <ShortcutsDialog close={close} />}
       {dialog === "transfer" && selectedChat && (
         <TransferDialog store={store} chat={selectedChat} close={close} />
@@ -82,11 +74,11 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
         <InviteDialog store={store} chat={selectedChat} close={close} />
       )}
       {dialog === "end" && selectedChat && (
-        <Dialog title={`End the chat with ${selectedChat.visitorName}?`} close={close}>
-          <p class="muted">The visitor can then rate the chat or reopen it.</p>
+        <Dialog title={t("endQuestion", { name: selectedChat.visitorName })} close={close}>
+          <p class="muted">{t("endHint")}</p>
           <div class="actions">
             <button type="button" class="secondary" onClick={close}>
-              Keep it open
+              {t("keepOpen")}
             </button>
             <button
               type="button"
@@ -96,7 +88,7 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
                 setDialog(undefined);
               }}
             >
-              End chat
+              {t("endChat")}
             </button>
           </div>
         </Dialog>
@@ -140,34 +132,22 @@ function switchToNextComposerMode(store: ConsoleStore, chat: StaffChat): void {
 }
 
 function NoChatSelected({ store }: { store: ConsoleStore }) {
-  const isOffline = (store.agentState.status ?? "AGENT_STATUS_OFFLINE") === "AGENT_STATUS_OFFLINE";
-  const text = isOffline
-    ? "You are offline, so no chats are offered to you."
-    : "New chats appear on the left, with a sound.";
   return (
     <main class="no-chat-selected">
       <svg viewBox="0 0 96 80" width="96" height="80" aria-hidden="true">
         <path d="M8 14h56v36H34L20 62V50H8z" class="back-bubble" />
         <path d="M40 30h48v32H78v11L65 62H40z" class="front-bubble" />
       </svg>
-      <h1>{store.isLoaded ? "No chat selected" : "Connecting…"}</h1>
-      <p class="muted">{text}</p>
-      {isOffline && store.isLoaded && (
-        <button
-          type="button"
-          class="primary"
-          onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}
-        >
-          Go online
-        </button>
-      )}
+      <h1>{store.isLoaded ? (waitingText(store) ?? t("noChatSelected")) : t("connecting")}</h1>
+      {store.isLoaded && <p class="muted">{t(store.isOnline ? "newChatsAppear" : "notOnline")}</p>}
+      {store.isLoaded && !store.isOnline && <GoOnlineButton store={store} />}
     </main>
   );
 }
 
 function ShortcutsDialog({ close }: { close(): void }) {
   return (
-    <Dialog title="Keyboard shortcuts" close={close}>
+    <Dialog title={t("shortcuts")} close={close}>
       <dl class="shortcuts">
         {SHORTCUT_DESCRIPTIONS.map(([keys, meaning]) => (
           <div key={keys}>

@@ -3,9 +3,11 @@
 import { useState } from "preact/hooks";
 import { ColleaguePicker, useAvailableTeam } from "../staff/colleague-picker";
 import { FormDialog } from "../staff/dialog";
+import { ExcessNotice } from "../staff/excess-notice";
 import type { StaffChat } from "../staff/staff-chat";
-import { countExcessCharacters, ExcessNotice, MAX_TEXT_BYTES } from "../ui/text-limit";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
 
 interface InviteDialogProps {
   store: ConsoleStore;
@@ -21,19 +23,19 @@ export function InviteDialog({ store, chat, close }: InviteDialogProps) {
   const submit = async () => {
     if (!agentId || !(await store.actions.inviteColleague(chat.id, agentId, note.trim())))
       return false;
-    store.showToast("Invitation sent. Your colleague appears here after joining.");
+    store.showToast(t("invitationSent"));
     return true;
   };
   return (
     <FormDialog
-      title={`Invite to the chat with ${chat.visitorName}`}
+      title={t("inviteTitle", { name: chat.visitorName })}
       close={close}
-      submitLabel="Invite"
+      submitLabel={t("invite")}
       canSubmit={Boolean(agentId) && excess === 0}
       submit={submit}
     >
       <ColleaguePicker
-        legend="A colleague"
+        legend={t("aColleague")}
         store={store}
         team={team}
         excludedIds={chat.guests.map((guest) => guest.id)}
@@ -41,7 +43,7 @@ export function InviteDialog({ store, chat, close }: InviteDialogProps) {
         onSelect={setAgentId}
       />
       <label>
-        Note for your colleague
+        {t("noteForColleague")}
         <textarea
           rows={3}
           dir="auto"

@@ -1,5 +1,6 @@
 // The agent console.
 
+import { t } from "./texts";
 import "../ui/base.css";
 import "../staff/theme.css";
 import "../staff/dialogs.css";
@@ -10,12 +11,13 @@ import "../staff/messages.css";
 import "../staff/chat-details.css";
 import "../staff/chat-pane.css";
 import "./sidebar.css";
+import "./console.css";
 import { renderStaffPage } from "../staff/staff-page";
 import { ConsoleStore } from "./console-store";
 import { ConsoleView } from "./console-view";
 
 void renderStaffPage("console", {
-  purpose: "Sign in to answer your visitors.",
+  purpose: t("purpose"),
   createStore: (session, onSignedOut) => new ConsoleStore(session, onSignedOut),
   View: ConsoleView,
 });

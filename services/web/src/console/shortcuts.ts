@@ -1,5 +1,7 @@
-// Keyboard shortcuts. Alt+letter uses the position of the key (`code`), because Alt produces other
-// characters on many keyboards.
+// Keyboard shortcuts. A key that types a character in a text field is never one of them.
+
+import { getShortcutKey, SHORTCUT_MODIFIER } from "../staff/shortcut-keys";
+import { t } from "./texts";
 
 export type ShortcutCommand =
   | "accept"
@@ -14,32 +16,32 @@ export type ShortcutCommand =
   | "help"
   | { chatNumber: number };
 
-const ALT_KEY_COMMANDS: Record<string, ShortcutCommand> = {
-  KeyA: "accept",
-  KeyD: "decline",
-  KeyN: "note",
-  KeyT: "transfer",
-  KeyI: "invite",
-  KeyE: "end",
-  ArrowUp: "previous",
-  ArrowDown: "next",
+const COMMANDS_BY_KEY: Record<string, ShortcutCommand> = {
+  a: "accept",
+  d: "decline",
+  n: "note",
+  t: "transfer",
+  i: "invite",
+  e: "end",
+  arrowup: "previous",
+  arrowdown: "next",
 };
 
 /** The list in the help overlay: keys and their effects. */
 export const SHORTCUT_DESCRIPTIONS: readonly (readonly [string, string])[] = [
-  ["Alt + 1 … 9", "Go to a chat"],
-  ["Alt + ↑ / ↓", "Previous or next chat"],
-  ["Alt + A", "Accept the first offer"],
-  ["Alt + D", "Decline the first offer"],
-  ["Alt + N", "Switch between reply and private note"],
-  ["Alt + T", "Transfer the chat"],
-  ["Alt + I", "Invite a colleague"],
-  ["Alt + E", "End the chat"],
-  ["Enter", "Send"],
-  ["Shift + Enter", "New line"],
-  ["/", "Search your chats"],
-  ["Esc", "Close a dialog, clear the search"],
-  ["?", "Show this list"],
+  [`${SHORTCUT_MODIFIER} + 1 … 9`, t("goToChat")],
+  [`${SHORTCUT_MODIFIER} + ↑ / ↓`, t("previousOrNext")],
+  [`${SHORTCUT_MODIFIER} + A`, t("acceptFirst")],
+  [`${SHORTCUT_MODIFIER} + D`, t("declineFirst")],
+  [`${SHORTCUT_MODIFIER} + N`, t("switchMode")],
+  [`${SHORTCUT_MODIFIER} + T`, t("transferChat")],
+  [`${SHORTCUT_MODIFIER} + I`, t("inviteColleague")],
+  [`${SHORTCUT_MODIFIER} + E`, t("endTheChat")],
+  ["Enter", t("send")],
+  ["Shift + Enter", t("newLine")],
+  ["/", t("search")],
+  ["Esc", t("closeOrClear")],
+  ["?", t("showShortcuts")],
 ];
 
 /** The command for a key press, if there is one. */
@@ -47,12 +49,10 @@ export function findShortcutCommand(
   event: KeyboardEvent,
   isTyping: boolean,
 ): ShortcutCommand | undefined {
-  if (event.isComposing || event.ctrlKey || event.metaKey) return undefined;
-  if (event.altKey) {
-    const digit = /^Digit([1-9])$/.exec(event.code)?.[1];
-    return digit === undefined ? ALT_KEY_COMMANDS[event.code] : { chatNumber: Number(digit) };
-  }
-  if (isTyping) return undefined;
+  if (event.isComposing) return undefined;
+  const key = getShortcutKey(event);
+  if (key) return /^[1-9]$/.test(key) ? { chatNumber: Number(key) } : COMMANDS_BY_KEY[key];
+  if (isTyping || event.ctrlKey || event.metaKey) return undefined;
   if (event.key === "/") return "search";
   return event.key === "?" ? "help" : undefined;
 }

@@ -5,9 +5,11 @@ import type { TransferTarget } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../staff/colleague-picker";
 import { FormDialog } from "../staff/dialog";
+import { ExcessNotice } from "../staff/excess-notice";
 import type { StaffChat } from "../staff/staff-chat";
-import { countExcessCharacters, ExcessNotice, MAX_TEXT_BYTES } from "../ui/text-limit";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
 
 interface TransferDialogProps {
   store: ConsoleStore;
@@ -28,27 +30,27 @@ export function TransferDialog({ store, chat, close }: TransferDialogProps) {
     target !== undefined && (await store.transferChat(chat, target, note.trim(), warm));
   return (
     <FormDialog
-      title={`Transfer ${chat.visitorName}`}
+      title={t("transferTitle", { name: chat.visitorName })}
       close={close}
-      submitLabel="Transfer"
+      submitLabel={t("transfer")}
       canSubmit={target !== undefined && excess === 0}
       submit={submit}
     >
       <ColleaguePicker
-        legend="To a colleague"
+        legend={t("toColleague")}
         store={store}
         team={team}
         selectedId={target !== undefined && "agentId" in target ? target.agentId : undefined}
         onSelect={(agentId) => setTarget({ agentId })}
       />
       <fieldset class="option-group">
-        <legend>To a queue</legend>
+        <legend>{t("toQueue")}</legend>
         {(team?.queues ?? []).map((queue) => (
           <DialogRadioOption
             key={queue}
-            name={queue}
+            name={store.queueTitle(queue)}
             status={undefined}
-            detail={queue === chat.queue ? "current queue" : ""}
+            detail={queue === chat.queue ? t("currentQueue") : ""}
             selected={target !== undefined && "queue" in target && target.queue === queue}
             onSelect={() => setTarget({ queue })}
           />
@@ -60,7 +62,7 @@ export function TransferDialog({ store, chat, close }: TransferDialogProps) {
         onSelect={setTarget}
       />
       <label>
-        Note for the next agent
+        {t("noteForNext")}
         <textarea
           rows={3}
           dir="auto"
@@ -76,8 +78,8 @@ export function TransferDialog({ store, chat, close }: TransferDialogProps) {
           onChange={(event) => setWarm(event.currentTarget.checked)}
         />
         <span>
-          Stay and introduce them
-          <small class="muted">You become a guest when somebody accepts the chat</small>
+          {t("stay")}
+          <small class="muted">{t("stayHint")}</small>
         </span>
       </label>
     </FormDialog>
@@ -103,10 +105,8 @@ function SkillPicker({ availableSkills, target, onSelect }: SkillPickerProps) {
   };
   return (
     <fieldset class="option-group">
-      <legend>To an agent with these skills</legend>
-      {availableSkills && names.length === 0 && (
-        <p class="muted">No other available agent has skills.</p>
-      )}
+      <legend>{t("toSkills")}</legend>
+      {availableSkills && names.length === 0 && <p class="muted">{t("noSkills")}</p>}
       {names.map((skill) => (
         <SkillOption
           key={skill}
@@ -144,15 +144,14 @@ function SkillOption({ name, highestLevel, level, disabled, onLevelChange }: Ski
         <span>{name}</span>
       </label>
       <select
-        aria-label={`Level of ${name}`}
+        aria-label={t("levelOf", { skill: name })}
         disabled={disabled}
         value={level ?? 1}
         onChange={(event) => onLevelChange(Number(event.currentTarget.value))}
       >
         {levels.map((optionLevel) => (
           <option key={optionLevel} value={optionLevel}>
-            level {optionLevel}
-            {optionLevel < 5 ? " or more" : ""}
+            {t(optionLevel < 5 ? "levelOrMore" : "level", { level: optionLevel })}
           </option>
         ))}
       </select>

@@ -9,6 +9,7 @@ import type {
 } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { formatWaitingTime } from "../staff/durations";
 import { alex } from "../staff/fake-browser";
 import { StaffChat } from "../staff/staff-chat";
 import { staffNoticeText } from "../staff/staff-notices";
@@ -16,7 +17,6 @@ import {
   calculateSiteTotals,
   filterConversations,
   formatPercent,
-  formatWaitingTime,
   NO_FILTER,
   sortAgentsByStatus,
 } from "../supervisor/board-data";

@@ -39,11 +39,11 @@ const ELEMENTS = new Set(
 const ATTRIBUTES = new Set(
   (
     "autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable height hidden href id " +
-    "inputMode maxLength multiple noValidate part placeholder r rel required role rows rx scope stroke stroke-linecap " +
+    "inputMode lang maxLength multiple noValidate part placeholder r rel required role rows rx scope stroke stroke-linecap " +
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
   ).split(" "),
 );
-const OWN_LINKS = ["../console/", "../supervisor/"];
+const OWN_LINKS = ["../console/", "../supervisor/", "../admin/"];
 
 /** Renders a component, checks the result and returns it. */
 function renderToText(component: ComponentChild): string {

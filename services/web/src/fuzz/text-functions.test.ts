@@ -6,6 +6,7 @@ import { parseDurationMs, parseTimestampMs, Refused } from "@frontdesk/client/st
 import fc from "fast-check";
 import type { VNode } from "preact";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { formatElapsedTime } from "../staff/durations";
 import {
   findMentionedColleagueIds,
   findMentionQuery,
@@ -21,7 +22,6 @@ import { requestErrorText } from "../staff/request-error-texts";
 import {
   firstSupportedLanguage,
   formatDay,
-  formatElapsedTime,
   formatFileSize,
   formatFutureTime,
   formatTimeOfDay,
@@ -159,7 +159,7 @@ describe("times", () => {
           expect(shown).not.toBe("");
         }
         expect(formatFileSize(Math.abs(at), language)).not.toMatch(/NaN/);
-        expect(formatElapsedTime(at)).toMatch(/^(now|\d+ [mhd])$/);
+        expect(formatElapsedTime(at)).toMatch(/^(now|[\d,]+[mhd])$/);
       }),
       { numRuns: FUZZ_RUNS, examples: [[0, ["en-US@posix"]]] },
     );

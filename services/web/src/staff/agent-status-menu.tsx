@@ -3,27 +3,20 @@
 import type { AgentStatus } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
-const AGENT_STATUS_NAMES: Record<AgentStatus, string> = {
-  AGENT_STATUS_ONLINE: "Online",
-  AGENT_STATUS_BUSY: "Busy",
-  AGENT_STATUS_AWAY: "Away",
-  AGENT_STATUS_OFFLINE: "Offline",
-};
+/** The most available comes first. */
+export const AGENT_STATUSES: readonly AgentStatus[] = [
+  "AGENT_STATUS_ONLINE",
+  "AGENT_STATUS_BUSY",
+  "AGENT_STATUS_AWAY",
+  "AGENT_STATUS_OFFLINE",
+];
 
 /** Also handles statuses of newer servers. */
 export function agentStatusName(status: AgentStatus): string {
-  return AGENT_STATUS_NAMES[status] ?? "Unknown";
+  return t.optional(`status.${status}`) ?? t("unknownStatus");
 }
-
-const AGENT_STATUS_DESCRIPTIONS: Record<AgentStatus, string> = {
-  AGENT_STATUS_ONLINE: "New chats are offered to you",
-  AGENT_STATUS_BUSY: "At work, no new chats",
-  AGENT_STATUS_AWAY: "Not at the desk",
-  AGENT_STATUS_OFFLINE: "Not working",
-};
-
-const AGENT_STATUSES = Object.keys(AGENT_STATUS_NAMES) as AgentStatus[];
 
 export function AgentStatusMenu({ store }: { store: StaffStore }) {
   const [open, setOpen] = useState(false);
@@ -75,22 +68,22 @@ export function AgentStatusMenu({ store }: { store: StaffStore }) {
             >
               <span class="status-dot" data-status={choice} />
               <span>
-                <b>{AGENT_STATUS_NAMES[choice]}</b>
-                <small>{AGENT_STATUS_DESCRIPTIONS[choice]}</small>
+                <b>{agentStatusName(choice)}</b>
+                <small>{t(`statusHint.${choice}`)}</small>
               </span>
             </button>
           ))}
           <label>
-            Reason
+            {t("reason")}
             <input
               maxLength={60}
-              placeholder="Lunch, training…"
+              placeholder={t("reasonExamples")}
               value={reason}
               onInput={(event) => setReason(event.currentTarget.value)}
             />
           </label>
           <button type="button" class="sign-out-button" onClick={() => store.signOut()}>
-            Sign out
+            {t("signOut")}
           </button>
         </div>
       )}

@@ -8,13 +8,16 @@ import {
 } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay } from "../ui/format";
-import { AlertIcon, CloseIcon, DownloadIcon, TagIcon } from "../ui/icons";
+import { AlertIcon, CloseIcon, InfoIcon, TagIcon } from "../ui/icons";
 import { parseWebAddress } from "../ui/links";
-import { saveBlob } from "../ui/save-blob";
+import { useCurrentTime } from "../ui/observable-store";
+import { Dialog } from "./dialog";
 import { PAGE_LANGUAGE } from "./page-language";
 import type { StaffChat } from "./staff-chat";
-import { alarmText, signedMinutesText } from "./staff-notices";
+import { alarmText, languageName, signedMinutesText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
+import { TranscriptDownload } from "./transcript-download";
 
 interface ChatDetailsProps {
   store: StaffStore;
@@ -25,17 +28,36 @@ interface ChatDetailsProps {
 const MAX_TAG_LENGTH = 21;
 const MAX_TAGS = 20;
 
-export function ChatDetails({ store, chat }: ChatDetailsProps) {
-  const saveTranscript = (format: "json" | "text") => {
-    store.fileTransfer
-      .downloadTranscript(chat.id, format)
-      .then((blob) => saveBlob(blob, `chat-${chat.id}.${format === "json" ? "json" : "txt"}`))
-      .catch(() => store.showToast("The transcript could not be fetched."));
-  };
+/** Opens the details as a drawer, where the window has no room for their column. */
+export function ChatDetailsButton({ store, chat }: ChatDetailsProps) {
+  const [isOpen, setOpen] = useState(false);
   return (
-    <aside class="chat-details" aria-label="About this chat">
+    <>
+      <button
+        type="button"
+        class="icon-button details-button"
+        aria-label={t("aboutChat")}
+        title={t("aboutChat")}
+        onClick={() => setOpen(true)}
+      >
+        <InfoIcon />
+      </button>
+      {isOpen && (
+        <Dialog title={t("aboutChat")} layout="drawer" close={() => setOpen(false)}>
+          <ChatDetails store={store} chat={chat} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+export function ChatDetails({ store, chat }: ChatDetailsProps) {
+  useCurrentTime(20_000);
+  const now = store.serverTimeMs();
+  return (
+    <aside class="chat-details" aria-label={t("aboutChat")}>
       {chat.alarms.length > 0 && (
-        <ul class="alarm-list" aria-label="Alarms">
+        <ul class="alarm-list" aria-label={t("alarms")}>
           {chat.alarms.map((kind) => (
             <li key={kind}>
               <AlertIcon /> {alarmText(kind)}
@@ -44,28 +66,21 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
         </ul>
       )}
       {chat.customer && <VerifiedCustomer customer={chat.customer} />}
-      <section aria-label="Visitor">
-        <h2>{chat.customer ? "Not verified" : "Visitor"}</h2>
+      <section aria-label={t("visitor")}>
+        <h2>{chat.customer ? t("notVerified") : t("visitor")}</h2>
         <dl>
           {!chat.customer?.name && (
-            <VisitorDetailRow name="Name" value={chat.visitor.name || "not given"} />
+            <VisitorDetailRow name={t("name")} value={chat.visitor.name || t("notGiven")} />
           )}
-          <VisitorDetailRow name="E-mail" value={chat.contactDetails?.email ?? ""} />
-          <VisitorDetailRow name="Telephone" value={chat.contactDetails?.phone ?? ""} />
-          <VisitorDetailRow name="Language" value={languageName(chat.language)} />
-          <VisitorDetailRow name="Channel" value={chat.channel} />
-          <VisitorDetailRow name="Page" value={chat.startPageUrl} />
-          <VisitorDetailRow name="Consent" value={consentText(chat.consent)} />
+          <VisitorDetailRow name={t("email")} value={chat.contactDetails?.email ?? ""} />
+          <VisitorDetailRow name={t("telephone")} value={chat.contactDetails?.phone ?? ""} />
+          <VisitorDetailRow name={t("language")} value={languageName(chat.language)} />
+          <VisitorDetailRow name={t("channel")} value={chat.channel} />
+          <VisitorDetailRow name={t("page")} value={chat.startPageUrl} />
+          <VisitorDetailRow name={t("consent")} value={consentText(chat.consent, now)} />
+          <VisitorDetailRow name={t("started")} value={dayAndTimeText(chat.startedAt, now)} />
           <VisitorDetailRow
-            name="Started"
-            value={
-              chat.startedAt > 0
-                ? `${formatDay(chat.startedAt, PAGE_LANGUAGE)}, ${formatTimeOfDay(chat.startedAt, PAGE_LANGUAGE)}`
-                : ""
-            }
-          />
-          <VisitorDetailRow
-            name="Priority"
+            name={t("priority")}
             value={
               chat.extraPriorityMinutes === 0 ? "" : signedMinutesText(chat.extraPriorityMinutes)
             }
@@ -77,17 +92,7 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
       </section>
       <ChatStaffList store={store} chat={chat} />
       <TagEditor store={store} chat={chat} />
-      <section>
-        <h2>Transcript</h2>
-        <div class="transcript-buttons">
-          <button type="button" class="secondary" onClick={() => saveTranscript("text")}>
-            <DownloadIcon /> Text
-          </button>
-          <button type="button" class="secondary" onClick={() => saveTranscript("json")}>
-            <DownloadIcon /> JSON
-          </button>
-        </div>
-      </section>
+      <TranscriptDownload store={store} chat={chat} />
     </aside>
   );
 }
@@ -95,12 +100,12 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
 /** Has a section of its own, because a visitor can give an attribute any name. */
 function VerifiedCustomer({ customer }: { customer: Customer }) {
   return (
-    <section aria-label="Verified customer">
-      <h2>Verified customer</h2>
+    <section aria-label={t("verifiedCustomer")}>
+      <h2>{t("verifiedCustomer")}</h2>
       <dl>
-        <VisitorDetailRow name="Name" value={customer.name ?? ""} />
-        <VisitorDetailRow name="E-mail" value={customer.email ?? ""} />
-        <VisitorDetailRow name="Customer ID" value={customer.id ?? ""} />
+        <VisitorDetailRow name={t("name")} value={customer.name ?? ""} />
+        <VisitorDetailRow name={t("email")} value={customer.email ?? ""} />
+        <VisitorDetailRow name={t("customerId")} value={customer.id ?? ""} />
         {Object.entries(customer.attributes ?? {}).map(([name, value]) => (
           <VisitorDetailRow key={name} name={name} value={value} />
         ))}
@@ -115,22 +120,16 @@ function unverifiedAttributes({ attributes, customer }: StaffChat): [string, str
 }
 
 /** The version of the consent text and the time of the consent. */
-function consentText(consent: Consent | undefined): string {
+function consentText(consent: Consent | undefined, now: number): string {
   if (!consent) return "";
-  const acceptedAtMs = parseTimestampMs(consent.acceptedAt, -1);
-  const acceptedAtText =
-    acceptedAtMs > 0
-      ? `, ${formatDay(acceptedAtMs, PAGE_LANGUAGE)}, ${formatTimeOfDay(acceptedAtMs, PAGE_LANGUAGE)}`
-      : "";
-  return `version ${consent.version ?? "?"}${acceptedAtText}`;
+  const acceptedAt = dayAndTimeText(parseTimestampMs(consent.acceptedAt, 0), now);
+  const version = t("consentVersion", { version: consent.version ?? "?" });
+  return [version, acceptedAt].filter(Boolean).join(", ");
 }
 
-function languageName(tag: string): string {
-  try {
-    return tag && (new Intl.DisplayNames(PAGE_LANGUAGE, { type: "language" }).of(tag) ?? tag);
-  } catch {
-    return tag;
-  }
+function dayAndTimeText(timeMs: number, now: number): string {
+  if (timeMs <= 0) return "";
+  return `${formatDay(timeMs, PAGE_LANGUAGE, now)}, ${formatTimeOfDay(timeMs, PAGE_LANGUAGE)}`;
 }
 
 function VisitorDetailRow({ name, value }: { name: string; value: string }) {
@@ -158,27 +157,27 @@ function ChatStaffList({ store, chat }: ChatDetailsProps) {
   const canRemoveGuests = chat.role === "assignee" || store.isSupervisor;
   if (chat.isClosed || (!agent && guests.length === 0)) return null;
   const nameOf = (participant: Participant) =>
-    participant.id === store.me.id ? "You" : participant.name || "Agent";
+    participant.id === store.me.id ? t("you") : participant.name || t("agent");
   return (
     <section>
-      <h2>In this chat</h2>
+      <h2>{t("inThisChat")}</h2>
       <ul class="chat-staff">
         {agent && (
           <li>
             <span>{nameOf(agent)}</span>
-            <span class="muted">assigned agent</span>
+            <span class="muted">{t("assignedAgent")}</span>
           </li>
         )}
         {guests.map((guest) => (
           <li key={guest.id}>
             <span>{nameOf(guest)}</span>
-            <span class="muted">guest</span>
+            <span class="muted">{t("guest")}</span>
             {canRemoveGuests && guest.id !== store.me.id && (
               <button
                 type="button"
                 class="icon-button"
-                aria-label={`Remove ${nameOf(guest)} from the chat`}
-                title="Remove from the chat"
+                aria-label={t("removeGuest", { name: nameOf(guest) })}
+                title={t("removeFromChat")}
                 onClick={() => void store.actions.removeGuest(chat.id, guest.id)}
               >
                 <CloseIcon />
@@ -202,7 +201,7 @@ function TagEditor({ store, chat }: ChatDetailsProps) {
   };
   return (
     <section>
-      <h2>Tags</h2>
+      <h2>{t("tags")}</h2>
       <ul class="tags">
         {chat.tags.map((tag) => (
           <li key={tag}>
@@ -210,7 +209,7 @@ function TagEditor({ store, chat }: ChatDetailsProps) {
             {chat.isOpen && (
               <button
                 type="button"
-                aria-label={`Remove the tag ${tag}`}
+                aria-label={t("removeTag", { tag })}
                 onClick={() =>
                   void store.actions.setTags(
                     chat.id,
@@ -228,8 +227,8 @@ function TagEditor({ store, chat }: ChatDetailsProps) {
         <form class="add-tag" onSubmit={addTag}>
           <TagIcon />
           <input
-            aria-label="Add a tag"
-            placeholder="Add a tag"
+            aria-label={t("addTag")}
+            placeholder={t("addTag")}
             maxLength={MAX_TAG_LENGTH}
             value={text}
             onInput={(event) => setText(event.currentTarget.value)}

@@ -3,8 +3,9 @@
 import type { AgentState, AgentStatus, Team } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { agentName } from "./agent-name";
-import { agentStatusName } from "./agent-status-menu";
+import { AGENT_STATUSES, agentStatusName } from "./agent-status-menu";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
 /** Loads the current team. Calls `onFailed` when that is not possible. */
 export function useAvailableTeam(store: StaffStore, onFailed: () => void): Team | undefined {
@@ -29,21 +30,19 @@ interface ColleaguePickerProps {
 
 export function ColleaguePicker(props: ColleaguePickerProps) {
   const { legend, store, team, excludedIds = [], selectedId, onSelect } = props;
-  const selectableColleagues = (team?.agents ?? []).filter(
-    ({ agent }) => agent?.id !== store.me.id && !excludedIds.includes(agent?.id),
-  );
+  const selectableColleagues = (team?.agents ?? [])
+    .filter(({ agent }) => agent?.id !== store.me.id && !excludedIds.includes(agent?.id))
+    .sort(compareAvailability);
   return (
     <fieldset class="option-group">
       <legend>{legend}</legend>
-      {team && selectableColleagues.length === 0 && (
-        <p class="muted">Nobody else is here right now.</p>
-      )}
+      {team && selectableColleagues.length === 0 && <p class="muted">{t("nobodyElse")}</p>}
       {selectableColleagues.map((state) => (
         <DialogRadioOption
           key={state.agent?.id}
           name={agentName(state.agent)}
           status={state.status}
-          detail={usedSlotsText(state)}
+          detail={availabilityText(state)}
           selected={selectedId !== undefined && state.agent?.id === selectedId}
           onSelect={() => onSelect(state.agent?.id ?? "")}
         />
@@ -52,8 +51,18 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
   );
 }
 
-function usedSlotsText(state: AgentState): string {
-  return `${state.usedSlots ?? 0} of ${state.capacity ?? 0}`;
+/** Online colleagues come first, and among them those with the most free slots. */
+function compareAvailability(a: AgentState, b: AgentState): number {
+  const rank = ({ status }: AgentState) => AGENT_STATUSES.indexOf(status ?? "AGENT_STATUS_OFFLINE");
+  const freeSlots = ({ capacity = 0, usedSlots = 0 }: AgentState) => capacity - usedSlots;
+  return rank(a) - rank(b) || freeSlots(b) - freeSlots(a);
+}
+
+function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): string {
+  const slots = t("usedSlots", { used: usedSlots, capacity });
+  return !status || status === "AGENT_STATUS_ONLINE"
+    ? slots
+    : `${agentStatusName(status)} · ${slots}`;
 }
 
 interface DialogRadioOptionProps {

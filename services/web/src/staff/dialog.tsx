@@ -3,21 +3,29 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { CloseIcon } from "../ui/icons";
+import { t } from "./texts";
 
 interface DialogProps {
   title: string;
+  /** Class of a dialog with a layout of its own. */
+  layout?: "drawer" | "picture-dialog";
   close(): void;
   children: ComponentChildren;
 }
 
-export function Dialog({ title, close, children }: DialogProps) {
+export function Dialog({ title, layout, close, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    const opener = document.activeElement as HTMLElement | null;
+    dialog.current?.showModal();
+    // The browser returns the focus only after Esc, and not when the element is removed.
+    return () => queueMicrotask(() => document.activeElement === document.body && opener?.focus());
+  }, []);
   return (
-    <dialog ref={dialog} aria-label={title} onClose={close}>
+    <dialog ref={dialog} class={layout} aria-label={title} onClose={close}>
       <header>
         <h2>{title}</h2>
-        <button type="button" class="icon-button" aria-label="Close" onClick={close}>
+        <button type="button" class="icon-button" aria-label={t("close")} onClick={close}>
           <CloseIcon />
         </button>
       </header>
@@ -47,7 +55,7 @@ export function FormDialog(props: FormDialogProps) {
         {children}
         <div class="actions">
           <button type="button" class="secondary" onClick={close}>
-            Cancel
+            {t("cancel")}
           </button>
           <button type="submit" class="primary" disabled={!canSubmit}>
             {submitLabel}

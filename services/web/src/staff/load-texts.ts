@@ -20,6 +20,8 @@ export interface Translate<Texts> {
     key: Key,
     ...values: Placeholders<Texts[Key], ComponentChild>
   ): ComponentChild[];
+  /** For a key made from a value of the server, which a newer server may extend. */
+  optional(key: string, values?: Record<string, string | number>): string | undefined;
 }
 
 export function createTranslate<Texts extends Record<string, StaffText>>(
@@ -40,7 +42,9 @@ export function createTranslate<Texts extends Record<string, StaffText>>(
     });
   };
   const translate = (...request: Parameters<typeof parts>) => parts(...request).join("");
-  return Object.assign(translate, { parts }) as Translate<Texts>;
+  const optional: Translate<Texts>["optional"] = (key, values) =>
+    Object.hasOwn(texts, key) ? translate(key, values) : undefined;
+  return Object.assign(translate, { parts, optional }) as Translate<Texts>;
 }
 
 /** `translations` is the folder's `import.meta.glob`. A failed download leaves the texts English. */

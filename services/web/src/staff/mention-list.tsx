@@ -12,6 +12,7 @@ import {
 } from "./mentions";
 import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
 const MENTION_LIST_ID = "mention-list";
 
@@ -106,7 +107,7 @@ function useMentionableColleagues(store: StaffStore, isWritingNote: boolean): Co
 export function MentionList({ picker }: { picker: MentionPicker }) {
   if (picker.suggestions.length === 0) return null;
   return (
-    <div class="mention-list" id={MENTION_LIST_ID} role="listbox" aria-label="Colleagues">
+    <div class="mention-list" id={MENTION_LIST_ID} role="listbox" aria-label={t("colleagues")}>
       {picker.suggestions.map((colleague, index) => (
         // biome-ignore lint/a11y/useKeyWithClickEvents: the text field has the keys for it.
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the text field.

@@ -1,25 +1,26 @@
 // Tells an agent that the server has set them to Away after missed offers.
 
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
 export function MissedOffersNotice({ store }: { store: StaffStore }) {
   if (!store.wasSetToAway) return null;
   return (
     <div class="missed-offers-notice" role="alert">
-      <p>You were set to Away because you missed offers.</p>
+      <p>{t("wasSetToAway")}</p>
       <button
         type="button"
         class="link-button"
         onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}
       >
-        Go online
+        {t("goOnline")}
       </button>
       <button
         type="button"
         class="link-button"
         onClick={() => void store.setStatus("AGENT_STATUS_AWAY", "")}
       >
-        Stay away
+        {t("stayAway")}
       </button>
     </div>
   );

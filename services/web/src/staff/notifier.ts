@@ -3,6 +3,7 @@
 import { decodeBool } from "@frontdesk/client/decode";
 import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
 import { playTones } from "../ui/tones";
+import { type DesktopNotification, showDesktopNotification } from "./desktop-notification";
 
 const NOTIFICATIONS_ENABLED_KEY = "frontdesk:console:notifications-enabled";
 
@@ -13,14 +14,26 @@ export class Notifier {
     readStoredJson(getBrowserStorage("localStorage"), NOTIFICATIONS_ENABLED_KEY, decodeBool) ??
     true;
 
-  constructor() {
-    // Browsers allow sound only after the person has interacted with the page.
+  /** `onChange` is called when the browser starts to allow sound. */
+  constructor(onChange: () => void = () => {}) {
+    // Browsers allow sound only after the person has used the page. Not every key counts.
     const startAudio = () => {
-      this.#audioContext ??= new AudioContext();
-      void this.#audioContext.resume();
+      if (navigator.userActivation?.hasBeenActive === false) return;
+      if (this.#audioContext?.state === "suspended") void this.#audioContext.resume();
+      if (this.#audioContext) return;
+      this.#audioContext = new AudioContext();
+      // The hint stays until its own click has been handled.
+      setTimeout(onChange);
     };
-    document.addEventListener("pointerdown", startAudio, { once: true });
-    document.addEventListener("keydown", startAudio, { once: true });
+    document.addEventListener("click", startAudio, { capture: true });
+    document.addEventListener("keydown", startAudio, { capture: true });
+    // The sign-in form was used on the same page.
+    if (globalThis.navigator?.userActivation?.hasBeenActive) startAudio();
+  }
+
+  /** The agent wants sounds, but the browser plays none until the page is clicked. */
+  get isMutedByBrowser(): boolean {
+    return this.enabled && !this.#audioContext;
   }
 
   toggleEnabled(): void {
@@ -35,31 +48,28 @@ export class Notifier {
     if (Notification.permission === "default") void Notification.requestPermission();
   }
 
-  /** Plays two rising notes, and shows a notification when the page is not visible. */
-  notifyAboutRequest(title: string, body: string, onClick: () => void): void {
-    this.#playTones([660, 880]);
-    this.#showNotification(title, body, onClick);
+  /** Plays two rising notes. */
+  ring(): void {
+    if (this.enabled) playTones(this.#audioContext, [660, 880]);
+  }
+
+  /** Rings, and shows a notification when the page is not visible. Returns a function that closes it. */
+  notifyAboutRequest(notification: DesktopNotification): () => void {
+    this.ring();
+    const shown = this.#showNotification(notification);
+    return () => void shown?.then((close) => close());
   }
 
   /** Plays one low note, and shows a notification when the page is not visible. */
-  notifyAboutMessage(title: string, body: string, onClick: () => void): void {
-    this.#playTones([520]);
-    this.#showNotification(title, body, onClick);
+  notifyAboutMessage(notification: DesktopNotification): void {
+    if (this.enabled) playTones(this.#audioContext, [520]);
+    void this.#showNotification(notification);
   }
 
-  #playTones(frequencies: number[]): void {
-    if (this.enabled) playTones(this.#audioContext, frequencies);
-  }
-
-  #showNotification(title: string, body: string, onClick: () => void): void {
+  #showNotification(notification: DesktopNotification): Promise<() => void> | undefined {
     const pageIsVisible = document.visibilityState === "visible" && document.hasFocus();
-    if (!this.enabled || pageIsVisible) return;
-    if (!("Notification" in window) || Notification.permission !== "granted") return;
-    const notification = new Notification(title, { body, tag: title });
-    notification.onclick = () => {
-      window.focus();
-      notification.close();
-      onClick();
-    };
+    if (!this.enabled || pageIsVisible) return undefined;
+    if (!("Notification" in window) || Notification.permission !== "granted") return undefined;
+    return showDesktopNotification(notification);
   }
 }

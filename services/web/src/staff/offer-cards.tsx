@@ -1,16 +1,19 @@
 // Cards that wait for the agent: offers with a countdown, and requests from colleagues.
 
 import type { OfferPush } from "@frontdesk/client/staff";
-import { formatElapsedTime } from "../ui/format";
 import { useCurrentTime } from "../ui/observable-store";
-import type { StaffRequest } from "./staff-requests";
+import { formatSeconds, shortWaitText } from "./durations";
+import { shortcutLabel } from "./shortcut-keys";
+import { languageName } from "./staff-notices";
+import { type StaffRequest, staffRequestTitle } from "./staff-requests";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
 export function OfferCards({ store }: { store: StaffStore }) {
   // Renders every second for the countdown. This also removes expired offers.
   useCurrentTime(1_000, true);
   return (
-    <section class="offers" aria-label="Offers" aria-live="assertive">
+    <section class="offers" aria-label={t("offers")} aria-live="assertive">
       {store.offers.map((offer, index) => (
         <OfferCard key={offer.offerId} store={store} offer={offer} isFirst={index === 0} />
       ))}
@@ -37,9 +40,9 @@ function OfferCard({ store, offer, isFirst }: OfferCardProps) {
   return (
     <article class="offer">
       <header>
-        <strong>{offer.visitor?.name || "New visitor"}</strong>
+        <strong>{offer.visitor?.name || t("newVisitor")}</strong>
         <span class="countdown" role="timer" aria-live="off" data-urgent={remainingSeconds <= 5}>
-          {remainingSeconds} s
+          {formatSeconds(remainingSeconds)}
         </span>
       </header>
       {offer.preview && (
@@ -49,7 +52,11 @@ function OfferCard({ store, offer, isFirst }: OfferCardProps) {
       )}
       {offer.transferNote && <p class="colleague-note">{offer.transferNote}</p>}
       <p class="muted">
-        {[offer.queue, offer.language, `waiting ${shortWaitText(waitedMs)}`]
+        {[
+          store.queueTitle(offer.queue),
+          languageName(offer.language),
+          t("waitingFor", { time: shortWaitText(waitedMs) }),
+        ]
           .filter(Boolean)
           .join(" · ")}
       </p>
@@ -57,18 +64,18 @@ function OfferCard({ store, offer, isFirst }: OfferCardProps) {
         <button
           type="button"
           class="secondary"
-          title={isFirst ? "Alt+D" : undefined}
+          title={isFirst ? shortcutLabel("D") : undefined}
           onClick={() => void store.declineOffer(offer)}
         >
-          Decline
+          {t("decline")}
         </button>
         <button
           type="button"
           class="primary"
-          title={isFirst ? "Alt+A" : undefined}
+          title={isFirst ? shortcutLabel("A") : undefined}
           onClick={() => void store.acceptOffer(offer)}
         >
-          Accept
+          {t("accept")}
         </button>
       </div>
     </article>
@@ -80,9 +87,7 @@ function StaffRequestCard({ store, request }: { store: StaffStore; request: Staf
   return (
     <article class="offer staff-request">
       <header>
-        <strong>
-          {request.colleagueName} {isInvitation ? "asks you to join" : "mentions you"}
-        </strong>
+        <strong>{staffRequestTitle(request)}</strong>
       </header>
       {request.text && <p class="colleague-note">{request.text}</p>}
       {request.preview && (
@@ -91,14 +96,16 @@ function StaffRequestCard({ store, request }: { store: StaffStore; request: Staf
         </p>
       )}
       {isInvitation && (
-        <p class="muted">{[request.visitorName, request.queue].filter(Boolean).join(" · ")}</p>
+        <p class="muted">
+          {[request.visitorName, store.queueTitle(request.queue)].filter(Boolean).join(" · ")}
+        </p>
       )}
       <div class="actions">
         <button type="button" class="secondary" onClick={() => store.dismissStaffRequest(request)}>
-          Not now
+          {t("notNow")}
         </button>
         <button type="button" class="secondary" onClick={() => store.openStaffRequest(request)}>
-          Open
+          {t("open")}
         </button>
         {isInvitation && (
           <button
@@ -106,15 +113,10 @@ function StaffRequestCard({ store, request }: { store: StaffStore; request: Staf
             class="primary"
             onClick={() => void store.joinChat(request.conversationId)}
           >
-            Join
+            {t("join")}
           </button>
         )}
       </div>
     </article>
   );
-}
-
-/** Formats a waiting time for a list. */
-export function shortWaitText(ms: number): string {
-  return ms < 60_000 ? "<1 m" : formatElapsedTime(ms);
 }

@@ -6,37 +6,37 @@ import {
   Refused,
   type RequestKind,
 } from "@frontdesk/client/staff";
+import { t } from "./texts";
 
 /** More specific messages for certain requests and error codes. */
 const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode, string>>>> = {
   invite: {
-    ERROR_CODE_FAILED_PRECONDITION: "The chat has ended, or your colleague is no longer here.",
+    ERROR_CODE_FAILED_PRECONDITION: t("inviteFailed"),
   },
   join: {
-    ERROR_CODE_FAILED_PRECONDITION: "The chat has ended, or it has too many guests.",
-    ERROR_CODE_NOT_FOUND: "You can no longer open this chat.",
+    ERROR_CODE_FAILED_PRECONDITION: t("joinFailed"),
+    ERROR_CODE_NOT_FOUND: t("cannotOpen"),
   },
   takeOver: {
-    ERROR_CODE_FAILED_PRECONDITION: "To take over a chat, you must be online and have a free slot.",
+    ERROR_CODE_FAILED_PRECONDITION: t("takeOverFailed"),
   },
-  forceRelease: { ERROR_CODE_FAILED_PRECONDITION: "No agent has this chat any more." },
-  setPriority: { ERROR_CODE_FAILED_PRECONDITION: "The chat is no longer waiting." },
+  forceRelease: { ERROR_CODE_FAILED_PRECONDITION: t("releaseFailed") },
+  setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("noLongerWaiting") },
   transfer: {
-    ERROR_CODE_FAILED_PRECONDITION:
-      "The chat is no longer yours, or no available agent of its queue has these skills.",
-    ERROR_CODE_INVALID_ARGUMENT: "The chat cannot be transferred there.",
+    ERROR_CODE_FAILED_PRECONDITION: t("transferFailed"),
+    ERROR_CODE_INVALID_ARGUMENT: t("transferRefused"),
   },
 };
 
 export function requestErrorText(error: unknown, kind?: RequestKind): string {
-  if (error instanceof ConnectionLostError) return "Not connected. Please try again in a moment.";
+  if (error instanceof ConnectionLostError) return t("notConnected");
   const code = error instanceof Refused ? error.code : "ERROR_CODE_UNSPECIFIED";
-  if (code === "ERROR_CODE_UNSPECIFIED") return "That did not work. Please try again.";
+  if (code === "ERROR_CODE_UNSPECIFIED") return t("failed");
   const specific = kind && SPECIFIC_ERROR_TEXTS[kind]?.[code];
   if (specific) return specific;
-  if (code === "ERROR_CODE_FAILED_PRECONDITION") return "That is no longer possible.";
-  if (code === "ERROR_CODE_NOT_FOUND") return "That no longer exists.";
-  if (code === "ERROR_CODE_RATE_LIMITED") return "Too fast. Please try again in a moment.";
-  if (code === "ERROR_CODE_PERMISSION_DENIED") return "You may not do that.";
-  return "That did not work. Please try again.";
+  if (code === "ERROR_CODE_FAILED_PRECONDITION") return t("noLongerPossible");
+  if (code === "ERROR_CODE_NOT_FOUND") return t("noLongerExists");
+  if (code === "ERROR_CODE_RATE_LIMITED") return t("tooFast");
+  if (code === "ERROR_CODE_PERMISSION_DENIED") return t("notAllowed");
+  return t("failed");
 }

@@ -21,6 +21,7 @@ import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import { TypingIndicator, TypingSender } from "../ui/typing";
 import { type FileRules, UploadList } from "../ui/uploads";
 import type { Colleague } from "./mentions";
+import { t } from "./texts";
 
 /** The parts of the store that a chat uses. */
 export interface StaffChatCallbacks {
@@ -70,8 +71,6 @@ export class StaffChat {
   startedAt = 0;
   visitorReadSeq = 0;
   ownReadSeq = 0;
-  /** The server has older events than the first one here. */
-  hasEarlierEvents = false;
   /** The reader follows the conversation without being assigned to it. */
   isObserving = false;
   /** A supervisor is watching, in addition to any other role. */
@@ -89,6 +88,7 @@ export class StaffChat {
   typingParticipant: Participant | undefined;
   /** Up to this seq the state sent by the server is newer than the events. */
   #serverStateSeq = 0;
+  #hasLoadedHistory = false;
 
   constructor(id: string, callbacks: StaffChatCallbacks) {
     this.id = id;
@@ -101,6 +101,17 @@ export class StaffChat {
   /** How many characters the draft has too many. */
   get draftExcess(): number {
     return countExcessCharacters(this.draft, MAX_TEXT_BYTES.message);
+  }
+
+  get canSendDraft(): boolean {
+    const hasFiles = this.activeMode === "reply" && this.uploads.uploadedAttachments.length > 0;
+    const hasContent = hasFiles || this.draft.trim() !== "";
+    return this.isOpen && hasContent && !this.uploads.isUploading && this.draftExcess === 0;
+  }
+
+  /** Whether the server has older events than the first one here. */
+  get hasEarlierEvents(): boolean {
+    return !this.#hasLoadedHistory && (this.events[0]?.seq ?? 1) > 1;
   }
 
   get visitorName(): string {
@@ -139,10 +150,11 @@ export class StaffChat {
     return this.canReply ? [...modes, "whisper"] : ["whisper", ...modes];
   }
 
-  /** The chosen mode if it is allowed, otherwise the first one. */
+  /** The chosen mode if it is allowed, otherwise the first one. A whisper never becomes a reply. */
   get activeMode(): ComposerMode {
     const { allowedModes } = this;
-    return allowedModes.includes(this.chosenMode) ? this.chosenMode : (allowedModes[0] ?? "note");
+    if (allowedModes.includes(this.chosenMode)) return this.chosenMode;
+    return this.chosenMode === "whisper" && this.draft ? "note" : (allowedModes[0] ?? "note");
   }
 
   get unreadCount(): number {
@@ -297,7 +309,7 @@ export class StaffChat {
   addEarlierEvents(events: ConversationEvent[], hasEarlierEvents: boolean): void {
     const firstSeq = this.events[0]?.seq ?? Number.POSITIVE_INFINITY;
     this.events = [...events.filter((event) => event.seq < firstSeq), ...this.events];
-    this.hasEarlierEvents = hasEarlierEvents;
+    this.#hasLoadedHistory = !hasEarlierEvents;
     const started = events.find((event) => event.started)?.started;
     if (started) this.startPageUrl = started.page ?? "";
     this.contactDetails ??= events.findLast((event) => event.contactProvided)?.contactProvided;
@@ -309,7 +321,7 @@ export function visitorDisplayName(
   visitor: Participant | undefined,
   conversationId: string,
 ): string {
-  return visitor?.name || `Visitor ${(visitor?.id ?? conversationId).slice(-4)}`;
+  return visitor?.name || t("numberedVisitor", { code: (visitor?.id ?? conversationId).slice(-4) });
 }
 
 export function isVisitorMessage(event: ConversationEvent): boolean {

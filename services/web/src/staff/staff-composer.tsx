@@ -4,11 +4,14 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { LockIcon, SendIcon, WhisperIcon } from "../ui/icons";
-import { ExcessNotice } from "../ui/text-limit";
 import type { UploadList } from "../ui/uploads";
+import { EmojiPicker } from "./emoji-picker";
+import { ExcessNotice } from "./excess-notice";
 import { MentionList, useMentionPicker } from "./mention-list";
+import { shortcutLabel } from "./shortcut-keys";
 import type { ComposerMode, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
 interface StaffComposerProps {
   store: StaffStore;
@@ -24,37 +27,35 @@ interface ComposerModeTexts {
 
 const COMPOSER_MODE_TEXTS: Record<ComposerMode, ComposerModeTexts> = {
   reply: {
-    label: "Reply",
-    placeholder: (name) => `Reply to ${name}…`,
-    send: "Send",
+    label: t("reply"),
+    placeholder: (name) => t("replyTo", { name }),
+    send: t("send"),
     hint: "",
   },
   note: {
-    label: "Private note",
-    placeholder: () => "Write a note for your team; @ names a colleague…",
-    send: "Add note",
-    hint: "Only your team sees this",
+    label: t("privateNote"),
+    placeholder: () => t("writeNote"),
+    send: t("addNote"),
+    hint: t("noteHint"),
   },
   whisper: {
-    label: "Whisper",
-    placeholder: () => "Whisper to the agent…",
-    send: "Whisper",
-    hint: "Only the agents in this chat see this",
+    label: t("whisper"),
+    placeholder: () => t("writeWhisper"),
+    send: t("whisper"),
+    hint: t("whisperHint"),
   },
 };
 
 function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
   const accepted = acceptedExtensions.join(", ").toUpperCase();
   return {
-    uploadingText: "Uploading",
-    retryText: "Try again",
-    removeLabel: (name) => `Remove ${name}`,
+    uploadingText: t("uploading"),
+    retryText: t("tryAgain"),
+    removeLabel: (name) => t("removeFile", { name }),
     errorTexts: {
-      "too-large": "too large",
-      "type-refused": accepted
-        ? `accepted are only: ${accepted}`
-        : "this kind of file is not accepted",
-      failed: "the upload failed",
+      "too-large": t("tooLarge"),
+      "type-refused": accepted ? t("acceptedTypes", { types: accepted }) : t("typeRefused"),
+      failed: t("uploadFailed"),
     },
   };
 }
@@ -66,10 +67,13 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
   const mentionPicker = useMentionPicker(store, chat, field);
   useLayoutEffect(() => field.current?.focus(), [activeMode]);
   const acceptsFiles = activeMode === "reply";
-  const canSend =
-    !uploads.isUploading &&
-    chat.draftExcess === 0 &&
-    (chat.draft.trim() !== "" || (acceptsFiles && uploads.uploadedAttachments.length > 0));
+  const insertAtCaret = (text: string) => {
+    const input = field.current;
+    if (!input) return;
+    input.focus();
+    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
+    store.handleDraftInput(chat, input.value);
+  };
   const addFiles = (list: FileList | undefined | null) => {
     if (acceptsFiles) uploads.addFiles(list ?? []);
   };
@@ -87,13 +91,13 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
         addFiles(event.dataTransfer?.files);
       }}
     >
-      <fieldset class="composer-modes" aria-label="Message type">
+      <fieldset class="composer-modes" aria-label={t("messageType")}>
         {allowedModes.map((mode) => (
           <button
             key={mode}
             type="button"
             aria-pressed={mode === activeMode}
-            title={mode === "whisper" ? undefined : "Alt+N"}
+            title={mode === "whisper" ? undefined : shortcutLabel("N")}
             onClick={() => store.chooseComposerMode(chat, mode)}
           >
             {mode === "note" && <LockIcon />}
@@ -130,9 +134,10 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
       />
       <div class="composer-buttons">
         <ExcessNotice excess={chat.draftExcess} />
-        {acceptsFiles && <FilePicker label="Attach a file" addFiles={addFiles} />}
-        <span class="muted keyboard-hint">Enter to send, Shift + Enter for a new line</span>
-        <button type="submit" class="primary" disabled={!canSend}>
+        {acceptsFiles && <FilePicker label={t("attachFile")} addFiles={addFiles} />}
+        <EmojiPicker insert={insertAtCaret} />
+        <span class="muted keyboard-hint">{t("keyboardHint")}</span>
+        <button type="submit" class="primary" disabled={!chat.canSendDraft}>
           {texts.send} <SendIcon />
         </button>
       </div>

@@ -5,6 +5,7 @@
 import { decodeString, listDecoder } from "@frontdesk/client/decode";
 import type { InvitationPush, MentionPush } from "@frontdesk/client/staff";
 import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
+import { t } from "./texts";
 
 export interface StaffRequest {
   kind: "invitation" | "mention";
@@ -46,7 +47,7 @@ export class StaffRequestList {
     return this.#addRequest(push.isRepeat, {
       kind: "invitation",
       conversationId: push.conversationId,
-      colleagueName: push.by?.name || "A colleague",
+      colleagueName: push.by?.name || t("aColleague"),
       text: push.note ?? "",
       visitorName: push.visitor?.name ?? "",
       queue: push.queue ?? "",
@@ -60,7 +61,7 @@ export class StaffRequestList {
     return this.#addRequest(push.isRepeat, {
       kind: "mention",
       conversationId: push.conversationId,
-      colleagueName: push.by?.name || "A colleague",
+      colleagueName: push.by?.name || t("aColleague"),
       text: push.text ?? "",
       visitorName: "",
       queue: "",
@@ -123,4 +124,8 @@ export class StaffRequestList {
 
 function staffRequestId({ kind, conversationId, seq }: StaffRequest): string {
   return `${kind}:${conversationId}:${seq}`;
+}
+
+export function staffRequestTitle({ kind, colleagueName }: StaffRequest): string {
+  return t(kind === "invitation" ? "asksToJoin" : "mentionsYou", { name: colleagueName });
 }

@@ -8,13 +8,11 @@ import {
   type ConnectionState,
   type ConversationEvent,
   type ConversationState,
-  createRandomId,
   FileTransfer,
   isMessageRequest,
   JsonStore,
   type OfferPush,
   type OutboxEntry,
-  type OutboxRequest,
   OutboxStore,
   type Participant,
   type Refused,
@@ -23,15 +21,16 @@ import {
 } from "@frontdesk/client/staff";
 import { ConnectionWarning } from "../ui/connection-warning";
 import { ObservableStore } from "../ui/observable-store";
-import { findMentionedColleagueIds } from "./mentions";
+import { StoredDrafts, takeDraft } from "./chat-drafts";
 import { Notifier } from "./notifier";
 import { OfferList } from "./offer-list";
 import { OwnAgentStatus } from "./own-agent-status";
 import { getRequestKind, StaffActions } from "./staff-actions";
 import { type ComposerMode, isVisitorMessage, StaffChat } from "./staff-chat";
-import { type StaffRequest, StaffRequestList } from "./staff-requests";
+import { type StaffRequest, StaffRequestList, staffRequestTitle } from "./staff-requests";
 import type { StaffSession } from "./staff-session";
 import type { StatusChoice } from "./status-choice";
+import { t } from "./texts";
 
 const CONNECTION_WARNING_DELAY_MS = 2_000;
 const TOAST_DURATION_MS = 7_000;
@@ -52,9 +51,15 @@ export interface StaffStoreOptions {
 }
 
 export abstract class StaffStore extends ObservableStore {
-  readonly notifier = new Notifier();
+  readonly notifier = new Notifier(() => this.notifyChange());
+  readonly offerList = new OfferList({
+    notifier: this.notifier,
+    serverTimeMs: () => this.serverTimeMs(),
+    onChange: () => this.notifyChange(),
+  });
   readonly fileTransfer: FileTransfer;
-  #fileRules: Welcome | undefined;
+  #welcome: Welcome | undefined;
+  #drafts: StoredDrafts | undefined;
   readonly actions: StaffActions;
   protected readonly client: ChatClient;
   protected readonly chats = new Map<string, StaffChat>();
@@ -62,7 +67,6 @@ export abstract class StaffStore extends ObservableStore {
     this.notifyChange(),
   );
   readonly #options: StaffStoreOptions;
-  readonly #offerList = new OfferList();
   readonly #staffRequestList = new StaffRequestList();
   readonly #ownStatus = new OwnAgentStatus();
   #toastTimer: ReturnType<typeof setTimeout> | undefined;
@@ -112,7 +116,7 @@ export abstract class StaffStore extends ObservableStore {
 
   /** Offers that can still be accepted. The most urgent comes first. */
   get offers(): OfferPush[] {
-    return this.#offerList.listOpenOffers(this.client.serverTimeMs());
+    return this.offerList.openOffers;
   }
 
   /** Requests from colleagues. The newest comes first. */
@@ -146,6 +150,9 @@ export abstract class StaffStore extends ObservableStore {
     return this.client.serverTimeMs();
   }
 
+  /** The name that people gave to a queue, or else its id. */
+  readonly queueTitle = (queue = ""): string => queue;
+
   readonly downloadFile = (id: string): Promise<Blob> => this.fileTransfer.downloadAttachment(id);
 
   getOutboxEntries(chat: StaffChat): OutboxEntry[] {
@@ -176,19 +183,15 @@ export abstract class StaffStore extends ObservableStore {
     if (reply?.conversation) {
       this.followChatFromState(reply.conversation);
       this.selectChat(conversationId);
+      this.offerList.forgetMissedChat(conversationId);
     }
-    this.#removeOffer(offerId);
+    this.offerList.removeOffer(offerId);
   }
 
   async declineOffer(offer: OfferPush): Promise<void> {
     const { conversationId, offerId } = offer;
-    this.#removeOffer(offerId);
+    this.offerList.removeOffer(offerId);
     await this.actions.sendOrShowError({ declineOffer: { conversationId, offerId } });
-  }
-
-  #removeOffer(offerId: string): void {
-    this.#offerList.removeOffer(offerId);
-    this.notifyChange();
   }
 
   // ---- Joining and leaving ------------------------------------------------
@@ -264,26 +267,10 @@ export abstract class StaffStore extends ObservableStore {
 
   /** Sends the text in the chosen mode. */
   sendDraft(chat: StaffChat): void {
-    const text = chat.draft.trim();
-    const { uploads, activeMode } = chat;
-    const attachmentIds =
-      activeMode === "reply" ? uploads.uploadedAttachments.map((file) => file.id) : [];
-    const isEmpty = !text && attachmentIds.length === 0;
-    if (uploads.isUploading || isEmpty || chat.draftExcess > 0 || chat.allowedModes.length === 0)
-      return;
-    const clientMsgId = createRandomId();
-    const message = { conversationId: chat.id, clientMsgId, text };
-    const mentionAgentIds = findMentionedColleagueIds(text, chat.mentionedColleagues);
-    chat.draft = "";
-    chat.mentionedColleagues = [];
-    if (activeMode === "reply") uploads.removeAllUploads();
-    chat.typingSender.stopTyping();
-    const requests: Record<ComposerMode, OutboxRequest> = {
-      reply: { send: { ...message, ...(attachmentIds.length > 0 && { attachmentIds }) } },
-      note: { addNote: { ...message, ...(mentionAgentIds.length > 0 && { mentionAgentIds }) } },
-      whisper: { whisper: message },
-    };
-    this.client.addToOutbox(clientMsgId, chat.id, requests[activeMode]);
+    if (!chat.canSendDraft) return;
+    const { id, request } = takeDraft(chat);
+    this.client.addToOutbox(id, chat.id, request);
+    this.#drafts?.saveDraft(chat);
   }
 
   handleDraftInput(chat: StaffChat, text: string): void {
@@ -292,12 +279,14 @@ export abstract class StaffStore extends ObservableStore {
     // visitor.
     chat.chosenMode = chat.activeMode;
     if (chat.chosenMode === "reply") chat.typingSender.handleTextInput(text);
+    this.#drafts?.saveDraft(chat);
     this.notifyChange();
   }
 
   chooseComposerMode(chat: StaffChat, mode: ComposerMode): void {
     chat.chosenMode = mode;
     if (mode !== "reply") chat.typingSender.stopTyping();
+    this.#drafts?.saveDraft(chat);
     this.notifyChange();
   }
 
@@ -320,6 +309,7 @@ export abstract class StaffStore extends ObservableStore {
   }
 
   signOut(): void {
+    this.#drafts?.removeAllDrafts();
     this.#endSession(undefined);
   }
 
@@ -337,6 +327,7 @@ export abstract class StaffStore extends ObservableStore {
 
   #endSession(reason: string | undefined): void {
     this.client.disconnect();
+    this.offerList.clear();
     this.#ownStatus.clearStatusChoice();
     this.#options.session.signOut();
     this.#options.onSignedOut(reason);
@@ -350,12 +341,7 @@ export abstract class StaffStore extends ObservableStore {
   #handleConnectionState(status: ConnectionState): void {
     if (status.connection === "idle") return;
     if (status.connection === "stopped") {
-      const hasSessionExpired = status.stopReason !== "protocol";
-      this.#endSession(
-        hasSessionExpired
-          ? "Your session has ended. Please sign in again."
-          : "Please sign in again.",
-      );
+      this.#endSession(t(status.stopReason === "protocol" ? "signInAgain" : "sessionEnded"));
       return;
     }
     if (status.connection === "online") this.#connectionWarning.hide();
@@ -367,7 +353,8 @@ export abstract class StaffStore extends ObservableStore {
   #handleWelcome(welcome: Welcome): void {
     this.me = welcome.participant ?? this.me;
     this.site = welcome.site ?? this.site;
-    this.#fileRules = welcome;
+    this.#welcome = welcome;
+    this.#drafts = new StoredDrafts(this.site, this.me.id ?? "");
     this.#staffRequestList.setAgent(this.me.id ?? "");
     this.actions.handleConnect();
     const choice = this.#ownStatus.handleReconnect(welcome.agentState);
@@ -384,9 +371,8 @@ export abstract class StaffStore extends ObservableStore {
 
   /** Follows a conversation. A long one is loaded from near its end. */
   protected followChat(id: string, headSeq: number): void {
-    const chat = this.getOrCreateChat(id);
+    this.getOrCreateChat(id);
     const seq = headSeq > MAX_FULLY_LOADED_EVENTS ? headSeq - RECENT_EVENTS_TO_LOAD : 0;
-    if (chat.events.length === 0) chat.hasEarlierEvents = seq > 0;
     this.client.follower.followConversation(id, seq);
   }
 
@@ -398,8 +384,9 @@ export abstract class StaffStore extends ObservableStore {
         onChange: () => this.notifyChange(),
         sendTyping: (typing) => this.client.sendTyping(id, typing),
         uploadFile: (file, options) => this.fileTransfer.upload(id, file, options),
-        fileRules: () => this.#fileRules,
+        fileRules: () => this.#welcome,
       });
+      this.#drafts?.restoreDraft(chat);
       this.chats.set(id, chat);
     }
     return chat;
@@ -415,11 +402,14 @@ export abstract class StaffStore extends ObservableStore {
     const isNew = event.seq > chat.ownReadSeq && isVisitorMessage(event);
     chat.applyEvent(event);
     const isRecent = this.serverTimeMs() - Date.parse(event.at) < MAX_NOTIFIED_MESSAGE_AGE_MS;
-    if (isNew && isRecent && chat.canReply) {
-      const text = event.message?.text || "Sent a file";
-      const isShown = this.selectedChatId === chat.id && document.hasFocus();
-      if (!isShown)
-        this.notifier.notifyAboutMessage(chat.visitorName, text, () => this.selectChat(chat.id));
+    const isShown = this.selectedChatId === chat.id && document.hasFocus();
+    if (isNew && isRecent && chat.canReply && !isShown) {
+      this.notifier.notifyAboutMessage({
+        title: chat.visitorName,
+        body: event.message?.text || t("sentFile"),
+        tag: chat.id,
+        onClick: () => this.selectChat(chat.id),
+      });
     }
     if (event.closed) this.#staffRequestList.removeConversationRequests(chat.id);
     // After a guest has left, no more events arrive.
@@ -434,19 +424,14 @@ export abstract class StaffStore extends ObservableStore {
     if (frame.typing) this.chats.get(frame.typing.conversationId)?.applyTypingPush(frame.typing);
     if (frame.readReceipt)
       this.chats.get(frame.readReceipt.conversationId)?.applyReadReceipt(frame.readReceipt);
-    if (frame.offer) this.addOffer(frame.offer, true);
-    if (frame.offerRemoved) this.#removeOffer(frame.offerRemoved.offerId);
+    if (frame.offer) this.offerList.addOffer(frame.offer);
+    if (frame.offerRemoved?.outcome === "OFFER_OUTCOME_EXPIRED")
+      this.offerList.markAsMissed(frame.offerRemoved.offerId);
+    else if (frame.offerRemoved) this.offerList.removeOffer(frame.offerRemoved.offerId);
     if (frame.agentState?.agent?.id === this.me.id)
       this.#ownStatus.applyAgentState(frame.agentState);
     this.#receiveStaffRequest(frame);
     this.notifyChange();
-  }
-
-  protected addOffer(offer: OfferPush, notify: boolean): void {
-    const isNew = this.#offerList.addOffer(offer);
-    if (!isNew || !notify) return;
-    const name = offer.visitor?.name || "A visitor";
-    this.notifier.notifyAboutRequest(`${name} is waiting`, offer.preview ?? "", () => {});
   }
 
   #receiveStaffRequest({ invitation, mention }: ServerFrame): void {
@@ -455,12 +440,11 @@ export abstract class StaffStore extends ObservableStore {
       : mention && this.#staffRequestList.addMention(mention);
     // Repeated requests do not ring again.
     if (!request || invitation?.isRepeat || mention?.isRepeat) return;
-    const title = request.kind === "invitation" ? "asks you to join" : "mentions you";
-    this.notifier.notifyAboutRequest(
-      `${request.colleagueName} ${title}`,
-      request.text || request.preview,
-      () => {},
-    );
+    this.notifier.notifyAboutRequest({
+      title: staffRequestTitle(request),
+      body: request.text || request.preview,
+      tag: request.conversationId,
+    });
   }
 
   #handleConversationAccessLost(conversationId: string): void {

@@ -1,6 +1,5 @@
 // The lines of a conversation: messages, private notes and notices.
 
-import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import {
   AlertIcon,
@@ -14,21 +13,24 @@ import { LinkedText } from "../ui/linked-text";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
 import { agentName } from "./agent-name";
 import { PAGE_LANGUAGE } from "./page-language";
+import { StaffAttachment } from "./staff-attachment";
 import { staffNoticeText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
+import { t } from "./texts";
 
 export function StaffThreadLine({ line, store }: { line: ThreadLine; store: StaffStore }) {
   if (line.kind === "day") {
     return (
       <p class="day-line">
-        <span>{formatDay(line.timeMs, PAGE_LANGUAGE)}</span>
+        <span>{formatDay(line.timeMs, PAGE_LANGUAGE, store.serverTimeMs())}</span>
       </p>
     );
   }
   if (line.kind === "notice") {
     return (
       <p class="notice-line" data-alarm={line.event.alarmRaised !== undefined}>
-        {staffNoticeText(line.event)} · {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
+        {staffNoticeText(line.event, store.queueTitle)} ·{" "}
+        {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
       </p>
     );
   }
@@ -37,7 +39,7 @@ export function StaffThreadLine({ line, store }: { line: ThreadLine; store: Staf
 
 function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffStore }) {
   const isOwn = line.by.id === store.me.id;
-  const name = isOwn ? "You" : messageWriterName(line);
+  const name = isOwn ? t("you") : messageWriterName(line);
   return (
     <div
       class="message-line"
@@ -49,25 +51,19 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
       <div class="message-bubble" data-delivery-status={line.deliveryStatus}>
         {line.messageKind === "note" && line.firstInGroup && (
           <span class="message-kind-label">
-            <LockIcon /> Private note
+            <LockIcon /> {t("privateNote")}
           </span>
         )}
         {line.messageKind === "whisper" && line.firstInGroup && (
           <span class="message-kind-label">
-            <WhisperIcon /> Whisper, hidden from the visitor
+            <WhisperIcon /> {t("whisperLabel")}
           </span>
         )}
         <span class="visually-hidden">{name}: </span>
         {line.text && <LinkedText text={line.text} />}
-        {line.erased && <em>erased</em>}
+        {line.erased && <em>{t("erased")}</em>}
         {line.attachments.map((attachment) => (
-          <AttachmentView
-            key={attachment.id}
-            attachment={attachment}
-            language={PAGE_LANGUAGE}
-            label={`Download ${attachment.name ?? "file"}`}
-            downloadFile={store.downloadFile}
-          />
+          <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
         ))}
       </div>
       {(line.lastInGroup ||
@@ -95,8 +91,8 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
 }
 
 function messageWriterName({ by, ours }: MessageLine): string {
-  if (by.kind === "PARTICIPANT_KIND_SYSTEM") return by.name || "Automatic message";
-  return ours ? agentName(by) : by.name || "Visitor";
+  if (by.kind === "PARTICIPANT_KIND_SYSTEM") return by.name || t("automaticMessage");
+  return ours ? agentName(by) : by.name || t("visitor");
 }
 
 function StaffFailedMessageActions({
@@ -108,22 +104,22 @@ function StaffFailedMessageActions({
 }) {
   return (
     <>
-      <span class="send-error">Not sent</span>
+      <span class="send-error">{t("notSent")}</span>
       <button type="button" class="link-button" onClick={() => store.retryMessage(outboxEntryId)}>
-        Try again
+        {t("tryAgain")}
       </button>
       <button type="button" class="link-button" onClick={() => store.discardMessage(outboxEntryId)}>
-        Remove
+        {t("remove")}
       </button>
     </>
   );
 }
 
 const DELIVERY_STATUS_ICONS = {
-  waiting: { Icon: ClockIcon, text: "Not sent yet" },
-  sent: { Icon: CheckIcon, text: "Sent" },
-  read: { Icon: DoubleCheckIcon, text: "Read" },
-  failed: { Icon: AlertIcon, text: "Not sent" },
+  waiting: { Icon: ClockIcon, text: t("notSentYet") },
+  sent: { Icon: CheckIcon, text: t("sent") },
+  read: { Icon: DoubleCheckIcon, text: t("read") },
+  failed: { Icon: AlertIcon, text: t("notSent") },
 } as const;
 
 function StaffDeliveryStatusIcon({ status }: { status: DeliveryStatus }) {

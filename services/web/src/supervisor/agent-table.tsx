@@ -4,10 +4,11 @@ import type { BoardAgent, BoardPush } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
 import { agentName } from "../staff/agent-name";
 import { agentStatusName } from "../staff/agent-status-menu";
-import { formatElapsedTime } from "../ui/format";
+import { formatElapsedTime } from "../staff/durations";
 import { sortAgentsByStatus } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { BoardTable, FilterRow } from "./board-table";
+import { t } from "./texts";
 
 interface AgentTableProps {
   store: BoardStore;
@@ -17,7 +18,7 @@ interface AgentTableProps {
 /** Thousands of rows that change every second would be useless. */
 const MAX_AGENT_ROWS = 200;
 
-const AGENT_COLUMNS = ["Agent", "Status", "Since", "Chats", "Slots"];
+const AGENT_COLUMNS = [t("agent"), t("status"), t("since"), t("chats"), t("slots")];
 
 export function AgentTable({ store, board }: AgentTableProps) {
   const sortedAgents = sortAgentsByStatus(board);
@@ -25,14 +26,15 @@ export function AgentTable({ store, board }: AgentTableProps) {
   return (
     <BoardTable
       name="agents"
-      title="Agents"
+      title={t("agents")}
       columns={AGENT_COLUMNS}
-      emptyText="Nobody is signed in."
+      emptyText={t("nobodySignedIn")}
       rows={agents.map((agent) => (
         <AgentRow key={agent.state?.agent?.id} store={store} agent={agent} />
       ))}
       footerText={
-        sortedAgents.length > agents.length && `And ${sortedAgents.length - agents.length} more.`
+        sortedAgents.length > agents.length &&
+        t("moreAgents", { count: sortedAgents.length - agents.length })
       }
     />
   );
@@ -53,7 +55,7 @@ function AgentRow({ store, agent }: { store: BoardStore; agent: BoardAgent }) {
     <FilterRow
       isSelected={isSelected}
       name={agentName(participant)}
-      title="List only this agent's conversations"
+      title={t("filterByAgent")}
       toggleFilter={() => store.updateFilter({ agentId: isSelected ? "" : id })}
       nameDetails={languages.length > 0 && <small class="muted">{languages.join(", ")}</small>}
     >
@@ -61,8 +63,8 @@ function AgentRow({ store, agent }: { store: BoardStore; agent: BoardAgent }) {
         <span class="status-dot" data-status={status} /> {agentStatusName(status)}
         {statusReason && <span class="muted"> · {statusReason}</span>}
         {missedOffers > 0 && (
-          <span class="alarm-badge" title="Offers in a row that were not answered">
-            {missedOffers} missed
+          <span class="alarm-badge" title={t("missedHint")}>
+            {t("missed", { count: missedOffers })}
           </span>
         )}
       </td>

@@ -1,11 +1,11 @@
 import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
+import { formatWaitingTime } from "../staff/durations";
 import { ada, alex, sam } from "../staff/fake-browser";
 import {
   calculateSiteTotals,
   filterConversations,
   formatPercent,
-  formatWaitingTime,
   NO_FILTER,
   sortAgentsByStatus,
 } from "./board-data";
@@ -98,5 +98,5 @@ it("formats percentages and waiting times", () => {
   expect(formatPercent(0.934, "en")).toBe("93%");
   expect(formatPercent(undefined, "en")).toBe("–");
   const waits = [-5, 59_999, 185_000, 3_900_000, 49 * 3_600_000];
-  expect(waits.map(formatWaitingTime)).toEqual(["0 s", "59 s", "3 m 05 s", "1 h 05 m", "2 d"]);
+  expect(waits.map(formatWaitingTime)).toEqual(["0s", "59s", "3m 05s", "1h 05m", "2d"]);
 });

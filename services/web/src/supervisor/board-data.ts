@@ -128,14 +128,3 @@ export function formatPercent(share: number | undefined, language: string): stri
   const format = new Intl.NumberFormat(language, { style: "percent", maximumFractionDigits: 0 });
   return format.format(share);
 }
-
-/** A waiting time: "45 s", "3 m 05 s", "1 h 04 m". */
-export function formatWaitingTime(ms: number): string {
-  const seconds = Math.max(0, Math.floor(ms / 1000));
-  const padTwoDigits = (value: number) => String(value).padStart(2, "0");
-  if (seconds < 60) return `${seconds} s`;
-  const minutes = Math.floor(seconds / 60);
-  if (minutes < 60) return `${minutes} m ${padTwoDigits(seconds % 60)} s`;
-  const hours = Math.floor(minutes / 60);
-  return hours < 48 ? `${hours} h ${padTwoDigits(minutes % 60)} m` : `${Math.floor(hours / 24)} d`;
-}

@@ -2,6 +2,7 @@
 // filters the list of conversations.
 
 import type { ComponentChildren } from "preact";
+import { t } from "./texts";
 
 interface BoardTableProps {
   /** Id of the heading and class of the section. */
@@ -41,7 +42,7 @@ export function BoardTable({
         <p class="muted empty-message">{emptyText}</p>
       ) : (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever has no mouse scrolls it by keys.
-        <section class="table-scroller" aria-label={`${title} as a table`} tabIndex={0}>
+        <section class="table-scroller" aria-label={t("asTable", { title })} tabIndex={0}>
           <table>
             <thead>
               <tr>

@@ -3,10 +3,12 @@
 
 import { useEffect } from "preact/hooks";
 import { AgentStatusMenu } from "../staff/agent-status-menu";
+import { LanguageChooser } from "../staff/language-chooser";
 import { MissedOffersNotice } from "../staff/missed-offers-notice";
 import { OfferCards } from "../staff/offer-cards";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { FrontdeskLogo } from "../staff/sign-in-form";
+import { SoundHint } from "../staff/sound-hint";
 import { Toast } from "../staff/toast";
 import { formatTimeOfDay } from "../ui/format";
 import { useStore } from "../ui/observable-store";
@@ -16,6 +18,7 @@ import type { BoardStore } from "./board-store";
 import { ConversationTable } from "./conversation-table";
 import { QueueTable } from "./queue-table";
 import { SummaryTiles } from "./summary-tiles";
+import { t } from "./texts";
 import { WatchedChat } from "./watched-chat";
 
 export function BoardView({ store }: { store: BoardStore }) {
@@ -23,11 +26,11 @@ export function BoardView({ store }: { store: BoardStore }) {
   const { isAccessDenied, selectedChat, latestBoard } = store;
   const waiting = latestBoard ? calculateSiteTotals(latestBoard).waiting : 0;
   useEffect(() => {
-    document.title = `${waiting > 0 ? `(${waiting}) ` : ""}Supervisor board · Frontdesk`;
+    document.title = `${waiting > 0 ? `(${waiting}) ` : ""}${t("board")} · Frontdesk`;
   }, [waiting]);
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
-      const isPopupOpen = document.querySelector("dialog[open], .status-menu, .mention-list");
+      const isPopupOpen = document.querySelector("dialog[open], .status-menu");
       if (event.key === "Escape" && !event.defaultPrevented && !isPopupOpen)
         store.stopWatchingChat();
     };
@@ -40,7 +43,7 @@ export function BoardView({ store }: { store: BoardStore }) {
       <div class="board-notices">
         {store.showsConnectionWarning && (
           <p class="connection-warning" role="status">
-            <span class="spinner" /> Reconnecting… the board may be out of date
+            <span class="spinner" /> {t("reconnecting")}
           </p>
         )}
         <MissedOffersNotice store={store} />
@@ -58,11 +61,16 @@ export function BoardView({ store }: { store: BoardStore }) {
               <AgentTable store={store} board={latestBoard} />
             </>
           ) : (
-            <p class="muted empty-message">Connecting…</p>
+            <p class="muted empty-message">{t("connecting")}</p>
           )}
         </div>
         {selectedChat && <WatchedChat key={selectedChat.id} store={store} chat={selectedChat} />}
       </main>
+      {store.agentState.status === "AGENT_STATUS_ONLINE" && (
+        <footer>
+          <SoundHint store={store} />
+        </footer>
+      )}
       <Toast store={store} />
     </div>
   );
@@ -73,17 +81,23 @@ function BoardHeader({ store }: { store: BoardStore }) {
   return (
     <header class="board-header">
       <h1>
-        <FrontdeskLogo /> Supervisor board
+        <FrontdeskLogo /> {t("board")}
       </h1>
       <span class="muted site-name">{store.site}</span>
       {updatedAt && (
-        <span class="muted updated-at" title="Time of the latest update">
-          as of {formatTimeOfDay(Date.parse(updatedAt), PAGE_LANGUAGE)}
+        <span class="muted updated-at" title={t("latestUpdate")}>
+          {t("asOf", { time: formatTimeOfDay(Date.parse(updatedAt), PAGE_LANGUAGE) })}
         </span>
       )}
       <a class="secondary" href="../console/">
-        Console
+        {t("console")}
       </a>
+      {store.isSupervisor && (
+        <a class="secondary" href="../admin/">
+          {t("settings")}
+        </a>
+      )}
+      <LanguageChooser />
       <div class="agent-identity">
         <strong>{store.me.name}</strong>
         <AgentStatusMenu store={store} />
@@ -95,14 +109,14 @@ function BoardHeader({ store }: { store: BoardStore }) {
 function AccessDeniedNotice({ store }: { store: BoardStore }) {
   return (
     <section class="empty-message">
-      <h2>Only for supervisors</h2>
-      <p class="muted">You are signed in as an agent. The console has your chats.</p>
+      <h2>{t("onlySupervisors")}</h2>
+      <p class="muted">{t("signedInAsAgent")}</p>
       <div class="actions">
         <a class="primary" href="../console/">
-          To the console
+          {t("toConsole")}
         </a>
         <button type="button" class="secondary" onClick={() => store.signOut()}>
-          Sign out
+          {t("signOut")}
         </button>
       </div>
     </section>

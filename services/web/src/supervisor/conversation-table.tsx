@@ -3,21 +3,19 @@
 
 import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
+import { agentName } from "../staff/agent-name";
 import { AlarmBadges } from "../staff/alarm-badges";
+import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { visitorDisplayName } from "../staff/staff-chat";
-import { signedMinutesText } from "../staff/staff-notices";
+import { languageName, signedMinutesText } from "../staff/staff-notices";
 import { formatTimeOfDay } from "../ui/format";
 import { SearchIcon } from "../ui/icons";
 import { useCurrentTime } from "../ui/observable-store";
-import {
-  type ConversationFilter,
-  filterConversations,
-  formatWaitingTime,
-  NO_FILTER,
-} from "./board-data";
+import { type ConversationFilter, filterConversations, NO_FILTER } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { BoardTable } from "./board-table";
+import { t } from "./texts";
 
 interface ConversationTableProps {
   store: BoardStore;
@@ -25,12 +23,12 @@ interface ConversationTableProps {
 }
 
 const CONVERSATION_COLUMNS = [
-  "Visitor",
-  "Queue",
-  "State",
-  "Waiting for",
-  "Started",
-  "Alarms and tags",
+  t("visitor"),
+  t("queue"),
+  t("state"),
+  t("waitingFor"),
+  t("started"),
+  t("alarmsAndTags"),
 ];
 
 export function ConversationTable({ store, board }: ConversationTableProps) {
@@ -39,27 +37,23 @@ export function ConversationTable({ store, board }: ConversationTableProps) {
   return (
     <BoardTable
       name="conversations"
-      title="Conversations"
+      title={t("conversations")}
       columns={CONVERSATION_COLUMNS}
-      emptyText={
-        hasNoConversations ? "There are no conversations." : "No conversation matches the filter."
-      }
+      emptyText={hasNoConversations ? t("noConversations") : t("noMatch")}
       rows={filterConversations(board, store.filter).map((conversation) => (
         <ConversationRow key={conversation.conversationId} store={store} state={conversation} />
       ))}
       headerTools={<ConversationFilterBar store={store} board={board} />}
-      footerText={
-        board.hasMoreConversations && "Only the conversations that have waited longest are listed."
-      }
+      footerText={board.hasMoreConversations && t("onlyLongest")}
     />
   );
 }
 
 const STATE_FILTER_NAMES: Record<ConversationFilter["state"], string> = {
-  any: "All states",
-  waiting: "Waiting",
-  assigned: "With agents",
-  alarmed: "With an alarm",
+  any: t("allStates"),
+  waiting: t("waiting"),
+  assigned: t("withAgents"),
+  alarmed: t("withAlarm"),
 };
 
 function ConversationFilterBar({ store, board }: ConversationTableProps) {
@@ -72,26 +66,26 @@ function ConversationFilterBar({ store, board }: ConversationTableProps) {
         <SearchIcon />
         <input
           type="search"
-          aria-label="Search the conversations"
-          placeholder="Visitor, agent, tag…"
+          aria-label={t("search")}
+          placeholder={t("searchExamples")}
           value={filter.text}
           onInput={(event) => store.updateFilter({ text: event.currentTarget.value })}
         />
       </div>
       <select
-        aria-label="Queue"
+        aria-label={t("queue")}
         value={filter.queue}
         onChange={(event) => store.updateFilter({ queue: event.currentTarget.value })}
       >
-        <option value="">All queues</option>
+        <option value="">{t("allQueues")}</option>
         {queues.map((queue) => (
           <option key={queue} value={queue}>
-            {queue}
+            {store.queueTitle(queue)}
           </option>
         ))}
       </select>
       <select
-        aria-label="State"
+        aria-label={t("state")}
         value={filter.state}
         onChange={(event) =>
           store.updateFilter({ state: event.currentTarget.value as ConversationFilter["state"] })
@@ -105,7 +99,7 @@ function ConversationFilterBar({ store, board }: ConversationTableProps) {
       </select>
       {filter.agentId && (
         <button type="button" class="secondary" onClick={() => store.updateFilter(NO_FILTER)}>
-          Only {agent?.state?.agent?.name || "one agent"}: show all
+          {t("onlyAgent", { name: agentName(agent?.state?.agent) })}
         </button>
       )}
     </search>
@@ -125,21 +119,21 @@ function ConversationRow({ store, state }: { store: BoardStore; state: Conversat
           type="button"
           class="row-button"
           aria-pressed={isSelected}
-          title="Watch this conversation"
+          title={t("watch")}
           onClick={() => (isSelected ? store.stopWatchingChat() : store.watchChat(state))}
         >
           {visitorDisplayName(state.visitor, state.conversationId)}
         </button>
-        {state.language && <small class="muted">{state.language}</small>}
+        {state.language && <small class="muted">{languageName(state.language)}</small>}
       </th>
-      <td>{state.queue}</td>
+      <td>{store.queueTitle(state.queue)}</td>
       <td>{conversationStateText(state)}</td>
       <td>{waitingSinceMs > 0 ? formatWaitingTime(store.serverTimeMs() - waitingSinceMs) : "–"}</td>
       <td>{startedAtMs > 0 ? formatTimeOfDay(startedAtMs, PAGE_LANGUAGE) : "–"}</td>
       <td class="badge-cell">
         <AlarmBadges alarms={alarms} />
         {extraPriorityMinutes !== 0 && (
-          <span class="badge" title="Extra priority">
+          <span class="badge" title={t("extraPriority")}>
             {signedMinutesText(extraPriorityMinutes)}
           </span>
         )}
@@ -156,8 +150,9 @@ function ConversationRow({ store, state }: { store: BoardStore; state: Conversat
 function conversationStateText(state: ConversationState): string {
   const position = state.queuePosition?.position ?? 0;
   if (state.phase === "CONVERSATION_PHASE_WAITING")
-    return position > 0 ? `waiting, no. ${position}` : "waiting";
-  if (state.phase === "CONVERSATION_PHASE_OFFERED") return "offered";
+    return position > 0 ? t("stateWaitingAt", { position }) : t("stateWaiting");
+  if (state.phase === "CONVERSATION_PHASE_OFFERED") return t("stateOffered");
   const guests = state.guests?.length ?? 0;
-  return `${state.agent?.name || "An agent"}${guests > 0 ? ` and ${guests} more` : ""}`;
+  const name = agentName(state.agent);
+  return guests > 0 ? t("agentAndGuests", { name, count: guests }) : name;
 }

@@ -1,5 +1,6 @@
 // The supervisor board.
 
+import { t } from "./texts";
 import "../ui/base.css";
 import "../staff/theme.css";
 import "../staff/dialogs.css";
@@ -16,7 +17,7 @@ import { BoardStore } from "./board-store";
 import { BoardView } from "./board-view";
 
 void renderStaffPage("supervisor", {
-  purpose: "Sign in to see how your site is doing.",
+  purpose: t("purpose"),
   createStore: (session, onSignedOut) => new BoardStore(session, onSignedOut),
   View: BoardView,
 });

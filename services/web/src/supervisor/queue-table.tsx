@@ -1,11 +1,14 @@
 // The table of queues: waiting visitors, available agents and the day's statistics.
 
 import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
+import { agentStatusName } from "../staff/agent-status-menu";
+import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { useCurrentTime } from "../ui/observable-store";
-import { formatPercent, formatWaitingTime, getLongestWaitStartMs } from "./board-data";
+import { formatPercent, getLongestWaitStartMs } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { BoardTable, FilterRow } from "./board-table";
+import { t } from "./texts";
 
 interface QueueTableProps {
   store: BoardStore;
@@ -13,17 +16,17 @@ interface QueueTableProps {
 }
 
 const QUEUE_COLUMNS = [
-  "Queue",
-  "Waiting",
-  "Offered",
-  "With agents",
-  "Longest wait",
-  "Agents",
-  "Free slots",
-  "In time",
-  "Chats today",
-  "Served",
-  "Abandoned",
+  t("queue"),
+  t("waiting"),
+  t("offered"),
+  t("withAgents"),
+  t("longestWait"),
+  t("agents"),
+  t("freeSlots"),
+  t("inTime"),
+  t("chatsToday"),
+  t("served"),
+  t("abandoned"),
 ];
 
 export function QueueTable({ store, board }: QueueTableProps) {
@@ -31,9 +34,9 @@ export function QueueTable({ store, board }: QueueTableProps) {
   return (
     <BoardTable
       name="queues"
-      title="Queues"
+      title={t("queues")}
       columns={QUEUE_COLUMNS}
-      emptyText="There are no queues."
+      emptyText={t("noQueues")}
       rows={(board.queues ?? []).map((queue) => (
         <QueueRow key={queue.state?.queue} store={store} queue={queue} />
       ))}
@@ -49,10 +52,10 @@ function QueueRow({ store, queue }: { store: BoardStore; queue: BoardQueue }) {
   return (
     <FilterRow
       isSelected={isSelected}
-      name={name}
-      title="List only these conversations"
+      name={store.queueTitle(name)}
+      title={t("filterByQueue")}
       toggleFilter={() => store.updateFilter({ queue: isSelected ? "" : name })}
-      nameDetails={!queue.isOpen && <span class="badge">closed</span>}
+      nameDetails={!queue.isOpen && <span class="badge">{t("closed")}</span>}
     >
       <td data-emphasized={waiting > 0}>{waiting}</td>
       <td>{offered}</td>
@@ -63,9 +66,9 @@ function QueueRow({ store, queue }: { store: BoardStore; queue: BoardQueue }) {
           : formatWaitingTime(store.serverTimeMs() - longestWaitStartMs)}
       </td>
       <td>
-        <AgentCount status="ONLINE" name="online" count={queue.agentsOnline} />
-        <AgentCount status="BUSY" name="busy" count={queue.agentsBusy} />
-        <AgentCount status="AWAY" name="away" count={queue.agentsAway} />
+        <AgentCount status="ONLINE" count={queue.agentsOnline} />
+        <AgentCount status="BUSY" count={queue.agentsBusy} />
+        <AgentCount status="AWAY" count={queue.agentsAway} />
       </td>
       <td>{queue.freeSlots ?? 0}</td>
       <td>{formatPercent(queue.serviceLevel, PAGE_LANGUAGE)}</td>
@@ -78,13 +81,13 @@ function QueueRow({ store, queue }: { store: BoardStore; queue: BoardQueue }) {
 
 interface AgentCountProps {
   status: "ONLINE" | "BUSY" | "AWAY";
-  name: string;
   count: number | undefined;
 }
 
-function AgentCount({ status, name, count = 0 }: AgentCountProps) {
+function AgentCount({ status, count = 0 }: AgentCountProps) {
+  const name = agentStatusName(`AGENT_STATUS_${status}`);
   return (
-    <span class="agent-count" title={`${count} ${name}`}>
+    <span class="agent-count" title={`${name}: ${count}`}>
       <span class="status-dot" data-status={`AGENT_STATUS_${status}`} /> {count}
       <span class="visually-hidden"> {name}</span>
     </span>

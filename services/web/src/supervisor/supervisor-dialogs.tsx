@@ -2,10 +2,12 @@
 // agent, with a reason.
 
 import { useState } from "preact/hooks";
+import { agentName } from "../staff/agent-name";
 import { FormDialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";
 import { signedMinutesText } from "../staff/staff-notices";
 import type { BoardStore } from "./board-store";
+import { t } from "./texts";
 
 interface SupervisorDialogProps {
   store: BoardStore;
@@ -22,18 +24,15 @@ export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
   const isAllowed = Number.isInteger(minutes) && Math.abs(minutes) <= MAX_EXTRA_PRIORITY_MINUTES;
   return (
     <FormDialog
-      title={`Priority of ${chat.visitorName}`}
+      title={t("priorityOf", { name: chat.visitorName })}
       close={close}
-      submitLabel="Set"
+      submitLabel={t("set")}
       canSubmit={isAllowed}
       submit={() => store.actions.setPriority(chat.id, minutes)}
     >
-      <p class="muted">
-        The chat moves forward as if the visitor had waited this many minutes longer. A negative
-        number moves it back.
-      </p>
+      <p class="muted">{t("priorityHint")}</p>
       <label>
-        Extra minutes
+        {t("extraMinutes")}
         <input
           type="number"
           required
@@ -56,7 +55,7 @@ export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
           </button>
         ))}
         <button type="button" class="secondary" onClick={() => setMinutes(0)}>
-          Normal
+          {t("normal")}
         </button>
       </div>
     </FormDialog>
@@ -69,21 +68,18 @@ export function ReleaseDialog({ store, chat, close }: SupervisorDialogProps) {
   const [agent] = useState(chat.agent);
   return (
     <FormDialog
-      title={`Take the chat from ${agent?.name || "its agent"}?`}
+      title={t("releaseQuestion", { name: agentName(agent) })}
       close={close}
-      submitLabel="Put back"
+      submitLabel={t("putBack")}
       submit={() => store.actions.releaseFromAgent(chat.id, agent?.id, reason.trim())}
     >
-      <p class="muted">
-        The chat returns to its old place in the queue {chat.queue}. Frontdesk offers it to other
-        agents first.
-      </p>
+      <p class="muted">{t("releaseHint", { queue: store.queueTitle(chat.queue) })}</p>
       <label>
-        Reason
+        {t("reason")}
         <input
           maxLength={65}
           value={reason}
-          placeholder="For the audit log"
+          placeholder={t("forAuditLog")}
           onInput={(event) => setReason(event.currentTarget.value)}
         />
       </label>

@@ -1,11 +1,13 @@
 // The watched conversation with its live events and the supervisor's actions.
 
 import { useCallback, useState } from "preact/hooks";
+import { agentName } from "../staff/agent-name";
 import { AlarmBadges } from "../staff/alarm-badges";
+import { ChatDetailsButton } from "../staff/chat-details";
 import { MessageLog } from "../staff/message-log";
 import type { StaffChat } from "../staff/staff-chat";
 import { StaffComposer } from "../staff/staff-composer";
-import { signedMinutesText } from "../staff/staff-notices";
+import { languageName, signedMinutesText } from "../staff/staff-notices";
 import {
   CloseIcon,
   EyeIcon,
@@ -17,6 +19,7 @@ import {
 } from "../ui/icons";
 import type { BoardStore } from "./board-store";
 import { PriorityDialog, ReleaseDialog } from "./supervisor-dialogs";
+import { t } from "./texts";
 
 interface WatchedChatProps {
   store: BoardStore;
@@ -29,7 +32,7 @@ export function WatchedChat({ store, chat }: WatchedChatProps) {
   const [dialog, setDialog] = useState<SupervisorDialogName>();
   const close = useCallback(() => setDialog(undefined), []);
   return (
-    <section class="watched-chat chat-pane" aria-label={`The chat with ${chat.visitorName}`}>
+    <section class="watched-chat chat-pane" aria-label={t("chatWith", { name: chat.visitorName })}>
       <header class="chat-header">
         <div class="chat-title">
           <h2>{chat.visitorName}</h2>
@@ -37,11 +40,12 @@ export function WatchedChat({ store, chat }: WatchedChatProps) {
             {watchedChatStateText(store, chat)} <AlarmBadges alarms={chat.alarms} />
           </p>
         </div>
+        <ChatDetailsButton store={store} chat={chat} />
         <button
           type="button"
           class="icon-button"
-          aria-label="Stop watching"
-          title="Stop watching (Esc)"
+          aria-label={t("stopWatching")}
+          title={`${t("stopWatching")} (Esc)`}
           onClick={() => store.stopWatchingChat()}
         >
           <CloseIcon />
@@ -50,8 +54,7 @@ export function WatchedChat({ store, chat }: WatchedChatProps) {
       <SupervisorActionButtons store={store} chat={chat} openDialog={setDialog} />
       {chat.role === "observer" && (
         <p class="watching-notice muted">
-          <EyeIcon /> The agent and the visitor do not see you. The audit log records what you do
-          here.
+          <EyeIcon /> {t("watchingNotice")}
         </p>
       )}
       <MessageLog store={store} chat={chat} />
@@ -75,35 +78,35 @@ function SupervisorActionButtons({
   const { role } = chat;
   const isAssigned = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
   return (
-    <div class="supervisor-actions" role="toolbar" aria-label="Supervisor actions">
+    <div class="supervisor-actions" role="toolbar" aria-label={t("supervisorActions")}>
       {role === "observer" && isAssigned && (
         <button type="button" class="secondary" onClick={() => void store.joinChat(chat.id)}>
-          <JoinIcon /> Join
+          <JoinIcon /> {t("join")}
         </button>
       )}
       {role === "guest" && (
         <button type="button" class="secondary" onClick={() => void store.leaveChat(chat)}>
-          <LeaveIcon /> Leave
+          <LeaveIcon /> {t("leave")}
         </button>
       )}
       {role !== "assignee" && (
         <button type="button" class="secondary" onClick={() => void store.takeOverChat(chat)}>
-          <TakeOverIcon /> Take over
+          <TakeOverIcon /> {t("takeOver")}
         </button>
       )}
       {isAssigned && (
         <button type="button" class="secondary" onClick={() => openDialog("release")}>
-          <ReleaseIcon /> Put back
+          <ReleaseIcon /> {t("putBack")}
         </button>
       )}
       {!isAssigned && (
         <button type="button" class="secondary" onClick={() => openDialog("priority")}>
-          <PriorityIcon /> Priority
+          <PriorityIcon /> {t("priority")}
         </button>
       )}
       {role === "assignee" && (
         <a class="secondary" href="../console/">
-          Continue in the console
+          {t("continueInConsole")}
         </a>
       )}
     </div>
@@ -113,9 +116,9 @@ function SupervisorActionButtons({
 function EndedChatFooter({ store, chat }: WatchedChatProps) {
   return (
     <footer class="finished-chat">
-      <p>{chat.isClosed ? "This chat has ended." : "This chat is no longer shown to you."}</p>
+      <p>{chat.isClosed ? t("chatHasEnded") : t("chatIsHidden")}</p>
       <button type="button" class="secondary" onClick={() => store.stopWatchingChat()}>
-        Stop watching
+        {t("stopWatching")}
       </button>
     </footer>
   );
@@ -123,23 +126,23 @@ function EndedChatFooter({ store, chat }: WatchedChatProps) {
 
 /** The queue, the language, the agents or the place in the queue, and the priority. */
 function watchedChatStateText(store: BoardStore, chat: StaffChat): string {
-  const nameOf = (participant: { id?: string; name?: string }) =>
-    participant.id === store.me.id ? "you" : participant.name || "an agent";
   const position = store.watchedConversationState?.queuePosition?.position ?? 0;
-  const waitingText = position > 0 ? `waiting, no. ${position}` : "waiting";
+  const waitingText = position > 0 ? t("stateWaitingAt", { position }) : t("stateWaiting");
   const waitingOrOfferedText =
-    chat.phase === "CONVERSATION_PHASE_OFFERED" ? "offered" : waitingText;
+    chat.phase === "CONVERSATION_PHASE_OFFERED" ? t("stateOffered") : waitingText;
   const assignedText = chat.agent
-    ? `with ${[chat.agent, ...chat.guests].map(nameOf).join(", ")}`
+    ? t("stateWith", { names: [chat.agent, ...chat.guests].map(agentName).join(", ") })
     : "";
   const state = chat.isClosed
-    ? "ended"
+    ? t("stateEnded")
     : chat.phase === "CONVERSATION_PHASE_ASSIGNED"
       ? assignedText
       : waitingOrOfferedText;
   const priority =
     chat.extraPriorityMinutes === 0
       ? ""
-      : `priority ${signedMinutesText(chat.extraPriorityMinutes)}`;
-  return [chat.queue, chat.language, state, priority].filter(Boolean).join(" · ");
+      : t("statePriority", { minutes: signedMinutesText(chat.extraPriorityMinutes) });
+  return [store.queueTitle(chat.queue), languageName(chat.language), state, priority]
+    .filter(Boolean)
+    .join(" · ");
 }

@@ -20,9 +20,12 @@ interface AttachmentViewProps {
   /** The button's label, which contains the file name. */
   label: string;
   downloadFile(attachmentId: string): Promise<Blob>;
+  /** Without it, a click on a picture downloads the file. */
+  enlargePicture?(url: string): void;
 }
 
-export function AttachmentView({ attachment, language, label, downloadFile }: AttachmentViewProps) {
+export function AttachmentView(props: AttachmentViewProps) {
+  const { attachment, language, label, downloadFile, enlargePicture } = props;
   const [failed, setFailed] = useState(false);
   const name = attachment.name || "file";
   const download = () => {
@@ -37,7 +40,7 @@ export function AttachmentView({ attachment, language, label, downloadFile }: At
           id={attachment.id}
           name={name}
           downloadFile={downloadFile}
-          onClick={download}
+          onClick={enlargePicture ?? download}
         />
       )}
       <button
@@ -60,7 +63,7 @@ interface AttachmentPictureProps {
   id: string;
   name: string;
   downloadFile(attachmentId: string): Promise<Blob>;
-  onClick(): void;
+  onClick(url: string): void;
 }
 
 function AttachmentPicture({ id, name, downloadFile, onClick }: AttachmentPictureProps) {
@@ -83,7 +86,7 @@ function AttachmentPicture({ id, name, downloadFile, onClick }: AttachmentPictur
   }, [id, downloadFile]);
   if (!url) return null;
   return (
-    <button type="button" class="attachment-picture" onClick={onClick}>
+    <button type="button" class="attachment-picture" onClick={() => onClick(url)}>
       <img src={url} alt={name} onError={() => setUrl(undefined)} />
     </button>
   );

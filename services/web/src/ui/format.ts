@@ -81,15 +81,6 @@ export function emptyStars(score: number): string {
   return "☆".repeat(Math.max(0, MAX_STARS - score));
 }
 
-/** A short duration for lists: "now", "4 m", "2 h", "3 d". */
-export function formatElapsedTime(ms: number): string {
-  const minutes = Math.floor(ms / 60_000);
-  if (minutes < 1) return "now";
-  if (minutes < 60) return `${minutes} m`;
-  const hours = Math.floor(minutes / 60);
-  return hours < 24 ? `${hours} h` : `${Math.floor(hours / 24)} d`;
-}
-
 /** One or two letters for a round picture. */
 export function initials(name: string): string {
   const words = name.trim().split(/\s+/u);

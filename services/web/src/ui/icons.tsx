@@ -80,6 +80,27 @@ export const HelpIcon = createIcon(
     <path d="M9.7 9.6a2.4 2.4 0 114 1.9c-1 .8-1.7 1.2-1.7 2.4M12 16.6v.1" />
   </>,
 );
+export const InfoIcon = createIcon(
+  <>
+    <circle cx="12" cy="12" r="8.2" />
+    <path d="M12 11.2v4.8M12 8.1v.1" />
+  </>,
+);
+export const SmileIcon = createIcon(
+  <>
+    <circle cx="12" cy="12" r="8.2" />
+    <path d="M8.7 14c.8 1.2 1.9 1.8 3.3 1.8s2.5-.6 3.3-1.8M9.3 9.8v.3M14.7 9.8v.3" />
+  </>,
+);
+export const SlashIcon = createIcon(
+  <>
+    <rect x="4" y="4" width="16" height="16" rx="3.5" />
+    <path d="M14 8l-4 8" />
+  </>,
+);
+export const SettingsIcon = createIcon(
+  <path d="M4 7.5h8m4.5 0H20M4 16.5h3.5m4.5 0h8M14.2 5v5M9.8 14v5" />,
+);
 export const TagIcon = createIcon(
   <path d="M4 11.5V5a1 1 0 011-1h6.5l8.5 8.5-7.5 7.5zM8.2 8.2v.1" />,
 );

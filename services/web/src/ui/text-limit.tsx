@@ -19,13 +19,3 @@ export function countExcessCharacters(text: string, maxBytes: number): number {
   const { read } = new TextEncoder().encodeInto(trimmed, new Uint8Array(maxBytes));
   return Array.from(trimmed.slice(read)).length;
 }
-
-/** The notice on the staff's pages. */
-export function ExcessNotice({ excess }: { excess: number }) {
-  if (excess === 0) return null;
-  return (
-    <p class="error-text field-error" role="alert">
-      {excess.toLocaleString("en")} {excess === 1 ? "character" : "characters"} too many
-    </p>
-  );
-}

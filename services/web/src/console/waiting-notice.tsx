@@ -1,0 +1,33 @@
+// Tells an agent who is not online how many visitors wait, and offers to go online.
+
+import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
+
+/** Undefined when nobody waits, or when the agent is online and gets offers. */
+export function waitingText(store: ConsoleStore): string | undefined {
+  const count = store.isOnline ? 0 : store.waitingCount;
+  return count > 0 ? t("peopleWaiting", { count }) : undefined;
+}
+
+export function GoOnlineButton({ store }: { store: ConsoleStore }) {
+  return (
+    <button
+      type="button"
+      class="primary"
+      onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}
+    >
+      {t("goOnline")}
+    </button>
+  );
+}
+
+export function WaitingNotice({ store }: { store: ConsoleStore }) {
+  if (!store.isLoaded || store.isOnline || store.wasSetToAway) return null;
+  const text = waitingText(store);
+  return (
+    <div class="waiting-notice" data-waiting={text !== undefined}>
+      <p role="status">{text ?? t("notOnline")}</p>
+      <GoOnlineButton store={store} />
+    </div>
+  );
+}
