@@ -20,9 +20,10 @@ export function ChatRow({
   chat: StaffChat;
   shortcutNumber: number;
 }) {
-  useCurrentTime(5_000);
+  useCurrentTime(chat.visitorLeftAt === undefined ? 20_000 : 1_000);
   const now = store.serverTimeMs();
-  const waitingSince = chat.role === "assignee" ? chat.waitingSince : undefined;
+  const hasLeft = chat.hasVisitorLeft(now);
+  const waitingSince = chat.role === "assignee" && !hasLeft ? chat.waitingSince : undefined;
   const unreadCount = chat.canReply ? chat.unreadCount : 0;
   return (
     <li>
@@ -51,6 +52,7 @@ export function ChatRow({
           {chat.isOpen && (chat.role === "guest" || chat.role === "observer") && (
             <span class="badge">{t(`role.${chat.role}`)}</span>
           )}
+          {hasLeft && <span class="badge">{t("hasLeft")}</span>}
           {unreadCount > 0 && (
             <span class="unread-count" title={t("unread", { count: unreadCount })}>
               {unreadCount}

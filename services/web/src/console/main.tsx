@@ -7,6 +7,7 @@ import "../staff/dialogs.css";
 import "../staff/agent-status-menu.css";
 import "../staff/offers.css";
 import "../ui/messages.css";
+import "../ui/emoji-picker.css";
 import "../staff/messages.css";
 import "../staff/chat-details.css";
 import "../staff/chat-pane.css";

@@ -54,7 +54,8 @@ function renderToText(component: ComponentChild): string {
     for (const [name, value] of element.attributesAndProperties) {
       const isAllowed = ATTRIBUTES.has(name) || /^(aria|data)-[a-z-]+$/.test(name);
       expect(isAllowed, `${element.localName} ${name}`).toBe(true);
-      if (name === "href" && !OWN_LINKS.includes(value as string)) {
+      const isContactLink = /^(mailto|tel):[^?&,]*$/.test(String(value));
+      if (name === "href" && !OWN_LINKS.includes(value as string) && !isContactLink) {
         expect(new URL(value as string).protocol).toMatch(/^https?:$/);
         expect(element.attributesAndProperties.get("rel")).toContain("noopener");
       }

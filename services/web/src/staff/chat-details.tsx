@@ -6,7 +6,7 @@ import {
   type Participant,
   parseTimestampMs,
 } from "@frontdesk/client/staff";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CloseIcon, InfoIcon, TagIcon } from "../ui/icons";
 import { parseWebAddress } from "../ui/links";
@@ -54,6 +54,10 @@ export function ChatDetailsButton({ store, chat }: ChatDetailsProps) {
 export function ChatDetails({ store, chat }: ChatDetailsProps) {
   useCurrentTime(20_000);
   const now = store.serverTimeMs();
+  const localTime = useMemo(
+    () => localTimeText(chat.timeZone, now),
+    [chat.timeZone, Math.floor(now / 60_000)],
+  );
   return (
     <aside class="chat-details" aria-label={t("aboutChat")}>
       {chat.alarms.length > 0 && (
@@ -75,6 +79,7 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
           <VisitorDetailRow name={t("email")} value={chat.contactDetails?.email ?? ""} />
           <VisitorDetailRow name={t("telephone")} value={chat.contactDetails?.phone ?? ""} />
           <VisitorDetailRow name={t("language")} value={languageName(chat.language)} />
+          <VisitorDetailRow name={t("localTime")} value={localTime} />
           <VisitorDetailRow name={t("channel")} value={chat.channel} />
           <VisitorDetailRow name={t("page")} value={chat.startPageUrl} />
           <VisitorDetailRow name={t("consent")} value={consentText(chat.consent, now)} />
@@ -125,6 +130,21 @@ function consentText(consent: Consent | undefined, now: number): string {
   const acceptedAt = dayAndTimeText(parseTimestampMs(consent.acceptedAt, 0), now);
   const version = t("consentVersion", { version: consent.version ?? "?" });
   return [version, acceptedAt].filter(Boolean).join(", ");
+}
+
+/** "Sat 14:05 · India Standard Time". */
+function localTimeText(timeZone: string, now: number): string {
+  if (!timeZone) return "";
+  const format = (options: Intl.DateTimeFormatOptions) =>
+    new Intl.DateTimeFormat(PAGE_LANGUAGE, { timeZone, ...options });
+  try {
+    const time = format({ weekday: "short", hour: "2-digit", minute: "2-digit" }).format(now);
+    const zoneParts = format({ timeZoneName: "longGeneric" }).formatToParts(now);
+    return `${time} · ${zoneParts.find(({ type }) => type === "timeZoneName")?.value}`;
+  } catch {
+    // The server may know zones that this browser does not.
+    return timeZone;
+  }
 }
 
 function dayAndTimeText(timeMs: number, now: number): string {

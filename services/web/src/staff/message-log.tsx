@@ -40,7 +40,7 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
           class="secondary load-earlier"
           onClick={() => {
             stopFollowingEnd();
-            void store.loadEarlierEvents(chat);
+            void store.actions.loadEarlierEvents(chat);
           }}
         >
           {t("earlierMessages")}
@@ -58,7 +58,19 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
             <i />
             <i />
           </span>
-          <span class="muted">{t("isTyping", { name: writerName })}</span>
+          <span class="muted">
+            {chat.typingText
+              ? t.parts("isTypingText", {
+                  name: writerName,
+                  // A screen reader would read the text again after each key.
+                  text: (
+                    <em dir="auto" aria-live="off">
+                      {chat.typingText}
+                    </em>
+                  ),
+                })
+              : t("isTyping", { name: writerName })}
+          </span>
         </p>
       )}
     </div>

@@ -12,6 +12,7 @@ import {
   type TransferTarget,
 } from "@frontdesk/client/staff";
 import { requestErrorText } from "./request-error-texts";
+import type { StaffChat } from "./staff-chat";
 
 /** The parts of the store that are used here. */
 export interface StaffActionsCallbacks {
@@ -85,6 +86,25 @@ export class StaffActions {
   /** The available staff and the queues; undefined when the request failed. */
   async loadTeam(): Promise<Team | undefined> {
     return (await this.sendOrShowError({ listTeam: {} }))?.team;
+  }
+
+  async loadEarlierEvents(chat: StaffChat): Promise<void> {
+    const afterSeq = chat.events[0]?.seq ?? 0;
+    const request = { conversationId: chat.id, afterSeq, limit: 100, backwards: true };
+    const reply = await this.sendOrShowError({ getHistory: request });
+    if (!reply) return;
+    const events = (reply.history?.events ?? []).map((push) => push.event);
+    chat.addEarlierEvents(events, reply.history?.hasMore ?? false);
+    this.#callbacks.onChange();
+  }
+
+  /** For a long conversation, which is loaded from near its end. */
+  async loadStartEvent(chat: StaffChat): Promise<void> {
+    const reply = await this.sendOrIgnoreError({
+      getHistory: { conversationId: chat.id, limit: 1 },
+    });
+    chat.applyStartEvent(reply?.history?.events?.[0]?.event);
+    this.#callbacks.onChange();
   }
 
   setTags(conversationId: string, tags: string[]): Promise<boolean> {

@@ -41,6 +41,9 @@ export type ChatRole = "assignee" | "guest" | "observer" | "none";
 /** Who receives the text: everybody, only the staff, or the staff as a supervisor's whisper. */
 export type ComposerMode = "reply" | "note" | "whisper";
 
+/** A visitor who opens another page is without a connection for a few seconds. */
+const MIN_ABSENCE_MS = 15_000;
+
 export class StaffChat {
   readonly id: string;
   readonly typingIndicator: TypingIndicator;
@@ -67,6 +70,10 @@ export class StaffChat {
   /** How the visitor wants to be contacted. */
   contactDetails: ContactDetails | undefined;
   startPageUrl = "";
+  /** The visitor's, such as "Asia/Kolkata"; empty if unknown. */
+  timeZone = "";
+  /** Since when the visitor has had no connection, in milliseconds since 1970. */
+  visitorLeftAt: number | undefined;
   /** Milliseconds since 1970; 0 when not known. */
   startedAt = 0;
   visitorReadSeq = 0;
@@ -86,6 +93,8 @@ export class StaffChat {
   mentionedColleagues: Colleague[] = [];
   /** The person who is typing; valid while `typingIndicator` is visible. */
   typingParticipant: Participant | undefined;
+  /** The end of the visitor's unsent text, if the site shows it. */
+  typingText = "";
   /** Up to this seq the state sent by the server is newer than the events. */
   #serverStateSeq = 0;
   #hasLoadedHistory = false;
@@ -183,6 +192,15 @@ export class StaffChat {
     return parseTimestampMs(this.events.at(-1)?.at, this.startedAt);
   }
 
+  hasVisitorLeft(serverTimeMs: number): boolean {
+    return this.isOpen && serverTimeMs - (this.visitorLeftAt ?? serverTimeMs) >= MIN_ABSENCE_MS;
+  }
+
+  /** Without a time the visitor is connected. */
+  setVisitorLeftAt(leftAt: string | undefined): void {
+    this.visitorLeftAt = leftAt === undefined ? undefined : parseTimestampMs(leftAt, 0);
+  }
+
   applyConversationState(state: ConversationState): void {
     this.#serverStateSeq = Math.max(this.#serverStateSeq, state.headSeq ?? 0);
     this.isInaccessible = false;
@@ -211,11 +229,13 @@ export class StaffChat {
     else if (push.by?.id === this.#me().id) this.ownReadSeq = Math.max(this.ownReadSeq, seq);
   }
 
-  applyTypingPush({ by, typing = false }: TypingPush): void {
+  applyTypingPush({ by, typing = false, text = "" }: TypingPush): void {
     if (by?.id === this.#me().id && by?.kind !== "PARTICIPANT_KIND_VISITOR") return;
     // A stop message from one person must not hide another person who is still typing.
     if (!typing && this.typingIndicator.visible && by?.id !== this.typingParticipant?.id) return;
     this.typingParticipant = by;
+    this.typingText = text;
+    if (typing && by?.kind === "PARTICIPANT_KIND_VISITOR") this.visitorLeftAt = undefined;
     this.typingIndicator.setTyping(typing);
   }
 
@@ -224,8 +244,18 @@ export class StaffChat {
     this.events.push(event);
     if (event.message && event.by?.id === this.typingParticipant?.id)
       this.typingIndicator.setTyping(false);
+    // The hint that the visitor is back may be lost.
+    if (isVisitorMessage(event) && Date.parse(event.at) > (this.visitorLeftAt ?? 0))
+      this.visitorLeftAt = undefined;
     this.#applyEventDetails(event);
     if (!this.stateIncludes(event)) this.#applyStateChange(event);
+  }
+
+  /** Only the first event has the visitor's page and time zone. */
+  applyStartEvent(event: ConversationEvent | undefined): void {
+    if (!event?.started) return;
+    this.startPageUrl = event.started.page ?? "";
+    this.timeZone = event.started.timeZone ?? "";
   }
 
   /** Whether the state from the server already includes this event. */
@@ -237,7 +267,7 @@ export class StaffChat {
   #applyEventDetails(event: ConversationEvent): void {
     const { id } = this.#me();
     if (event.started) {
-      this.startPageUrl = event.started.page ?? "";
+      this.applyStartEvent(event);
       // A customer may have started the chat anonymously.
       if (!this.customer) this.visitor = event.by ?? this.visitor;
     } else if (event.contactProvided) this.contactDetails = event.contactProvided;
@@ -310,8 +340,7 @@ export class StaffChat {
     const firstSeq = this.events[0]?.seq ?? Number.POSITIVE_INFINITY;
     this.events = [...events.filter((event) => event.seq < firstSeq), ...this.events];
     this.#hasLoadedHistory = !hasEarlierEvents;
-    const started = events.find((event) => event.started)?.started;
-    if (started) this.startPageUrl = started.page ?? "";
+    this.applyStartEvent(events[0]);
     this.contactDetails ??= events.findLast((event) => event.contactProvided)?.contactProvided;
   }
 }

@@ -2,16 +2,17 @@
 // looks different, so that nobody writes to the wrong people.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { LockIcon, SendIcon, WhisperIcon } from "../ui/icons";
 import type { UploadList } from "../ui/uploads";
-import { EmojiPicker } from "./emoji-picker";
 import { ExcessNotice } from "./excess-notice";
 import { MentionList, useMentionPicker } from "./mention-list";
 import { shortcutLabel } from "./shortcut-keys";
 import type { ComposerMode, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+import { VisitorLeftNotice } from "./visitor-left-notice";
 
 interface StaffComposerProps {
   store: StaffStore;
@@ -91,6 +92,7 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
         addFiles(event.dataTransfer?.files);
       }}
     >
+      {activeMode === "reply" && <VisitorLeftNotice store={store} chat={chat} />}
       <fieldset class="composer-modes" aria-label={t("messageType")}>
         {allowedModes.map((mode) => (
           <button
@@ -135,7 +137,7 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
       <div class="composer-buttons">
         <ExcessNotice excess={chat.draftExcess} />
         {acceptsFiles && <FilePicker label={t("attachFile")} addFiles={addFiles} />}
-        <EmojiPicker insert={insertAtCaret} />
+        <EmojiPicker label={t("emoji")} insert={insertAtCaret} />
         <span class="muted keyboard-hint">{t("keyboardHint")}</span>
         <button type="submit" class="primary" disabled={!chat.canSendDraft}>
           {texts.send} <SendIcon />

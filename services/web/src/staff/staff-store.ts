@@ -93,7 +93,11 @@ export abstract class StaffStore extends ObservableStore {
         onConnectionState: (status) => this.#handleConnectionState(status),
         onWelcome: (welcome) => this.#handleWelcome(welcome),
         onEvent: (event) => this.#handleEvent(event),
-        onConversationState: (state) => this.applyConversationState(state),
+        onConversationState: (state) => {
+          this.applyConversationState(state);
+          // Only this state is sure to have it; those in lists are not.
+          this.chats.get(state.conversationId)?.setVisitorLeftAt(state.visitorLeftAt);
+        },
         onConversationAccessLost: (id) => this.#handleConversationAccessLost(id),
         onConversationReplay: (id) => this.#handleConversationReplay(id),
         onPush: (frame) => this.handlePush(frame),
@@ -298,16 +302,6 @@ export abstract class StaffStore extends ObservableStore {
     this.client.outbox.removeEntry(entryId);
   }
 
-  async loadEarlierEvents(chat: StaffChat): Promise<void> {
-    const afterSeq = chat.events[0]?.seq ?? 0;
-    const request = { conversationId: chat.id, afterSeq, limit: 100, backwards: true };
-    const reply = await this.actions.sendOrShowError({ getHistory: request });
-    if (!reply) return;
-    const events = (reply.history?.events ?? []).map((push) => push.event);
-    chat.addEarlierEvents(events, reply.history?.hasMore ?? false);
-    this.notifyChange();
-  }
-
   signOut(): void {
     this.#drafts?.removeAllDrafts();
     this.#endSession(undefined);
@@ -371,9 +365,10 @@ export abstract class StaffStore extends ObservableStore {
 
   /** Follows a conversation. A long one is loaded from near its end. */
   protected followChat(id: string, headSeq: number): void {
-    this.getOrCreateChat(id);
+    const chat = this.getOrCreateChat(id);
     const seq = headSeq > MAX_FULLY_LOADED_EVENTS ? headSeq - RECENT_EVENTS_TO_LOAD : 0;
     this.client.follower.followConversation(id, seq);
+    if (seq > 0 && !chat.startPageUrl) void this.actions.loadStartEvent(chat);
   }
 
   protected getOrCreateChat(id: string): StaffChat {
@@ -424,6 +419,8 @@ export abstract class StaffStore extends ObservableStore {
     if (frame.typing) this.chats.get(frame.typing.conversationId)?.applyTypingPush(frame.typing);
     if (frame.readReceipt)
       this.chats.get(frame.readReceipt.conversationId)?.applyReadReceipt(frame.readReceipt);
+    const presence = frame.visitorPresence;
+    if (presence) this.chats.get(presence.conversationId)?.setVisitorLeftAt(presence.leftAt);
     if (frame.offer) this.offerList.addOffer(frame.offer);
     if (frame.offerRemoved?.outcome === "OFFER_OUTCOME_EXPIRED")
       this.offerList.markAsMissed(frame.offerRemoved.offerId);

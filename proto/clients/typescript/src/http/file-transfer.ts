@@ -52,8 +52,14 @@ export class FileTransfer {
     return this.#download(`${this.#baseUrl}/v1/attachments/${encodeURIComponent(attachmentId)}`);
   }
 
-  downloadTranscript(conversationId: string, format: "json" | "text"): Promise<Blob> {
-    return this.#download(`${this.#conversationUrl(conversationId)}/transcript?format=${format}`);
+  /** The text format writes times in `timeZone`, an IANA name such as `Asia/Kolkata`. */
+  downloadTranscript(
+    conversationId: string,
+    format: "json" | "text",
+    timeZone = "UTC",
+  ): Promise<Blob> {
+    const query = `format=${format}&time_zone=${encodeURIComponent(timeZone)}`;
+    return this.#download(`${this.#conversationUrl(conversationId)}/transcript?${query}`);
   }
 
   #conversationUrl(conversationId: string): string {

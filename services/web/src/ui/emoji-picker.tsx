@@ -1,8 +1,7 @@
 // A small choice of emoji for the composer. Arrow keys move, Enter inserts, Esc closes.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { SmileIcon } from "../ui/icons";
-import { t } from "./texts";
+import { SmileIcon } from "./icons";
 
 const COLUMNS = 8;
 const EMOJI = [
@@ -19,7 +18,7 @@ const STEPS: Record<string, number> = {
   ArrowDown: COLUMNS,
 };
 
-export function EmojiPicker({ insert }: { insert(emoji: string): void }) {
+export function EmojiPicker({ label, insert }: { label: string; insert(emoji: string): void }) {
   const [isOpen, setOpen] = useState(false);
   const [focusedIndex, setFocusedIndex] = useState(0);
   const opener = useRef<HTMLButtonElement>(null);
@@ -35,6 +34,7 @@ export function EmojiPicker({ insert }: { insert(emoji: string): void }) {
       setOpen(false);
     } else return;
     event.preventDefault();
+    event.stopPropagation();
   };
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: it closes when the focus leaves its buttons.
@@ -50,8 +50,8 @@ export function EmojiPicker({ insert }: { insert(emoji: string): void }) {
         ref={opener}
         type="button"
         class="icon-button"
-        aria-label={t("emoji")}
-        title={t("emoji")}
+        aria-label={label}
+        title={label}
         aria-haspopup="menu"
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}
@@ -59,13 +59,7 @@ export function EmojiPicker({ insert }: { insert(emoji: string): void }) {
         <SmileIcon />
       </button>
       {isOpen && (
-        <div
-          ref={list}
-          class="emoji-list"
-          role="menu"
-          aria-label={t("emoji")}
-          onKeyDown={onKeyDown}
-        >
+        <div ref={list} class="emoji-list" role="menu" aria-label={label} onKeyDown={onKeyDown}>
           {EMOJI.map((emoji, index) => (
             <button
               key={emoji}
