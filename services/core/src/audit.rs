@@ -42,6 +42,12 @@ impl AuditAction {
     /// Signed an account out on all devices.
     pub const SIGN_OUT_ACCOUNT: Self = Self::new("sign_out_account");
     pub const CHANGE_PASSWORD: Self = Self::new("change_password");
+    /// Changed the name or the picture of one's own account.
+    pub const CHANGE_PROFILE: Self = Self::new("change_profile");
+    /// Created a link for an invitation or for a new password.
+    pub const CREATE_PASSWORD_LINK: Self = Self::new("create_password_link");
+    pub const BLOCK_VISITOR: Self = Self::new("block_visitor");
+    pub const LIFT_VISITOR_BLOCK: Self = Self::new("lift_visitor_block");
     /// Linked an account to a person's identity at an OpenID provider.
     pub const LINK_PROVIDER: Self = Self::new("link_provider");
     /// Removed the links of an account to identities at OpenID providers.

@@ -16,17 +16,21 @@ mod identity_secrets;
 mod known_networks;
 mod login_throttle;
 mod metrics;
+mod own_account;
 mod password;
+mod password_links;
 mod password_sign_in;
 mod provider_sign_in;
 mod refused_sign_ins;
 mod service;
 mod settings;
 mod sign_in_settings;
+mod siteless_sign_in;
 mod statistics;
 #[cfg(test)]
 mod tests;
 mod validate;
+mod visitor_blocks;
 mod visitor_data;
 
 pub use accounts::{CreatedAgentWithPassword, NewAgent};

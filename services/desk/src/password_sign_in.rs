@@ -13,7 +13,7 @@ use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress
 use std::time::Duration;
 
 /// Time after which clients may retry if there were too many concurrent sign-ins.
-const RETRY_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
+pub(crate) const RETRY_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
 
 impl DeskService {
     /// See `Desk::sign_in_with_password`.
@@ -75,7 +75,7 @@ impl DeskService {
     }
 
     /// Returns the count that the attempt draws on, and the remaining delay if it is too early.
-    fn begin_throttled_attempt(
+    pub(crate) fn begin_throttled_attempt(
         &self,
         attempt: &PasswordSignIn,
     ) -> (SignInThrottleKey, Result<(), Duration>) {

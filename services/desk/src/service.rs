@@ -7,17 +7,23 @@ use crate::login_throttle::AccountLoginThrottle;
 use crate::password::PasswordChecker;
 use crate::refused_sign_ins::RefusedSignInLog;
 use crate::settings::DeskSettings;
+use crate::siteless_sign_in::SiteTitles;
 use crate::validate;
+use crate::visitor_blocks::MAX_LISTED_BLOCKS;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
+use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_block::VisitorBlockRecord;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplySiteConfigResult,
     AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
     PasswordSignIn, ProviderSignIn, SiteConfig, TokenRevocationResult, UnbindIdentitiesResult,
 };
+use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use frontdesk_store::desk::{AttachmentListQuery, DeskStore, Versioned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -40,6 +46,7 @@ pub struct DeskService {
     accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
     token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
     api_key_revocations: ExpiringCache<SiteId, Arc<ApiKeyRevocations>>,
+    pub(crate) site_titles: ExpiringCache<(), SiteTitles>,
     pub(crate) login_throttle: AccountLoginThrottle,
     pub(crate) known_networks: Arc<KnownNetworks>,
     pub(crate) refused_sign_in_log: RefusedSignInLog,
@@ -63,6 +70,7 @@ impl DeskService {
             accounts_by_id: ExpiringCache::new(keep_for),
             token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
             api_key_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
+            site_titles: ExpiringCache::new(keep_for),
             login_throttle: AccountLoginThrottle::default(),
             known_networks: Arc::default(),
             refused_sign_in_log: RefusedSignInLog::default(),
@@ -75,6 +83,7 @@ impl DeskService {
         self.sites_by_id.clear();
         self.sites_by_widget_key.clear();
         self.accounts_by_id.clear();
+        self.site_titles.clear();
         self.token_generations.clear();
         self.api_key_revocations.clear();
     }
@@ -169,6 +178,88 @@ impl Desk for DeskService {
         author: AuditAuthor,
     ) -> Result<UnbindIdentitiesResult, ApiError> {
         Ok(self.unbind_identities_of_account(site, account, author).await?)
+    }
+
+    async fn sign_in_without_site(
+        &self,
+        attempt: PasswordSignIn,
+    ) -> Result<SitelessSignIn, ApiError> {
+        self.find_site_and_sign_in(attempt).await
+    }
+
+    async fn create_password_link(
+        &self,
+        site: &SiteId,
+        account: &str,
+        purpose: LinkPurpose,
+        token_hash: LinkTokenHash,
+        author: AuditAuthor,
+    ) -> Result<PasswordLinkWithAccount, ApiError> {
+        Ok(self.store_password_link(site, account, purpose, token_hash, author).await?)
+    }
+
+    async fn list_password_links(
+        &self,
+        site: &SiteId,
+    ) -> Result<Vec<PasswordLinkWithAccount>, ApiError> {
+        Ok(self.load_password_links(site).await?)
+    }
+
+    async fn read_password_link(
+        &self,
+        token_hash: LinkTokenHash,
+        now: Timestamp,
+    ) -> Result<PasswordLinkWithAccount, ApiError> {
+        Ok(self.load_usable_password_link(token_hash, now).await?)
+    }
+
+    async fn use_password_link(&self, link_use: PasswordLinkUse) -> Result<AgentAccount, ApiError> {
+        Ok(self.set_password_by_link(link_use).await?)
+    }
+
+    async fn change_own_password(
+        &self,
+        site: &SiteId,
+        password: &str,
+        author: AuditAuthor,
+    ) -> Result<AgentAccount, ApiError> {
+        Ok(self.store_own_password(site, password, author).await?)
+    }
+
+    async fn block_visitor(
+        &self,
+        block: VisitorBlockRecord,
+        author: AuditAuthor,
+    ) -> Result<(), ApiError> {
+        Ok(self.store_visitor_block(block, author).await?)
+    }
+
+    async fn is_visitor_blocked(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        now: Timestamp,
+    ) -> Result<bool, ApiError> {
+        let block = self.store.find_visitor_block(site, visitor, now).await;
+        Ok(block.map_err(DeskError::from)?.is_some())
+    }
+
+    async fn list_visitor_blocks(
+        &self,
+        site: &SiteId,
+        now: Timestamp,
+    ) -> Result<Vec<VisitorBlockRecord>, ApiError> {
+        let blocks = self.store.list_visitor_blocks(site, now, MAX_LISTED_BLOCKS).await;
+        Ok(blocks.map_err(DeskError::from)?)
+    }
+
+    async fn lift_visitor_block(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        author: AuditAuthor,
+    ) -> Result<VisitorBlockRecord, ApiError> {
+        Ok(self.delete_visitor_block(site, visitor, author).await?)
     }
 
     async fn list_token_generations(

@@ -13,10 +13,12 @@ use crate::customers::resolve_visitor_selector;
 use crate::expensive_queries::begin_expensive_query;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
+use crate::passwords::{create_password_link, list_password_links};
 use crate::peer_address::PeerAddress;
 use crate::request_handlers::common::{history_event_to_push, resolve_page_limit};
 use crate::route_explanation::explain_queue_choice;
 use crate::statistics_requests::check_statistics_request;
+use crate::visitor_blocks::{block_visitor, lift_visitor_block, list_visitor_blocks};
 use crate::{api_keys, identity_secrets};
 use conversation_list::{MAX_LIST_LIMIT, list_conversations_in_phases};
 use frontdesk_core::audit::AuditAction;
@@ -140,6 +142,47 @@ impl AdminService for GrpcAdminService {
         let ended = ended.map_err(|e| error_to_client_grpc_status(&e))?;
         let (agent_id, email) = (ended.agent.to_string(), ended.email);
         Ok(Response::new(v1::SignOutAccountResponse { agent_id, email }))
+    }
+
+    async fn create_password_link(
+        &self,
+        request: Request<v1::CreatePasswordLinkRequest>,
+    ) -> Result<Response<v1::CreatePasswordLinkResponse>, Status> {
+        let caller = self.authenticate_audit_author(&request).await?;
+        to_grpc_response(create_password_link(&self.shared, caller, request.get_ref()).await)
+    }
+
+    async fn list_password_links(
+        &self,
+        request: Request<v1::ListPasswordLinksRequest>,
+    ) -> Result<Response<v1::ListPasswordLinksResponse>, Status> {
+        let principal = self.authenticate_supervisor(&request).await?;
+        to_grpc_response(list_password_links(&self.shared, &principal.site).await)
+    }
+
+    async fn block_visitor(
+        &self,
+        request: Request<v1::BlockVisitorRequest>,
+    ) -> Result<Response<v1::VisitorBlock>, Status> {
+        let caller = (&self.authenticate_supervisor(&request).await?, peer_of_request(&request));
+        to_grpc_response(block_visitor(&self.shared, caller, request.get_ref()).await)
+    }
+
+    async fn list_visitor_blocks(
+        &self,
+        request: Request<v1::ListVisitorBlocksRequest>,
+    ) -> Result<Response<v1::ListVisitorBlocksResponse>, Status> {
+        let principal = self.authenticate_supervisor(&request).await?;
+        to_grpc_response(list_visitor_blocks(&self.shared, &principal.site).await)
+    }
+
+    async fn lift_visitor_block(
+        &self,
+        request: Request<v1::LiftVisitorBlockRequest>,
+    ) -> Result<Response<v1::VisitorBlock>, Status> {
+        let caller = self.authenticate_audit_author(&request).await?;
+        let visitor = &request.get_ref().visitor_id;
+        to_grpc_response(lift_visitor_block(&self.shared, caller, visitor).await)
     }
 
     async fn unlink_provider(

@@ -20,7 +20,9 @@ use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{customer_to_proto, participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig};
+use frontdesk_rpc::{
+    AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig, SitelessSignIn,
+};
 use metrics::counter;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -29,7 +31,7 @@ use uuid::Uuid;
 /// An expired token can still identify its visitor for this long.
 const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
 const MAX_EMAIL_BYTES: usize = 254;
-const MAX_PASSWORD_BYTES: usize = 200;
+pub(crate) const MAX_PASSWORD_BYTES: usize = 200;
 const MAX_SITE_KEY_BYTES: usize = 200;
 
 /// The site of a widget's key, if the calling page may use the widget.
@@ -117,7 +119,7 @@ pub(crate) async fn sign_in_to_account(
     request: &v1::SignInRequest,
 ) -> Result<v1::Token, TokenRefusal> {
     if request.api_key.is_empty() {
-        Ok(sign_in_with_password(shared, address, request).await?)
+        sign_in_with_password(shared, address, request).await
     } else {
         sign_in_with_api_key(shared, address, &request.api_key).await
     }
@@ -128,23 +130,16 @@ pub(crate) async fn sign_in_with_password(
     shared: &GatewayState,
     address: IpAddr,
     request: &v1::SignInRequest,
-) -> Result<v1::Token, ApiError> {
+) -> Result<v1::Token, TokenRefusal> {
     if request.email.len() > MAX_EMAIL_BYTES
         || request.site.len() > SiteId::MAX_BYTES
         || request.password.is_empty()
         || request.password.len() > MAX_PASSWORD_BYTES
     {
-        return Err(ApiError::InvalidArgument(
-            "site, email or password is missing or too long".into(),
-        ));
+        let problem = "site, email or password is missing or too long";
+        return Err(ApiError::InvalidArgument(problem.into()).into());
     }
-    if let Some(oidc) = &shared.oidc
-        && !oidc.settings.allows_password_sign_in(&request.email)
-    {
-        let reason =
-            format!("this account cannot use a password, sign in with {}", oidc.settings.label);
-        return Err(ApiError::Forbidden(reason));
-    }
+    check_password_allowed(shared, &request.email)?;
     let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
         counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
     })?;
@@ -155,25 +150,63 @@ pub(crate) async fn sign_in_with_password(
         is_known_browser: is_known_browser(shared, request, shared.now()).await,
         origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
     };
-    let call = shared.deps.desk.sign_in_with_password(attempt);
+    let call = async {
+        if attempt.site.is_empty() {
+            return shared.deps.desk.sign_in_without_site(attempt).await;
+        }
+        let account = shared.deps.desk.sign_in_with_password(attempt).await?;
+        Ok(SitelessSignIn::SignedIn(Box::new(account)))
+    };
     let result = with_deadline(CALL_DEADLINE, "desk", call).await;
     if !matches!(result, Err(ApiError::Unauthenticated(_))) {
         shared.login_throttle.forgive_attempt(address);
     }
     let label = if result.is_ok() { "ok" } else { "refused" };
     counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
-    let account = result?;
+    match result? {
+        SitelessSignIn::SignedIn(account) => {
+            Ok(issue_tokens_after_password(shared, request, &account)?)
+        }
+        SitelessSignIn::SiteRequired(sites) => {
+            let error =
+                ApiError::InvalidState("the account exists in several sites, name one".into());
+            let details =
+                sites.into_iter().map(|(site, title)| (site.to_string(), title)).collect();
+            Err(TokenRefusal { error, reason: Some("site_required"), details })
+        }
+    }
+}
+
+/// Issues a staff token with a browser token. The person must have proved or set the password.
+pub(crate) fn issue_tokens_after_password(
+    shared: &GatewayState,
+    request: &v1::SignInRequest,
+    account: &AgentAccount,
+) -> Result<v1::Token, ApiError> {
     if account.disabled {
         return Err(ApiError::Unauthenticated("site, email or password is wrong".into()));
     }
-    let browser_token = issue_browser_token(&shared.token_issuer, request, &account, shared.now())
+    let browser_token = issue_browser_token(&shared.token_issuer, request, account, shared.now())
         .map_err(|e| ApiError::Internal(e.to_string()))?;
-    Ok(v1::Token { browser_token, ..issue_staff_token(shared, &account)? })
+    Ok(v1::Token { browser_token, ..issue_staff_token(shared, account)? })
+}
+
+/// Refuses addresses that must sign in with the OpenID provider.
+pub(crate) fn check_password_allowed(shared: &GatewayState, email: &str) -> Result<(), ApiError> {
+    match &shared.oidc {
+        Some(oidc) if !oidc.settings.allows_password_sign_in(email) => Err(ApiError::Forbidden(
+            format!("this account cannot use a password, sign in with {}", oidc.settings.label),
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Applies all limits of the network before the check takes a place that other networks share. The
 /// attempt counts as failed until it is forgiven.
-fn admit_password_check(shared: &GatewayState, address: IpAddr) -> Result<LimitPermit, ApiError> {
+pub(crate) fn admit_password_check(
+    shared: &GatewayState,
+    address: IpAddr,
+) -> Result<LimitPermit, ApiError> {
     let requester = Requester::from_address(address);
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
     let throttled = |retry_after| ApiError::RateLimited { retry_after };

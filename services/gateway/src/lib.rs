@@ -49,6 +49,7 @@ mod oidc;
 mod open_requests;
 mod outbox;
 mod page_origins;
+mod passwords;
 mod peer_address;
 mod pollers;
 mod proof_of_work;
@@ -71,6 +72,7 @@ mod token_lifetimes;
 mod token_refusal;
 mod tokens;
 mod transports;
+mod visitor_blocks;
 mod visitor_export;
 
 pub use connection_inspector::{

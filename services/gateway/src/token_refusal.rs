@@ -3,6 +3,7 @@
 use frontdesk_core::limits::LimitExceeded;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_rpc::ApiError;
+use std::collections::BTreeMap;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
@@ -11,17 +12,19 @@ pub(crate) struct TokenRefusal {
     pub(crate) error: ApiError,
     /// `Error.reason` of the schema.
     pub(crate) reason: Option<&'static str>,
+    /// `Error.details` of the schema.
+    pub(crate) details: BTreeMap<String, String>,
 }
 
 impl TokenRefusal {
     pub(crate) fn with_reason(reason: &'static str, error: ApiError) -> Self {
-        Self { error, reason: Some(reason) }
+        Self { reason: Some(reason), ..error.into() }
     }
 }
 
 impl From<ApiError> for TokenRefusal {
     fn from(error: ApiError) -> Self {
-        Self { error, reason: None }
+        Self { error, reason: None, details: BTreeMap::new() }
     }
 }
 

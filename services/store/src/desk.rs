@@ -4,6 +4,7 @@
 //! The store does not validate values. The desk role decides whether a title, address or password
 //! is valid. `core` defines the types.
 
+use crate::people::{OwnAccountStore, VisitorBlockStore};
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
@@ -60,7 +61,7 @@ pub enum AttachmentListQuery {
 /// The desk's tables. Only titles and profiles may contain NUL. A search for text with NUL finds
 /// nothing.
 #[async_trait]
-pub trait DeskStore: Send + Sync + 'static {
+pub trait DeskStore: OwnAccountStore + VisitorBlockStore + Send + Sync + 'static {
     /// Sorted by id.
     async fn list_sites(&self) -> Result<Vec<Versioned<SiteConfig>>, DeskStoreError>;
 

@@ -12,6 +12,7 @@ mod commit_spans;
 pub mod conformance;
 pub mod desk;
 pub mod journal;
+pub mod people;
 pub mod postgres;
 pub mod s3;
 mod sql_common;

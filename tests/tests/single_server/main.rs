@@ -22,6 +22,7 @@ mod reading_and_resuming;
 mod routing_rules;
 mod session_revocation;
 mod site_configuration;
+mod staff_accounts;
 mod statistics;
 mod supervision;
 mod supervisor_board;
@@ -31,7 +32,9 @@ mod tls;
 mod traces;
 mod unanswered_offers;
 mod unserved_visitors;
+mod visitor_blocks;
 mod visitor_data;
+mod visitor_facts;
 mod whole_conversation;
 
 use frontdesk_proto::v1::server_frame::Frame;
@@ -87,6 +90,6 @@ async fn wait_for_offer_end(
 /// Whether any file of the server contains this text.
 fn is_in_data_folder(server: &TestServer, text: &str) -> bool {
     let mut grep = std::process::Command::new("grep");
-    grep.args(["--recursive", "--quiet", "--fixed-strings", text]).arg(server.data_folder());
+    grep.args(["--recursive", "--quiet", "--fixed-strings", "--", text]).arg(server.data_folder());
     grep.status().expect("cannot run grep").success()
 }

@@ -9,6 +9,7 @@ use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
 use frontdesk_store::attachments::measure_file_operation;
+use frontdesk_store::people::VisitorBlockRemoval;
 
 impl VisitorDataService {
     /// Erases a visitor's data, after writing `author` to the audit log. Without `author` it
@@ -38,6 +39,7 @@ impl VisitorDataService {
                 conversations.len(),
             );
             self.desk.write_audit_entry(entry).await?;
+            self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(*visitor)).await?;
         }
         // Includes conversations that are erased already, because their erasure may be unfinished.
         let erasure = |summary| PendingErasure::of_conversation(summary, ErasedReason::Request);

@@ -8,6 +8,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::privacy::{PendingErasure, RetentionPeriods};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _};
+use frontdesk_store::people::VisitorBlockRemoval;
 use rand::RngExt as _;
 use std::collections::HashMap;
 use std::time::Duration;
@@ -57,7 +58,10 @@ impl VisitorDataService {
             let conversations =
                 self.erase_expired_conversations(&site.id, retention, now, progress).await;
             let files = self.delete_expired_files(&site.id, retention, now).await;
-            result = result.and(conversations).and(files);
+            let created_until = retention.conversation_retention_cutoff(now);
+            let expired = VisitorBlockRemoval::Expired { now, created_until };
+            let blocks = self.desk.remove_blocks(&site.id, expired).await.map_err(ApiError::from);
+            result = result.and(conversations).and(files).and(blocks);
         }
         result
     }

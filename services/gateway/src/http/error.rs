@@ -10,6 +10,7 @@ use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tonic::Code;
 
@@ -19,12 +20,13 @@ pub(super) struct HttpError {
     error: ApiError,
     /// `Error.reason` of the schema.
     reason: Option<&'static str>,
+    details: BTreeMap<String, String>,
 }
 
 impl HttpError {
     /// An error with a more specific status than its code implies.
     pub(super) fn with_status(status: StatusCode, error: ApiError) -> Self {
-        Self { status, error, reason: None }
+        Self { status, error, reason: None, details: BTreeMap::new() }
     }
 }
 
@@ -32,13 +34,13 @@ impl From<ApiError> for HttpError {
     fn from(error: ApiError) -> Self {
         let status = StatusCode::from_u16(client_errors::client_status_codes(&error).2)
             .unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        Self { status, error, reason: None }
+        Self { status, error, reason: None, details: BTreeMap::new() }
     }
 }
 
 impl From<TokenRefusal> for HttpError {
-    fn from(TokenRefusal { error, reason }: TokenRefusal) -> Self {
-        Self { reason, ..Self::from(error) }
+    fn from(TokenRefusal { error, reason, details }: TokenRefusal) -> Self {
+        Self { reason, details, ..Self::from(error) }
     }
 }
 
@@ -58,7 +60,9 @@ impl IntoResponse for HttpError {
             );
         }
         let reason = self.reason.unwrap_or_default().to_owned();
-        let body = v1::Error { reason, ..client_errors::error_to_client_error(&self.error) };
+        let details = self.details.into_iter().collect();
+        let body =
+            v1::Error { reason, details, ..client_errors::error_to_client_error(&self.error) };
         error_response(self.status, &body, self.error.retry_after())
     }
 }

@@ -13,6 +13,7 @@ mod headers;
 mod oidc;
 mod operator_routes;
 mod pages;
+mod people;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -116,6 +117,16 @@ fn admin_routes() -> RouteList {
     RouteList::new(true).add_post_route("/v1/admin/{method}", admin_calls::serve_admin_call)
 }
 
+/// Routes for the staff's own pages. Pages of other origins cannot read their answers.
+fn people_routes() -> RouteList {
+    RouteList::new(true)
+        .add_get_route("/v1/agent/waiting", people::serve_waiting_count)
+        .add_post_route("/v1/agent/password", people::serve_password_change)
+        .add_post_route("/v1/password-link", people::serve_password_link)
+        .add_post_route("/v1/password-link/use", people::serve_password_link_use)
+        .add_post_route("/v1/conversations/{id}/block", people::serve_visitor_block)
+}
+
 /// Routes for signing in with an identity provider.
 fn oidc_routes() -> RouteList {
     RouteList::new(true)
@@ -151,6 +162,7 @@ pub(crate) fn build_http_router(shared: Arc<GatewayState>) -> Router {
         .merge(chat_routes().router.route_layer(headers::cors_layer()))
         .merge(admin_routes().router)
         .merge(oidc_routes().router)
+        .merge(people_routes().router)
         .merge(routes_without_role_calls().router)
         .fallback(unknown_paths::serve_unknown_path)
         .layer(from_fn(unknown_paths::show_page_if_not_found))

@@ -2,7 +2,7 @@
 
 use super::{
     admin_routes, build_http_router, chat_routes, cross_origin_routes, oidc_routes,
-    operator_routes, routes_without_role_calls,
+    operator_routes, people_routes, routes_without_role_calls,
 };
 use crate::peer_address::PeerAddress;
 use crate::settings::DemoSettings;
@@ -98,6 +98,7 @@ async fn openapi_describes_exactly_the_served_routes() {
         .chain(chat_routes().endpoints)
         .chain(admin_routes().endpoints)
         .chain(oidc_routes().endpoints)
+        .chain(people_routes().endpoints)
         .chain(routes_without_role_calls().endpoints);
     let served: BTreeSet<_> =
         served.map(|(m, p)| (m.to_string(), p.replace("{*path}", "{path}"))).collect();
@@ -376,6 +377,7 @@ async fn every_answer_has_security_headers() {
         .into_iter()
         .chain(admin_routes().endpoints)
         .chain(oidc_routes().endpoints)
+        .chain(people_routes().endpoints)
         .chain(routes_without_role_calls().endpoints)
         .chain([(Method::GET, "/nothing")]);
     for (method, path) in routes {

@@ -101,7 +101,7 @@ pub(super) async fn read_limited_body(body: Body, max_bytes: usize) -> Result<By
     Ok(collected.to_bytes())
 }
 
-async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError> {
+pub(super) async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError> {
     serde_json::from_slice(&read_limited_body(body, MAX_BODY_BYTES).await?)
         .map_err(|e| ApiError::InvalidArgument(format!("the body is not valid JSON: {e}")).into())
 }

@@ -4,6 +4,7 @@
 use super::submit_command_envelope;
 use crate::connection::ConnectedClient;
 use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::visitor_blocks::check_visitor_not_blocked;
 use frontdesk_core::conversation::ConversationOpening;
 use frontdesk_core::ids::VisitorId;
 use frontdesk_rpc::{ApiError, CommandEnvelope};
@@ -14,6 +15,7 @@ pub(super) async fn submit_opening_command(
     envelope: CommandEnvelope,
 ) -> Result<(), ApiError> {
     let (sessions, visitor) = (&client.shared.deps.sessions, client.principal());
+    check_visitor_not_blocked(&client.shared, visitor).await?;
     let opening = ConversationOpening {
         site: visitor.site.clone(),
         visitor: VisitorId::from_uuid(visitor.id),

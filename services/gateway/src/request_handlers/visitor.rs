@@ -2,12 +2,11 @@
 
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
-use super::{
-    RequestAnswer, RequestExecution, StartedRequest, submit_and_answer_done, submit_command,
-};
+use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command};
 use crate::connection::ConnectedClient;
 use crate::customers::check_anonymous_visitors_allowed;
 use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::visitor_blocks::check_visitor_not_blocked;
 use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
@@ -42,7 +41,21 @@ pub(super) fn rate_conversation(
     let score = u8::try_from(request.score)
         .map_err(|_| ApiError::InvalidArgument("a score is 1 to 5".into()))?;
     let rate = Command::Rate { score, comment: request.comment.into() };
-    submit_and_answer_done(client, &request.conversation_id, rate)
+    let (client, id) = (client.clone(), request.conversation_id.parse()?);
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(submit_rating(&client, id, rate).await)
+    })))
+}
+
+/// A closed conversation takes a rating, and its comment reaches the staff.
+async fn submit_rating(
+    client: &ConnectedClient,
+    id: ConversationId,
+    rate: Command,
+) -> RequestAnswer {
+    check_visitor_not_blocked(&client.shared, client.principal()).await?;
+    submit_command(client, id, rate).await?;
+    Ok(Some(Frame::Done(v1::Done {})))
 }
 
 pub(super) fn provide_contact_details(

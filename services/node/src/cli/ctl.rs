@@ -1,8 +1,8 @@
 //! Defines the command line of `frontdesk ctl`. Contains no logic.
 
 use super::{
-    BackupArgs, BotsCommand, GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs,
-    RestoreArgs, StaffingArgs, VisitorDataCommand,
+    AgentsCommand, BackupArgs, BlocksCommand, BotsCommand, GatewaySignInArgs, IdentityCommand,
+    OutputFormat, ReplayArgs, RestoreArgs, StaffingArgs, VisitorDataCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -88,6 +88,9 @@ pub(crate) enum CtlCommand {
     Backup(BackupArgs),
     /// Create a data folder from a backup. Needs no gateway.
     Restore(RestoreArgs),
+    /// Block visitors, and list or lift their blocks.
+    #[command(subcommand)]
+    Blocks(BlocksCommand),
     /// Export or erase all data of a visitor.
     #[command(subcommand)]
     Visitor(VisitorDataCommand),
@@ -174,23 +177,6 @@ pub(crate) struct LogLevelArgs {
 pub(crate) struct AgentsArgs {
     #[command(subcommand)]
     pub(crate) command: Option<AgentsCommand>,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum AgentsCommand {
-    /// Sign an account out on all devices within seconds. Its tokens are refused afterwards.
-    SignOut {
-        /// E-mail address or id of the account.
-        #[arg(value_name = "EMAIL|ID")]
-        account: String,
-    },
-    /// Unlink an account from its identity at the OpenID provider, and sign it out on all
-    /// devices. The next person who signs in with its e-mail address gets the account.
-    UnlinkProvider {
-        /// E-mail address or id of the account.
-        #[arg(value_name = "EMAIL|ID")]
-        account: String,
-    },
 }
 
 /// The facts about a new conversation that rules can check.

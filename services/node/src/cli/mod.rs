@@ -2,17 +2,18 @@
 
 mod credentials;
 mod ctl;
+mod people;
 mod replay;
 mod staffing;
 mod stored_data;
 
 pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
 pub(crate) use ctl::{
-    AgentsArgs, AgentsCommand, AuditArgs, AuditCommand, AuditFilterArgs, ConversationCommand,
-    CtlArgs, CtlClusterCommand, CtlCommand, DebugPageArgs, HealthListenerArgs, LogLevelArgs,
-    RaftCommand, SetVotersArgs, ShardedRole, StatisticsArgs, StatisticsFormat, TestRoutingArgs,
-    TopArgs,
+    AgentsArgs, AuditArgs, AuditCommand, AuditFilterArgs, ConversationCommand, CtlArgs,
+    CtlClusterCommand, CtlCommand, DebugPageArgs, HealthListenerArgs, LogLevelArgs, RaftCommand,
+    SetVotersArgs, ShardedRole, StatisticsArgs, StatisticsFormat, TestRoutingArgs, TopArgs,
 };
+pub(crate) use people::{AgentsCommand, BlocksCommand};
 pub(crate) use replay::ReplayArgs;
 pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, RestoreArgs, VisitorDataCommand};

@@ -1,23 +1,53 @@
-//! `frontdesk ctl agents sign-out` and `unlink-provider`: sign an account out, and unlink it from
-//! its identity at the OpenID provider.
+//! The commands below `frontdesk ctl agents`: they create links for passwords, sign an account out,
+//! and unlink it from its identity at the OpenID provider.
 
+use super::credentials::{format_time, print_answer};
 use super::{AdminClient, CtlError, print_json};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{AgentsCommand, OutputFormat};
-use frontdesk_client::build_request_with_timeout;
-use frontdesk_proto::v1::{SignOutAccountRequest, UnlinkProviderRequest};
+use frontdesk_client::{GatewayAddress, build_request_with_timeout};
+use frontdesk_proto::v1::{
+    CreatePasswordLinkRequest, PasswordLinkPurpose, SignOutAccountRequest, UnlinkProviderRequest,
+};
 
 pub(super) async fn run_agents_command(
     admin: AdminClient,
     output: OutputFormat,
+    gateway: &GatewayAddress,
     command: AgentsCommand,
 ) -> Result<(), CtlError> {
     match command {
+        AgentsCommand::Invite { account } => {
+            print_password_link(admin, output, gateway, account, PasswordLinkPurpose::Invitation)
+                .await
+        }
+        AgentsCommand::ResetPassword { account } => {
+            print_password_link(admin, output, gateway, account, PasswordLinkPurpose::Reset).await
+        }
         AgentsCommand::SignOut { account } => sign_out_account(admin, output, account).await,
         AgentsCommand::UnlinkProvider { account } => {
             unlink_provider_identity(admin, output, account).await
         }
     }
+}
+
+/// The link is the only text on standard output, so that a script can pass it on.
+async fn print_password_link(
+    mut admin: AdminClient,
+    output: OutputFormat,
+    gateway: &GatewayAddress,
+    account: String,
+    purpose: PasswordLinkPurpose,
+) -> Result<(), CtlError> {
+    let request = CreatePasswordLinkRequest { account, purpose: purpose.into() };
+    let answer = admin.create_password_link(build_request_with_timeout(request)).await?;
+    print_answer(output, answer.get_ref(), |created| {
+        if let Some(link) = &created.link {
+            let (email, end) = (&link.email, format_time(link.expires_at.as_ref()));
+            eprintln!("Send this link to {email}. It works once, until {end}.");
+        }
+        println!("{gateway}/console/#link={}", created.token);
+    })
 }
 
 async fn sign_out_account(

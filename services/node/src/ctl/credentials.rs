@@ -76,7 +76,7 @@ pub(super) async fn run_identity_command(
     }
 }
 
-fn print_answer<T: Serialize>(
+pub(super) fn print_answer<T: Serialize>(
     output: OutputFormat,
     answer: &T,
     print_text: impl FnOnce(&T),
@@ -122,7 +122,7 @@ fn identity_secret_row(secret: &v1::IdentitySecret) -> Vec<String> {
     ]
 }
 
-fn format_time(time: Option<&ProtoTimestamp>) -> String {
+pub(super) fn format_time(time: Option<&ProtoTimestamp>) -> String {
     let Some(time) = time.and_then(timestamp_from_proto) else { return "-".into() };
     let time = SystemTime::UNIX_EPOCH + Duration::from_millis(time.as_millis());
     humantime::format_rfc3339_seconds(time).to_string()

@@ -17,6 +17,7 @@ mod staffing;
 mod statistics;
 pub(crate) mod table;
 mod top;
+mod visitor_blocks;
 mod visitor_data;
 
 pub(crate) use cluster::{ClusterLink, now};
@@ -132,7 +133,8 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         return Ok(());
     }
     let token = fetch_staff_token(&args.target).await?;
-    let admin = connect_admin_client(&args.target.gateway_address()?, &token).await?;
+    let gateway = args.target.gateway_address()?;
+    let admin = connect_admin_client(&gateway, &token).await?;
     let (output, site) = (args.output, args.target.site);
     match command {
         CtlCommand::Cluster(_)
@@ -147,7 +149,10 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         }
         CtlCommand::Agents(AgentsArgs { command: None }) => list_agents(admin, output).await,
         CtlCommand::Agents(AgentsArgs { command: Some(command) }) => {
-            accounts::run_agents_command(admin, output, command).await
+            accounts::run_agents_command(admin, output, &gateway, command).await
+        }
+        CtlCommand::Blocks(command) => {
+            visitor_blocks::run_blocks_command(admin, output, command).await
         }
         CtlCommand::Bots(command) => credentials::run_bots_command(admin, output, command).await,
         CtlCommand::Identity(command) => {

@@ -4,14 +4,18 @@ use super::{
     ApiKeySignIn, ApiKeyWithAccount, NewApiKey, PasswordSignIn, ProviderSignIn,
     UnbindIdentitiesResult,
 };
+use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_block::VisitorBlockRecord;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -137,6 +141,51 @@ role_calls! {
             &account: str,
             by: AuditAuthor,
         ) -> UnbindIdentitiesResult => any_desk_route();
+
+        /// Like `sign_in_with_password`, but finds the site. `attempt.site` must be empty.
+        async fn sign_in_without_site(attempt: PasswordSignIn) -> SitelessSignIn
+            => any_desk_route();
+
+        /// Replaces the link of an account, after writing `by` to the audit log. `account` is an id
+        /// or an e-mail address.
+        async fn create_password_link(
+            &site: SiteId,
+            &account: str,
+            purpose: LinkPurpose,
+            token_hash: LinkTokenHash,
+            by: AuditAuthor,
+        ) -> PasswordLinkWithAccount => any_desk_route();
+
+        async fn list_password_links(&site: SiteId) -> Vec<PasswordLinkWithAccount>
+            => any_desk_route();
+
+        /// `NotFound` if the link is unknown or cannot be used at `now`.
+        async fn read_password_link(token_hash: LinkTokenHash, now: Timestamp)
+            -> PasswordLinkWithAccount => any_desk_route();
+
+        /// Sets the password and signs the person in, after writing both to the audit log.
+        async fn use_password_link(link_use: PasswordLinkUse) -> AgentAccount => any_desk_route();
+
+        /// Sets the password of `by`, after writing it to the audit log. The caller must have
+        /// checked the old password.
+        async fn change_own_password(&site: SiteId, &password: str, by: AuditAuthor)
+            -> AgentAccount => any_desk_route();
+
+        /// Replaces the visitor's block, after writing `by` to the audit log.
+        async fn block_visitor(block: VisitorBlockRecord, by: AuditAuthor) -> ()
+            => any_desk_route();
+
+        /// Not cached. Gateways ask when a conversation is opened, never for a message.
+        async fn is_visitor_blocked(&site: SiteId, visitor: VisitorId, now: Timestamp) -> bool
+            => any_desk_route();
+
+        /// The newest blocks in force.
+        async fn list_visitor_blocks(&site: SiteId, now: Timestamp) -> Vec<VisitorBlockRecord>
+            => any_desk_route();
+
+        /// Removes a block after writing `by` to the audit log.
+        async fn lift_visitor_block(&site: SiteId, visitor: VisitorId, by: AuditAuthor)
+            -> VisitorBlockRecord => any_desk_route();
 
         /// Token generations above 0 of a site's accounts. Each gateway with signed-in staff of the
         /// site asks every few seconds.

@@ -10,6 +10,7 @@ mod api_keys;
 mod desk;
 mod list_size;
 mod paging;
+mod people;
 mod presence;
 mod presence_backend;
 mod process;
@@ -32,6 +33,7 @@ pub use frontdesk_core::site::{
 };
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use paging::OpenConversationPager;
+pub use people::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 pub use presence_backend::{PresenceBackend, refusal_to_default_error};
 pub use process::{ProcessCalls, ProcessInfo};

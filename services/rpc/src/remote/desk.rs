@@ -17,8 +17,9 @@ use tokio::time::Instant;
 /// Calls whose answers are cached.
 const CACHED_CALLS: [&str; 4] =
     ["find_agent_account", "find_site_config", "find_site_by_widget_key", "list_site_configs"];
-/// This call may change the account that it returns.
-const ACCOUNT_CHANGING_CALL: &str = "sign_in_with_provider";
+/// These calls may change the account that they return.
+const ACCOUNT_CHANGING_CALLS: &[&str] =
+    &["sign_in_with_provider", "use_password_link", "change_own_password", "change_own_profile"];
 /// After these calls, the caller must see the site's new credentials at once.
 const SITE_CHANGING_CALLS: [&str; 3] =
     ["revoke_api_key", "add_identity_secret", "remove_identity_secret"];
@@ -54,7 +55,7 @@ impl RemoteDesk {
             return self.cache.get_or_fetch_answer(key, call).await;
         }
         let answer = call.await;
-        if method.name == ACCOUNT_CHANGING_CALL {
+        if ACCOUNT_CHANGING_CALLS.contains(&method.name) {
             self.cache.expire_answers("find_agent_account");
         }
         if SITE_CHANGING_CALLS.contains(&method.name) {

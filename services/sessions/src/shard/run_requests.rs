@@ -86,7 +86,9 @@ impl Shard {
 
     fn run_request(&mut self, id: ConversationId, request: ShardRequest, now: Timestamp) {
         // An erasure is repeated when its steps fail, as they do if the journal has lost its event.
-        if is_erasure(&request) && self.actors.get(id).is_some_and(is_durably_erased) {
+        if is_erasure(&request)
+            && self.actors.get(id).is_some_and(|active| is_durably_erased(active))
+        {
             self.schedule_journal_check(id);
         }
         let Some(active) = self.actors.get_mut(id) else { return };

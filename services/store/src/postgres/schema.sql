@@ -217,6 +217,27 @@ CREATE TABLE identity_bindings (
     UNIQUE (account, issuer)
 );
 
+CREATE INDEX accounts_with_email ON accounts (email);
+
+-- Links with which people choose a password. An account has at most one.
+CREATE TABLE password_links (
+    account uuid PRIMARY KEY REFERENCES accounts (id),
+    site text COLLATE "C" NOT NULL,
+    token_hash bytea NOT NULL UNIQUE,
+    is_invitation boolean NOT NULL,
+    generation bigint NOT NULL,
+    expires_at bigint NOT NULL
+);
+
+CREATE TABLE visitor_blocks (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    visitor uuid NOT NULL,
+    created_at bigint NOT NULL,
+    ends_at bigint NOT NULL,
+    details text NOT NULL,
+    PRIMARY KEY (site, visitor)
+);
+
 CREATE TABLE attachments (
     id uuid PRIMARY KEY,
     site text COLLATE "C" NOT NULL REFERENCES sites (id),

@@ -70,8 +70,10 @@ fn request_audit_requirement(request: &Request) -> AuditRequirement {
 
 const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/ApplyConfiguration", LoggedAs("apply_configuration")),
+    ("AdminService/BlockVisitor", LoggedAs("block_visitor")),
     ("AdminService/CreateApiKey", LoggedAs("create_api_key")),
     ("AdminService/CreateIdentitySecret", LoggedAs("create_identity_secret")),
+    ("AdminService/CreatePasswordLink", LoggedAs("create_password_link")),
     ("AdminService/EraseVisitor", LoggedAs("erase_visitor")),
     ("AdminService/ExplainAssignment", NOT_LOGGED_OVERVIEW),
     ("AdminService/ExplainQueueChoice", NOT_LOGGED_NO_EFFECT),
@@ -79,13 +81,16 @@ const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/FollowConversation", LoggedAs("watch")),
     ("AdminService/GetConversation", LoggedAs("read_conversation")),
     ("AdminService/GetStatistics", NOT_LOGGED_OVERVIEW),
+    ("AdminService/LiftVisitorBlock", LoggedAs("lift_visitor_block")),
     ("AdminService/ListAgents", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListApiKeys", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListAuditEntries", NotLogged("entries about reading the log would fill it")),
     ("AdminService/ListConversations", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListIdentitySecrets", NOT_LOGGED_OVERVIEW),
+    ("AdminService/ListPasswordLinks", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListQueues", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListRecordedArrivals", LoggedAs("read_arrivals")),
+    ("AdminService/ListVisitorBlocks", NOT_LOGGED_OVERVIEW),
     ("AdminService/RemoveIdentitySecret", LoggedAs("remove_identity_secret")),
     ("AdminService/RevokeApiKey", LoggedAs("revoke_api_key")),
     ("AdminService/SignOutAccount", LoggedAs("sign_out_account")),
@@ -113,15 +118,20 @@ const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("GET /readyz", NOT_LOGGED_NO_EFFECT),
     ("GET /supervisor/", NOT_LOGGED_NO_EFFECT),
     ("GET /supervisor/{path}", NOT_LOGGED_NO_EFFECT),
+    ("GET /v1/agent/waiting", NOT_LOGGED_OVERVIEW),
     ("GET /v1/attachments/{id}", LoggedAs("read_conversation")),
     ("GET /v1/conversations/{id}/transcript", LoggedAs("read_conversation")),
     ("GET /v1/ws", NotLogged("each request on the connection has its own entry")),
     ("GET /widget/{path}", NOT_LOGGED_NO_EFFECT),
     ("POST /auth/oidc/token", NotLogged("the sign-in is logged at the callback")),
     ("POST /v1/admin/{method}", NotLogged("each method has its own entry")),
+    ("POST /v1/agent/password", LoggedAs("change_password")),
     ("POST /v1/agent/sign-in", LoggedAs("sign_in")),
     ("POST /v1/conversations/{id}/attachments", NOT_LOGGED_PARTICIPANTS_ONLY),
+    ("POST /v1/conversations/{id}/block", LoggedAs("block_visitor")),
     ("POST /v1/frames", NotLogged("each request in the body has its own entry")),
+    ("POST /v1/password-link", NotLogged("shows only the account of the link")),
+    ("POST /v1/password-link/use", LoggedAs("change_password")),
     ("POST /v1/visitor/challenge", NOT_LOGGED_NO_EFFECT),
     ("POST /v1/visitor/token", NOT_LOGGED_VISITOR_ACTION),
 ];
@@ -129,12 +139,17 @@ const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
 /// The commands of operators and supervisors, as typed.
 const CTL_COMMAND_AUDITS: &[(&str, AuditRequirement)] = &[
     ("agents", NOT_LOGGED_OVERVIEW),
+    ("agents invite", LoggedAs("create_password_link")),
+    ("agents reset-password", LoggedAs("create_password_link")),
     ("agents sign-out", LoggedAs("sign_out_account")),
     ("agents unlink-provider", LoggedAs("unlink_provider")),
     ("apply", LoggedAs("apply_configuration")),
     ("audit", NotLogged("entries about reading the log would fill it")),
     ("audit export", NotLogged("entries about reading the log would fill it")),
     ("backup", NotLogged("only the operator of this machine can run it")),
+    ("blocks add", LoggedAs("block_visitor")),
+    ("blocks lift", LoggedAs("lift_visitor_block")),
+    ("blocks list", NOT_LOGGED_OVERVIEW),
     ("bots create", LoggedAs("create_api_key")),
     ("bots keys", NOT_LOGGED_OVERVIEW),
     ("bots revoke", LoggedAs("revoke_api_key")),
@@ -181,6 +196,16 @@ const DESK_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("apply_site_config", LoggedAs("apply_configuration")),
     ("revoke_account_tokens", LoggedAs("sign_out_account")),
     ("unbind_provider_identities", LoggedAs("unlink_provider")),
+    ("sign_in_without_site", LoggedAs("sign_in")),
+    ("create_password_link", LoggedAs("create_password_link")),
+    ("list_password_links", NOT_LOGGED_OVERVIEW),
+    ("read_password_link", NotLogged("shows only the account of the link")),
+    ("use_password_link", LoggedAs("change_password")),
+    ("change_own_password", LoggedAs("change_password")),
+    ("block_visitor", LoggedAs("block_visitor")),
+    ("is_visitor_blocked", NOT_LOGGED_NO_EFFECT),
+    ("list_visitor_blocks", NOT_LOGGED_OVERVIEW),
+    ("lift_visitor_block", LoggedAs("lift_visitor_block")),
     ("list_token_generations", NOT_LOGGED_NO_EFFECT),
     ("sign_in_with_api_key", LoggedAs("sign_in")),
     ("create_api_key", LoggedAs("create_api_key")),
@@ -351,7 +376,8 @@ async fn supervisors_actions_on_others_conversations_are_logged() {
     let attachment_id = http_routes::upload_file(&mut fixture, role, scope).await;
     audit_log.read_new_actions().await;
     for &(route, audit) in HTTP_ROUTE_AUDITS {
-        if !route.contains("{id}") {
+        // A block would end the conversation, so the test of blocks checks its entry.
+        if !route.contains("{id}") || route.ends_with("/block") {
             continue;
         }
         let subject_id = if route.contains("/v1/attachments/") { &attachment_id } else { &id };

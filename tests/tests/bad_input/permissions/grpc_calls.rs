@@ -5,13 +5,14 @@ use super::{CALLER_CASES, CallerRole, ConversationScope};
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::{
-    AdminListConversationsRequest, ApplyConfigurationRequest, CreateApiKeyRequest,
-    CreateIdentitySecretRequest, Cursor, EraseVisitorRequest, ExplainAssignmentRequest,
-    ExplainQueueChoiceRequest, ExportVisitorRequest, FollowConversationRequest,
-    GetConversationRequest, GetStatisticsRequest, ListAgentsRequest, ListApiKeysRequest,
-    ListAuditEntriesRequest, ListIdentitySecretsRequest, ListQueuesRequest,
-    ListRecordedArrivalsRequest, RemoveIdentitySecretRequest, RevokeApiKeyRequest,
-    SignOutAccountRequest, UnlinkProviderRequest,
+    AdminListConversationsRequest, ApplyConfigurationRequest, BlockVisitorRequest,
+    CreateApiKeyRequest, CreateIdentitySecretRequest, CreatePasswordLinkRequest, Cursor,
+    EraseVisitorRequest, ExplainAssignmentRequest, ExplainQueueChoiceRequest, ExportVisitorRequest,
+    FollowConversationRequest, GetConversationRequest, GetStatisticsRequest,
+    LiftVisitorBlockRequest, ListAgentsRequest, ListApiKeysRequest, ListAuditEntriesRequest,
+    ListIdentitySecretsRequest, ListPasswordLinksRequest, ListQueuesRequest,
+    ListRecordedArrivalsRequest, ListVisitorBlocksRequest, PasswordLinkPurpose,
+    RemoveIdentitySecretRequest, RevokeApiKeyRequest, SignOutAccountRequest, UnlinkProviderRequest,
 };
 use frontdesk_tests::test_connection::new_uuid;
 use prost::Message as _;
@@ -54,6 +55,11 @@ const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AdminService/ListRecordedArrivals", CallPermission::SupervisorOfSite),
     ("AdminService/SignOutAccount", CallPermission::SupervisorOfPerson),
     ("AdminService/UnlinkProvider", CallPermission::SupervisorOfPerson),
+    ("AdminService/CreatePasswordLink", CallPermission::SupervisorOfPerson),
+    ("AdminService/ListPasswordLinks", CallPermission::SupervisorOfSite),
+    ("AdminService/BlockVisitor", CallPermission::SupervisorOfPerson),
+    ("AdminService/ListVisitorBlocks", CallPermission::SupervisorOfSite),
+    ("AdminService/LiftVisitorBlock", CallPermission::SupervisorOfPerson),
     ("AdminService/ExportVisitor", CallPermission::SupervisorOfPerson),
     ("AdminService/EraseVisitor", CallPermission::SupervisorOfPerson),
     ("AdminService/CreateApiKey", CallPermission::SupervisorOfPerson),
@@ -269,6 +275,27 @@ async fn call_about_credentials(
         "CreateApiKey" => {
             let message = CreateApiKeyRequest { bot: new_uuid(), ..Default::default() };
             drop(admin_client.create_api_key(request_with_token(token, message)).await?);
+        }
+        "CreatePasswordLink" => {
+            let purpose = PasswordLinkPurpose::Reset.into();
+            let message = CreatePasswordLinkRequest { account: new_uuid(), purpose };
+            drop(admin_client.create_password_link(request_with_token(token, message)).await?);
+        }
+        "ListPasswordLinks" => {
+            let message = ListPasswordLinksRequest {};
+            drop(admin_client.list_password_links(request_with_token(token, message)).await?);
+        }
+        "BlockVisitor" => {
+            let message = BlockVisitorRequest { conversation_id: new_uuid(), ..Default::default() };
+            drop(admin_client.block_visitor(request_with_token(token, message)).await?);
+        }
+        "ListVisitorBlocks" => {
+            let message = ListVisitorBlocksRequest {};
+            drop(admin_client.list_visitor_blocks(request_with_token(token, message)).await?);
+        }
+        "LiftVisitorBlock" => {
+            let message = LiftVisitorBlockRequest { visitor_id: new_uuid() };
+            drop(admin_client.lift_visitor_block(request_with_token(token, message)).await?);
         }
         "ListApiKeys" => {
             let message = ListApiKeysRequest {};

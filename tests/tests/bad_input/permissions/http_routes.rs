@@ -6,6 +6,7 @@ use bytes::Bytes;
 use frontdesk_tests::test_connection::new_uuid;
 use http::Method;
 use serde_json::Value;
+use std::ops::Range;
 
 /// Who may use a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,6 +17,10 @@ enum RoutePermission {
     ConversationReaders,
     /// Everybody who may read the conversation of the file.
     AttachmentReaders,
+    /// Every agent and supervisor.
+    AnyStaff,
+    /// The agent of the conversation, and the supervisors of its site.
+    ConversationStaff,
 }
 
 const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
@@ -36,6 +41,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("GET /readyz", RoutePermission::Anybody),
     ("GET /supervisor/", RoutePermission::Anybody),
     ("GET /supervisor/{path}", RoutePermission::Anybody),
+    ("GET /v1/agent/waiting", RoutePermission::AnyStaff),
     ("GET /v1/attachments/{id}", RoutePermission::AttachmentReaders),
     ("GET /v1/conversations/{id}/transcript", RoutePermission::ConversationReaders),
     // The other table lists the permissions for requests on the WebSocket.
@@ -44,10 +50,14 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("POST /auth/oidc/token", RoutePermission::Anybody),
     // The table of the gRPC calls lists the permission of each method.
     ("POST /v1/admin/{method}", RoutePermission::Anybody),
+    ("POST /v1/agent/password", RoutePermission::AnyStaff),
     ("POST /v1/agent/sign-in", RoutePermission::Anybody),
     ("POST /v1/conversations/{id}/attachments", RoutePermission::ConversationReaders),
+    ("POST /v1/conversations/{id}/block", RoutePermission::ConversationStaff),
     // The same requests as on the WebSocket.
     ("POST /v1/frames", RoutePermission::Anybody),
+    ("POST /v1/password-link", RoutePermission::Anybody),
+    ("POST /v1/password-link/use", RoutePermission::Anybody),
     ("POST /v1/visitor/challenge", RoutePermission::Anybody),
     ("POST /v1/visitor/token", RoutePermission::Anybody),
 ];
@@ -62,6 +72,26 @@ pub(super) fn list_described_routes(api_description: &Value) -> Vec<String> {
     let mut routes: Vec<String> = routes.collect();
     routes.sort();
     routes
+}
+
+/// The bodies lack required fields, so an allowed request may get 400 and change nothing.
+fn expected_statuses(
+    permission: RoutePermission,
+    role: CallerRole,
+    scope: ConversationScope,
+) -> Range<u16> {
+    let may_read = matches!(
+        (role, scope),
+        (_, ConversationScope::Own) | (CallerRole::Supervisor, ConversationScope::SameSite)
+    );
+    match permission {
+        _ if permission != RoutePermission::AnyStaff && !may_read => 404..405,
+        RoutePermission::AnyStaff | RoutePermission::ConversationStaff => match role {
+            CallerRole::Visitor => 403..404,
+            CallerRole::Agent | CallerRole::Supervisor => 200..401,
+        },
+        _ => 200..300,
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -85,11 +115,7 @@ async fn every_route_enforces_its_permission() {
                 RoutePermission::AttachmentReaders => upload_file(&mut fixture, role, scope).await,
                 _ => fixture.caller_conversation(role, scope).await,
             };
-            let expected = match (role, scope) {
-                (_, ConversationScope::Own)
-                | (CallerRole::Supervisor, ConversationScope::SameSite) => 200..300,
-                _ => 404..405,
-            };
+            let expected = expected_statuses(permission, role, scope);
             let token = fixture.caller_token(role, scope).to_owned();
             let (status, body) = call_route(&fixture, route, &token, &id).await;
             if !expected.contains(&status) {
@@ -152,7 +178,7 @@ pub(super) async fn call_route(
         "" => http.build_request(method.clone(), &path),
         token => http.build_request_with_token(token, method.clone(), &path),
     };
-    let body = if method == Method::POST { "a file" } else { "" };
+    let body = if method == Method::POST { "{}" } else { "" };
     let response =
         http.send_request(request.header("x-file-name", "a.txt"), Bytes::from(body)).await;
     (response.status.as_u16(), response.body_text())

@@ -40,8 +40,9 @@ async fn refused_provider_sign_ins_throttle_the_address() {
         ..Default::default()
     };
     let address = crate::peer_address::PeerAddress::default().0;
-    let refused =
-        crate::auth::sign_in_with_password(&fixture.gateway.shared, address, &request).await;
+    let refused = crate::auth::sign_in_with_password(&fixture.gateway.shared, address, &request)
+        .await
+        .map_err(|refusal| refusal.error);
     assert!(matches!(refused, Err(ApiError::RateLimited { .. })), "{refused:?}");
     let other_address = [192, 0, 2, 9].into();
     assert!(

@@ -7,6 +7,7 @@ mod accounts;
 mod attachment_records;
 mod audit;
 mod identity_bindings;
+mod people;
 mod reference_model;
 mod sites;
 
@@ -14,6 +15,7 @@ pub use accounts::*;
 pub use attachment_records::*;
 pub use audit::*;
 pub use identity_bindings::*;
+pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
 pub use sites::*;
 
@@ -68,6 +70,11 @@ macro_rules! desk_conformance {
             account_has_one_identity_per_provider,
             one_of_concurrent_identity_bindings_succeeds,
             unbinding_removes_identities_and_revokes_tokens,
+            accounts_with_email_are_found_in_all_sites,
+            profile_change_cannot_undo_a_disabling,
+            password_link_works_once,
+            password_link_ends_with_its_generation,
+            visitor_blocks_end_and_are_removed,
             attachment_records_are_visible_only_in_their_site,
             all_attachment_record_fields_survive_crash,
             attachment_records_are_listed_and_removed,

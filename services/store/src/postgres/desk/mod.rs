@@ -3,9 +3,11 @@
 
 mod audit;
 mod identity_bindings;
+mod own_accounts;
 mod row_decoding;
 #[cfg(test)]
 mod tests;
+mod visitor_blocks;
 
 use super::connection_pool::{PostgresPool, QueryParams};
 use super::error::{PostgresOpenError, StatementError};

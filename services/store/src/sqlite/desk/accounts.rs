@@ -92,7 +92,7 @@ pub(super) fn change_account(
 }
 
 /// The stored form of the profile.
-fn profile_to_json(account: &AgentAccount) -> rusqlite::Result<String> {
+pub(super) fn profile_to_json(account: &AgentAccount) -> rusqlite::Result<String> {
     serde_json::to_string(&account.profile)
         .map_err(|e| rusqlite::Error::ToSqlConversionFailure(Box::new(e)))
 }
@@ -135,7 +135,7 @@ pub(super) fn list_token_generations(
         .collect()
 }
 
-fn account_from_row(row: &Row<'_>) -> rusqlite::Result<AgentAccount> {
+pub(super) fn account_from_row(row: &Row<'_>) -> rusqlite::Result<AgentAccount> {
     let (site, role): (String, String) = (row.get(1)?, row.get(3)?);
     let profile = row.get_ref(4)?.as_str().map_err(|e| invalid_column_error(4, e))?;
     Ok(AgentAccount {

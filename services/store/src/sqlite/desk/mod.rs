@@ -5,10 +5,12 @@ mod accounts;
 mod attachments;
 mod audit;
 mod identity_bindings;
+mod own_accounts;
 mod schema;
 mod sites;
 #[cfg(test)]
 mod tests;
+mod visitor_blocks;
 
 pub(in crate::sqlite) use schema::{DESK_FILE_NAME, NEWEST_DESK_FORMAT};
 

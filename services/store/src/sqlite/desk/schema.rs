@@ -48,6 +48,27 @@ CREATE TABLE identity_bindings (
     UNIQUE (account, issuer)
 ) WITHOUT ROWID;
 
+CREATE INDEX accounts_with_email ON accounts (email);
+
+CREATE TABLE password_links (
+    account BLOB PRIMARY KEY REFERENCES accounts (id),
+    site TEXT NOT NULL,
+    token_hash BLOB NOT NULL UNIQUE,
+    is_invitation INTEGER NOT NULL,
+    generation INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL
+) WITHOUT ROWID;
+
+CREATE TABLE visitor_blocks (
+    site TEXT NOT NULL REFERENCES sites (id),
+    visitor BLOB NOT NULL,
+    created_at INTEGER NOT NULL,
+    ends_at INTEGER NOT NULL,
+    padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
+    details TEXT NOT NULL,
+    UNIQUE (site, visitor)
+);
+
 CREATE TABLE attachments (
     id BLOB NOT NULL UNIQUE,
     site TEXT NOT NULL REFERENCES sites (id),

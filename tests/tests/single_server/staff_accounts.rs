@@ -1,0 +1,74 @@
+//! Tests invitations, new passwords and signing in without a site.
+
+use crate::is_in_data_folder;
+use crate::terminal_commands::{run_ctl, run_ctl_json};
+use frontdesk_client::Transport;
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::TestConnection;
+use serde_json::{Value, json};
+
+const SIGNED_OUT_CLOSE_CODE: u32 = 4205;
+
+/// The status and the body of the answer. `token` may be empty.
+pub(crate) async fn post(
+    server: &TestServer,
+    token: &str,
+    path: &str,
+    body: Value,
+) -> (u16, Value) {
+    let http = server.http_client();
+    let request = http.build_request_with_token(token, http::Method::POST, path);
+    let response = http.send_request(request, body.to_string().into()).await;
+    (response.status.as_u16(), response.parse_json_body())
+}
+
+fn create_link_token(server: &TestServer, command: &str, email: &str) -> String {
+    let link = run_ctl(server, &["agents", command, email]);
+    link.trim().split_once("/console/#link=").expect("the output is no link").1.to_owned()
+}
+
+async fn sign_in_status(server: &TestServer, email: &str, password: &str) -> u16 {
+    post(server, "", "/v1/agent/sign-in", json!({ "email": email, "password": password })).await.0
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn invited_person_chooses_and_changes_the_password() {
+    let server = TestServer::start().await;
+    let email = server.agent_account(0).email;
+    let replaced = create_link_token(&server, "reset-password", &email);
+    let token = create_link_token(&server, "invite", &email);
+    assert!(!is_in_data_folder(&server, &token));
+    assert_eq!(post(&server, "", "/v1/password-link", json!({ "token": replaced })).await.0, 404);
+    let (_, described) = post(&server, "", "/v1/password-link", json!({ "token": token })).await;
+    assert_eq!(described["link"]["email"], *email);
+
+    let use_link = async |password: &str| {
+        let body = json!({ "token": token, "password": password, "name": "Kim" });
+        post(&server, "", "/v1/password-link/use", body).await
+    };
+    assert_eq!(use_link("short").await.0, 400);
+    let (_, signed_in) = use_link("first password").await;
+    assert_eq!(signed_in["subject"]["name"], "Kim", "{signed_in}");
+    assert_eq!(use_link("stolen password").await.0, 404);
+    assert_eq!(sign_in_status(&server, &email, "first password").await, 200);
+
+    let old_token = signed_in["token"].as_str().expect("there is no token");
+    let (mut other_device, _) =
+        TestConnection::connect_with_token(&server, Transport::WebSocketJson, old_token).await;
+    let change_password = async |old: &str| {
+        let body = json!({ "oldPassword": old, "newPassword": "second password" });
+        post(&server, old_token, "/v1/agent/password", body).await
+    };
+    let (status, refusal) = change_password("a wrong password").await;
+    assert_eq!((status, &refusal["reason"]), (403, &json!("wrong_password")));
+    let (_, changed) = change_password("first password").await;
+    assert_eq!(other_device.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);
+    let new_token = changed["token"].as_str().expect("there is no token");
+    server.http_client().get_with_token(new_token, "/v1/agent/waiting").await.expect_ok();
+    assert_eq!(sign_in_status(&server, &email, "first password").await, 401);
+    assert_eq!(sign_in_status(&server, &email, "second password").await, 200);
+    for action in ["create_password_link", "change_password"] {
+        let entries = run_ctl_json(&server, &["audit", "--action", action]);
+        assert_eq!(entries.as_array().map(Vec::len), Some(2), "{entries}");
+    }
+}

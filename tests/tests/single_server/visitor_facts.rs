@@ -1,0 +1,54 @@
+//! Tests what the staff learns about visitors besides their messages.
+
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{AgentStatus, StartConversation, WaitingCount};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::TestConnection;
+
+async fn wait_until_visitor_has_left(agent: &mut TestConnection, has_left: bool) {
+    let is_wanted = |frame: &Frame| {
+        matches!(frame, Frame::VisitorPresence(push) if push.left_at.is_some() == has_left)
+            .then_some(())
+    };
+    agent.wait_for_push("a change of the visitor's connection", is_wanted).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
+    let server = TestServer::start().await;
+    let (http, transport) = (server.http_client(), Transport::WebSocketJson);
+    let token = server.sign_in(&server.agent_account(0)).await.token;
+    let visitor_token = server.request_visitor_token().await.token;
+    let (mut visitor, _) =
+        TestConnection::connect_with_token(&server, transport, &visitor_token).await;
+    let start = StartConversation { time_zone: "Asia/Kolkata".into(), ..Default::default() };
+    let id = visitor.request_or_panic(start).await.conversation_id;
+    wait_until("one visitor waits", || async {
+        let answer = http.get_with_token(&token, "/v1/agent/waiting").await.expect_ok();
+        (answer.parse_json_body::<WaitingCount>().waiting == 1).then_some(())
+    })
+    .await;
+
+    let (mut agent, _) = TestConnection::connect_with_token(&server, transport, &token).await;
+    agent.set_status(AgentStatus::Online).await;
+    assert_eq!(agent.wait_for_offer_and_accept(&id).await.visitor_left_at, None);
+    let started = agent.read_history(&id).await.remove(0).event.and_then(|event| event.body);
+    assert!(matches!(started, Some(Body::Started(started)) if started.time_zone == "Asia/Kolkata"));
+    drop(visitor);
+    wait_until_visitor_has_left(&mut agent, true).await;
+    let (mut other_device, _) =
+        TestConnection::connect_with_token(&server, transport, &token).await;
+    assert!(other_device.subscribe_to_conversation(&id).await.visitor_left_at.is_some());
+    let (mut visitor, _) =
+        TestConnection::connect_with_token(&server, transport, &visitor_token).await;
+    visitor.subscribe_to_conversation(&id).await;
+    wait_until_visitor_has_left(&mut agent, false).await;
+
+    let path = |zone| format!("/v1/conversations/{id}/transcript?format=text&time_zone={zone}");
+    let transcript = http.get_with_token(&token, &path("Asia/Kolkata")).await.body_text();
+    assert!(transcript.contains("\nTime zone: Asia/Kolkata\n["), "{transcript}");
+    assert_eq!(http.get_with_token(&token, &path("Mars/Olympus")).await.status, 400);
+}
