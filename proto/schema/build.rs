@@ -28,6 +28,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".google.protobuf.Timestamp", "crate::protobuf_time::ProtoTimestamp")
         .extern_path(".google.protobuf.Duration", "crate::protobuf_time::ProtoDuration")
         .boxed(".frontdesk.v1.ServerFrame.frame.welcome")
+        .boxed(".frontdesk.v1.Message.ask")
+        .boxed(".frontdesk.v1.Message.answer")
+        .boxed(".frontdesk.v1.SendMessage.answer")
+        .boxed(".frontdesk.v1.StartConversation.invitation")
         .compile_fds(descriptors)?;
     Ok(())
 }

@@ -245,6 +245,7 @@ impl VirtualUser {
             text,
             attachment_ids,
             previous_client_msg_id: String::new(),
+            answer: None,
         };
         self.submit_request(Request::Send(request), UnansweredRequest::SendMessage(key, number));
         self.count_event(CountedEvent::MessageSent);

@@ -2,7 +2,7 @@
 
 use super::{ConvertError, millis_to_proto, timestamp_from_proto, timestamp_to_proto};
 use crate::{protobuf_time, v1};
-use frontdesk_core::conversation::{AlarmActionKind, AlarmKind, RaisedAlarm};
+use frontdesk_core::conversation::{AlarmKind, RaisedAlarm};
 use frontdesk_core::time::Millis;
 
 /// To the wire.
@@ -39,13 +39,10 @@ pub(super) fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
     }
 }
 
-/// From the wire. Actions of a newer version are left out: what they did are events of
-/// their own.
+/// From the wire.
 pub(super) fn raised_alarm_from_proto(
     raised: v1::AlarmRaised,
 ) -> Result<RaisedAlarm, ConvertError> {
-    let action_by_name =
-        |name: &String| AlarmActionKind::ALL.into_iter().find(|a| a.as_str() == name);
     let since = raised.since.as_ref().and_then(timestamp_from_proto);
     Ok(RaisedAlarm {
         kind: alarm_kind_from_proto(raised.kind())?,
@@ -59,7 +56,7 @@ pub(super) fn raised_alarm_from_proto(
             .and_then(millis_from_proto)
             .ok_or(ConvertError::InvalidField("alarm_raised.after"))?,
         since: since.ok_or(ConvertError::InvalidField("alarm_raised.since"))?,
-        actions: raised.actions.iter().filter_map(action_by_name).collect(),
+        actions: super::rules::action_kinds_from_proto(&raised.actions),
     })
 }
 
@@ -74,6 +71,7 @@ fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Option<Millis> 
 pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::EventBody> {
     use frontdesk_core::conversation::{ClosedReason, EventBody, QueuedReason};
     use frontdesk_core::principal::Participant;
+    use frontdesk_core::rules::RuleActionKind;
     use frontdesk_core::time::Timestamp;
     let queue = || "sales".parse().unwrap();
     let alarm = |kind| {
@@ -82,7 +80,7 @@ pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::E
             queue: queue(),
             after: Millis::new(90_001),
             since: Timestamp::from_millis(1_763_877_600_123),
-            actions: AlarmActionKind::ALL.to_vec(),
+            actions: RuleActionKind::ALL.to_vec(),
         })
     };
     use AlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
@@ -94,6 +92,9 @@ pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::E
         EventBody::Queued { queue: queue(), reason: QueuedReason::TransferReturned },
         EventBody::Queued { queue: queue(), reason: QueuedReason::Alarm },
         EventBody::Closed { reason: ClosedReason::VisitorLost },
+        EventBody::Queued { queue: queue(), reason: QueuedReason::Rule },
+        EventBody::Queued { queue: queue(), reason: QueuedReason::QuickReplies },
+        EventBody::Closed { reason: ClosedReason::ByRule },
     ];
     alarms.into_iter().chain(others).collect()
 }

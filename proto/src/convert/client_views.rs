@@ -78,6 +78,14 @@ pub fn summary_to_conversation_state(
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,
+        in_quick_replies: summary.alarm_tracker.quick_replies.is_some(),
+        flagged_by_rule: summary
+            .alarm_tracker
+            .flagged_by_rule
+            .as_deref()
+            .filter(|_| is_staff)
+            .unwrap_or_default()
+            .to_owned(),
         visitor_left_at: visitor_left_at.map(timestamp_to_proto),
         customer: summary.customer.as_deref().filter(|_| is_staff).map(customer_to_proto),
     }

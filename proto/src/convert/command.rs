@@ -8,18 +8,21 @@ use super::event::{
     attachment_from_proto, attachment_to_proto, offer_outcome_from_proto, offer_outcome_to_proto,
     parse_field, required_participant,
 };
+use super::rules::{
+    accepted_invitation_from_proto, accepted_invitation_to_proto, answer_input_from_proto,
+    answer_input_to_proto, rule_action_from_proto, rule_action_to_proto,
+};
 use super::skills_and_invitations::{skills_from_proto, skills_to_proto};
 use super::{
     ConvertError, alarm, consent_and_erasure, participant_from_proto, participant_to_proto,
     unserved_reason,
 };
 use crate::internal::command_envelope::Command as ProtoCommand;
-use crate::internal::{self, alarm_action, transfer_request, unserved_conversation};
+use crate::internal::{self, transfer_request, unserved_conversation};
 use crate::v1;
 use bytes::Bytes;
 use frontdesk_core::conversation::{
-    AlarmAction, Command, ContactDetails, DueQueueAlarm, LocalizedText, Offer, StartRequest,
-    TransferTarget, UnservedAction,
+    Command, ContactDetails, DueQueueAlarm, Offer, StartRequest, TransferTarget, UnservedAction,
 };
 use frontdesk_core::ids::{AgentId, ClientMsgId, OfferId, Seq};
 use frontdesk_core::principal::Participant;
@@ -40,6 +43,22 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
                 ..new_message_to_proto(client_msg_id, text)
             })
         }
+        Command::Answer { client_msg_id, answer, previous_message } => {
+            ProtoCommand::Answer(internal::NewAnswer {
+                client_msg_id: client_msg_id.as_str().to_owned(),
+                previous_client_msg_id: previous_message
+                    .as_ref()
+                    .map_or("", ClientMsgId::as_str)
+                    .to_owned(),
+                answer: Some(answer_input_to_proto(answer)),
+            })
+        }
+        Command::RunMacro { client_msg_id, name } => ProtoCommand::RunMacro(v1::RunMacro {
+            conversation_id: String::new(),
+            client_msg_id: client_msg_id.as_str().to_owned(),
+            name: name.to_string(),
+        }),
+        Command::EndQuickReplies => ProtoCommand::EndQuickReplies(true),
         Command::Note { client_msg_id, text, mentions } => ProtoCommand::Note(v1::Note {
             client_msg_id: client_msg_id.as_str().to_owned(),
             text: text.to_string(),
@@ -140,7 +159,7 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
             queue: alarm.queue.to_string(),
             after_ms: alarm.after.get(),
             since_ms: alarm.since.as_millis(),
-            actions: alarm.actions.iter().map(alarm_action_to_proto).collect(),
+            actions: alarm.actions.iter().map(rule_action_to_proto).collect(),
         }),
         Command::IdentifyCustomer(sign_in) => {
             ProtoCommand::IdentifyCustomer(customer_sign_in_to_proto(sign_in))
@@ -171,6 +190,19 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             let attachments = convert_list(message.attachments, attachment_from_proto)?;
             Command::Send { client_msg_id, text, attachments, previous_message }
         }
+        ProtoCommand::Answer(new) => Command::Answer {
+            client_msg_id: parse_field(&new.client_msg_id, "answer.client_msg_id")?,
+            answer: answer_input_from_proto(&new.answer.unwrap_or_default()),
+            previous_message: match new.previous_client_msg_id.as_str() {
+                "" => None,
+                id => Some(parse_field(id, "answer.previous_client_msg_id")?),
+            },
+        },
+        ProtoCommand::RunMacro(run) => Command::RunMacro {
+            client_msg_id: parse_field(&run.client_msg_id, "run_macro.client_msg_id")?,
+            name: run.name.into(),
+        },
+        ProtoCommand::EndQuickReplies(_) => Command::EndQuickReplies,
         ProtoCommand::Note(note) => Command::Note {
             client_msg_id: parse_field(&note.client_msg_id, "note.client_msg_id")?,
             text: note.text.into(),
@@ -262,7 +294,7 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             queue: parse_field(&alarm.queue, "alarm.queue")?,
             after: Millis::new(alarm.after_ms),
             since: Timestamp::from_millis(alarm.since_ms),
-            actions: convert_list(alarm.actions, alarm_action_from_proto)?,
+            actions: convert_list(alarm.actions, rule_action_from_proto)?,
         }),
         ProtoCommand::IdentifyCustomer(sign_in) => {
             Command::IdentifyCustomer(customer_sign_in_from_proto(sign_in)?)
@@ -307,6 +339,7 @@ fn start_request_to_proto(start: &StartRequest) -> internal::StartRequest {
         consent_version: start.consent_version.as_deref().map(str::to_owned),
         first_message: first_message.map(|(id, text)| new_message_to_proto(id, text)),
         customer: start.customer.as_deref().map(customer_to_proto),
+        invitation: start.invitation.as_deref().map(accepted_invitation_to_proto),
     }
 }
 
@@ -322,36 +355,7 @@ fn start_request_from_proto(start: internal::StartRequest) -> Result<StartReques
         consent_version: start.consent_version.map(Into::into),
         first_message: start.first_message.as_ref().map(new_message_from_proto).transpose()?,
         customer: start.customer.map(customer_from_proto),
-    })
-}
-
-fn alarm_action_to_proto(action: &AlarmAction) -> internal::AlarmAction {
-    let action = match action {
-        AlarmAction::RaisePriority(minutes) => alarm_action::Action::RaisePriority(*minutes),
-        AlarmAction::MoveToQueue(queue) => alarm_action::Action::MoveToQueue(queue.to_string()),
-        AlarmAction::Notify => alarm_action::Action::Notify(true),
-        AlarmAction::Message(texts) => {
-            let texts =
-                texts.iter_translations().map(|(tag, text)| (tag.to_owned(), text.to_owned()));
-            alarm_action::Action::Message(internal::LocalizedText { texts: texts.collect() })
-        }
-        AlarmAction::Close => alarm_action::Action::Close(true),
-    };
-    internal::AlarmAction { action: Some(action) }
-}
-
-fn alarm_action_from_proto(action: internal::AlarmAction) -> Result<AlarmAction, ConvertError> {
-    Ok(match action.action.ok_or(ConvertError::InvalidField("alarm.action"))? {
-        alarm_action::Action::RaisePriority(minutes) => AlarmAction::RaisePriority(minutes),
-        alarm_action::Action::MoveToQueue(queue) => {
-            AlarmAction::MoveToQueue(parse_field(&queue, "alarm.queue")?)
-        }
-        alarm_action::Action::Notify(_) => AlarmAction::Notify,
-        alarm_action::Action::Message(message) => {
-            let texts = LocalizedText::new(string_map_from_proto(message.texts));
-            AlarmAction::Message(texts.ok_or(ConvertError::InvalidField("alarm.message"))?)
-        }
-        alarm_action::Action::Close(_) => AlarmAction::Close,
+        invitation: start.invitation.as_ref().map(accepted_invitation_from_proto),
     })
 }
 

@@ -10,6 +10,7 @@ use frontdesk_core::ids::{
     AgentId, AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, VisitorId,
 };
 use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::rules::{RuleAction, RuleActionKind};
 use frontdesk_core::skills::{SkillLevel, Skills};
 use proptest::prelude::*;
 use prost::Message as _;
@@ -130,18 +131,27 @@ impl ArbitraryValues {
             first_message: self
                 .arbitrary_option(3, (self.arbitrary_message_id(1), self.arbitrary_text(5))),
             customer: self.arbitrary_option(4, self.arbitrary_customer()),
+            invitation: self.arbitrary_option(
+                5,
+                Box::new(AcceptedInvitation {
+                    rule: self.arbitrary_text(6),
+                    variant: self.arbitrary_text(7),
+                }),
+            ),
         }
     }
 
     fn arbitrary_queue_alarm(&self) -> DueQueueAlarm {
         let mut actions = vec![
-            AlarmAction::RaisePriority(self.arbitrary_u32(1)),
-            AlarmAction::MoveToQueue(self.arbitrary_queue_id(2)),
-            AlarmAction::Notify,
-            AlarmAction::Message(LocalizedText::new(self.arbitrary_text_map()).unwrap()),
-            AlarmAction::Close,
+            RuleAction::RaisePriority(self.arbitrary_u32(1)),
+            RuleAction::MoveToQueue(self.arbitrary_queue_id(2)),
+            RuleAction::Notify,
+            RuleAction::Message(LocalizedText::new(self.arbitrary_text_map()).unwrap()),
+            RuleAction::Close,
+            RuleAction::Ask("topic".parse().unwrap()),
+            RuleAction::Tag(self.arbitrary_text(1)),
         ];
-        actions.truncate(self.seed as usize % 6);
+        actions.truncate(self.seed as usize % 8);
         let after = Millis::new(self.seed);
         DueQueueAlarm {
             kind: self.arbitrary_alarm_kind(),
@@ -250,7 +260,15 @@ impl ArbitraryValues {
             Command::IdentifyCustomer(_) => {
                 Command::AgentLost { agent: self.arbitrary_agent_id(1) }
             }
-            Command::AgentLost { .. } => return None,
+            Command::AgentLost { .. } => {
+                let (ask_seq, comment) = (Seq::new(self.arbitrary_u32(1)), self.arbitrary_text(2));
+                let answer = AnswerInput { ask_seq, value: text, comment };
+                let previous_message = self.arbitrary_option(5, self.arbitrary_message_id(2));
+                Command::Answer { client_msg_id, answer, previous_message }
+            }
+            Command::Answer { .. } => Command::RunMacro { client_msg_id, name: text },
+            Command::RunMacro { .. } => Command::EndQuickReplies,
+            Command::EndQuickReplies => return None,
         })
     }
 
@@ -260,7 +278,7 @@ impl ArbitraryValues {
             queue: self.arbitrary_queue_id(3),
             after: Millis::new(self.seed),
             since: self.arbitrary_timestamp(3),
-            actions: AlarmActionKind::ALL.to_vec(),
+            actions: RuleActionKind::ALL.to_vec(),
         };
         let pending_transfer = PendingTransfer {
             from_agent: self.arbitrary_staff_participant(7),
@@ -279,6 +297,12 @@ impl ArbitraryValues {
             last_visitor_action_at: self.arbitrary_timestamp(8),
             was_served: self.arbitrary_bool(4),
             raised_alarms: vec![RaisedAlarmWithTime { alarm, at: self.arbitrary_timestamp(9) }],
+            quick_replies: self.choose_one(&[
+                None,
+                Some(QuickReplyHold::UntilVisitorActs),
+                Some(QuickReplyHold::Until(self.arbitrary_timestamp(10))),
+            ]),
+            flagged_by_rule: self.arbitrary_option(5, self.arbitrary_text(7)),
             visitor_connection: self.choose_one(&visitor_connections),
         }
     }

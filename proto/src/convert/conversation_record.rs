@@ -130,6 +130,8 @@ fn episode_from_proto(recorded: &v1::RecordedEpisode) -> Result<Episode, Convert
         requeues: Vec::new(),
         forced_releases: Vec::new(),
         follow_ups: Vec::new(),
+        nps: None,
+        agent_at_survey: None,
     })
 }
 
@@ -211,6 +213,8 @@ mod tests {
             requeues: Vec::new(),
             forced_releases: Vec::new(),
             follow_ups: Vec::new(),
+            nps: None,
+            agent_at_survey: None,
         };
         let full = EpisodeEnd::Unserved(UnservedReason::QueueFull);
         let ends = [EpisodeEnd::ByVisitor, EpisodeEnd::ByStaff, EpisodeEnd::VisitorLost, full]

@@ -4,6 +4,7 @@ use super::alarm;
 use super::consent_and_erasure;
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::fast_encoding::encode_event_into;
+use super::rules;
 use super::skills_and_invitations::{
     released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
 };
@@ -79,11 +80,12 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 consent: consent.as_ref().map(consent_and_erasure::consent_to_proto),
             })
         }
-        EventBody::Message { client_msg_id, text, attachments } => {
+        EventBody::Message { client_msg_id, text, attachments, question } => {
             ProtoEventBody::Message(v1::Message {
                 client_msg_id: client_msg_id.as_str().to_owned(),
                 text: text.to_string(),
                 attachments: attachments.iter().map(attachment_to_proto).collect(),
+                ..rules::question_part_to_proto(question.as_deref())
             })
         }
         EventBody::Note { client_msg_id, text, mentions } => ProtoEventBody::Note(v1::Note {
@@ -137,6 +139,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 ClosedReason::Unserved(unserved_reason) => {
                     unserved_reason::unserved_to_closed_reason(*unserved_reason)
                 }
+                ClosedReason::ByRule => v1::ClosedReason::ByRule,
                 ClosedReason::VisitorLost => v1::ClosedReason::VisitorLost,
                 ClosedReason::Blocked => v1::ClosedReason::Blocked,
                 ClosedReason::Erased => v1::ClosedReason::Erased,
@@ -181,6 +184,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 extra_priority_minutes: *minutes,
             })
         }
+        EventBody::RuleFired(fired) => ProtoEventBody::RuleFired(rules::fired_rule_to_proto(fired)),
         EventBody::AlarmRaised(raised) => {
             ProtoEventBody::AlarmRaised(alarm::raised_alarm_to_proto(raised))
         }
@@ -212,6 +216,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
             consent: b.consent.as_ref().map(consent_and_erasure::consent_from_proto).transpose()?,
         },
         ProtoEventBody::Message(b) => EventBody::Message {
+            question: rules::question_part_from_proto(&b)?,
             client_msg_id: parse_field(&b.client_msg_id, "message.client_msg_id")?,
             text: b.text.into(),
             attachments: b
@@ -266,6 +271,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
             reason: match b.reason() {
                 v1::ClosedReason::ByVisitor => ClosedReason::ByVisitor,
                 v1::ClosedReason::ByAgent => ClosedReason::ByAgent,
+                v1::ClosedReason::ByRule => ClosedReason::ByRule,
                 v1::ClosedReason::VisitorLost => ClosedReason::VisitorLost,
                 v1::ClosedReason::Blocked => ClosedReason::Blocked,
                 v1::ClosedReason::Erased => ClosedReason::Erased,
@@ -310,6 +316,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
         ProtoEventBody::PriorityChanged(b) => {
             EventBody::PriorityChanged { extra_priority_minutes: b.extra_priority_minutes }
         }
+        ProtoEventBody::RuleFired(b) => EventBody::RuleFired(rules::fired_rule_from_proto(b)?),
         ProtoEventBody::AlarmRaised(b) => {
             EventBody::AlarmRaised(alarm::raised_alarm_from_proto(b)?)
         }
@@ -338,6 +345,8 @@ pub(super) fn queued_reason_to_proto(reason: QueuedReason) -> v1::QueuedReason {
         QueuedReason::Released => v1::QueuedReason::Released,
         QueuedReason::TransferReturned => v1::QueuedReason::TransferReturned,
         QueuedReason::Alarm => v1::QueuedReason::Alarm,
+        QueuedReason::Rule => v1::QueuedReason::Rule,
+        QueuedReason::QuickReplies => v1::QueuedReason::QuickReplies,
     }
 }
 
@@ -353,6 +362,8 @@ pub(super) fn queued_reason_from_proto(
         v1::QueuedReason::Released => Ok(QueuedReason::Released),
         v1::QueuedReason::TransferReturned => Ok(QueuedReason::TransferReturned),
         v1::QueuedReason::Alarm => Ok(QueuedReason::Alarm),
+        v1::QueuedReason::Rule => Ok(QueuedReason::Rule),
+        v1::QueuedReason::QuickReplies => Ok(QueuedReason::QuickReplies),
         reason => unserved_reason::unserved_from_queued_reason(reason).map(QueuedReason::Unserved),
     }
 }

@@ -32,6 +32,7 @@ fn common_event_bodies() -> Vec<EventBody> {
             client_msg_id: id.clone(),
             text: text.clone(),
             attachments: vec![file],
+            question: None,
         },
         EventBody::Note { client_msg_id: id, text: text.clone(), mentions: vec![] },
         EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::AgentLost },

@@ -35,7 +35,9 @@ fn uuid_to_text(id: Uuid) -> UuidText {
 /// Appends an event as `frontdesk.v1.Event`.
 pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
     let text_event = match &event.body {
-        EventBody::Message { client_msg_id, text, attachments } if attachments.is_empty() => {
+        EventBody::Message { client_msg_id, text, attachments, question: None }
+            if attachments.is_empty() =>
+        {
             Some((MESSAGE_BODY_TAG, client_msg_id, text))
         }
         EventBody::Note { client_msg_id, text, mentions } if mentions.is_empty() => {
@@ -320,6 +322,7 @@ mod tests {
                     client_msg_id: client_msg_id.clone(),
                     text: text.clone(),
                     attachments: vec![],
+                    question: None,
                 };
                 let note = |mentions| {
                     let (client_msg_id, text) = (client_msg_id.clone(), text.clone());

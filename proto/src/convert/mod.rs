@@ -16,6 +16,7 @@ mod event;
 mod failure;
 mod fast_encoding;
 mod field_encoding;
+mod rules;
 mod skills_and_invitations;
 mod summary;
 mod trace;
@@ -40,6 +41,7 @@ pub use fast_encoding::{
     MessageAcknowledgement, OutgoingEventDelivery, ReadAccessChange, encode_acknowledgement_into,
     encode_delivery_into, encode_event_into,
 };
+pub use rules::{accepted_invitation_from_proto, answer_input_from_proto};
 pub use skills_and_invitations::{build_invitation_push, build_mention_push, skills_from_proto};
 pub use summary::{conversation_summary_from_proto, conversation_summary_to_proto};
 pub use trace::{trace_context_from_proto, trace_context_to_proto};

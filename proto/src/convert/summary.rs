@@ -15,7 +15,8 @@ use super::{
 use crate::internal::{self, alarm_tracker, attention_request, conversation_summary};
 use frontdesk_core::conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, ContactStatus, ConversationPhase,
-    ConversationSummary, PendingTransfer, QueueArrival, RaisedAlarmWithTime, VisitorConnection,
+    ConversationSummary, PendingTransfer, QueueArrival, QuickReplyHold, RaisedAlarmWithTime,
+    VisitorConnection,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
@@ -224,6 +225,11 @@ fn alarm_tracker_to_proto(tracker: &AlarmTracker) -> internal::AlarmTracker {
         last_visitor_action_at_ms: tracker.last_visitor_action_at.as_millis(),
         was_served: tracker.was_served,
         raised_alarms: raised.collect(),
+        quick_replies: tracker.quick_replies.map(|hold| match hold {
+            QuickReplyHold::UntilVisitorActs => alarm_tracker::QuickReplies::UntilVisitorActs(true),
+            QuickReplyHold::Until(end) => alarm_tracker::QuickReplies::UntilMs(end.as_millis()),
+        }),
+        flagged_by_rule: tracker.flagged_by_rule.as_deref().map(str::to_owned),
         visitor_connection: tracker.visitor_connection.map(|seen| match seen {
             VisitorConnection::Connected => alarm_tracker::VisitorConnection::Connected(true),
             VisitorConnection::Disconnected { since } => {
@@ -241,6 +247,13 @@ fn alarm_tracker_from_proto(tracker: internal::AlarmTracker) -> Result<AlarmTrac
         last_visitor_action_at: Timestamp::from_millis(tracker.last_visitor_action_at_ms),
         was_served: tracker.was_served,
         raised_alarms: convert_list(tracker.raised_alarms, remembered_alarm_from_proto)?,
+        quick_replies: tracker.quick_replies.map(|hold| match hold {
+            alarm_tracker::QuickReplies::UntilVisitorActs(_) => QuickReplyHold::UntilVisitorActs,
+            alarm_tracker::QuickReplies::UntilMs(end) => {
+                QuickReplyHold::Until(Timestamp::from_millis(end))
+            }
+        }),
+        flagged_by_rule: tracker.flagged_by_rule.map(Into::into),
         visitor_connection: tracker.visitor_connection.map(|seen| match seen {
             alarm_tracker::VisitorConnection::Connected(_) => VisitorConnection::Connected,
             alarm_tracker::VisitorConnection::DisconnectedSinceMs(at) => {

@@ -158,6 +158,11 @@ slug_id!(
     "calendar"
 );
 slug_id!(
+    /// A question of a site. 1–64 characters of `[a-z0-9-]`.
+    QuestionId,
+    "question"
+);
+slug_id!(
     /// An ability of agents, which may be a language. 1–64 characters of `[a-z0-9-]`.
     SkillId,
     "skill"

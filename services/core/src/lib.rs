@@ -24,6 +24,7 @@ pub mod privacy;
 pub mod queue;
 pub mod queue_routes;
 pub mod repeat_filter;
+pub mod rules;
 pub mod shard;
 pub mod sign_in_settings;
 pub mod simulator;

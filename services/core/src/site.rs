@@ -10,6 +10,7 @@ use crate::principal::UserRole;
 use crate::privacy::PrivacySettings;
 use crate::queue::{AlarmRule, QueueLimits};
 use crate::queue_routes::QueueRoute;
+use crate::rules::SiteRules;
 use crate::sign_in_settings::SignInSettings;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -77,6 +78,9 @@ pub struct SiteConfig {
     pub queues: Vec<QueueConfig>,
     /// Rules that choose the queue if a conversation names none. The first matching rule decides.
     pub routes: Vec<QueueRoute>,
+    /// Rules, macros and questions.
+    #[serde(default)]
+    pub rules: Arc<SiteRules>,
     /// Opening hours to which queues can refer.
     pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     /// After so many missed offers in a row, an agent is set to Away; `None`: never.

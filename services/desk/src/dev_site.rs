@@ -134,6 +134,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
         privacy: Default::default(),
         sign_in: Default::default(),
         proof_of_work_bits: None,
+        rules: Default::default(),
     })
 }
 

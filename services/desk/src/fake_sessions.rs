@@ -59,6 +59,7 @@ impl FakeSessions {
             consent_version: None,
             first_message: None,
             customer: None,
+            invitation: None,
         };
         self.apply_visitor_command(id, visitor, &Command::Start(start));
         id

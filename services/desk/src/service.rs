@@ -21,11 +21,13 @@ use frontdesk_core::visitor_block::VisitorBlockRecord;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplySiteConfigResult,
     AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
-    PasswordSignIn, ProviderSignIn, SiteConfig, TokenRevocationResult, UnbindIdentitiesResult,
+    PasswordSignIn, ProviderSignIn, RulesOfSite, SiteConfig, SiteRulesUpdate,
+    TokenRevocationResult, UnbindIdentitiesResult,
 };
 use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use frontdesk_store::desk::{AttachmentListQuery, DeskStore, Versioned};
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -120,6 +122,24 @@ impl Desk for DeskService {
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
         let stored = self.store.list_sites().await.map_err(DeskError::from)?;
         Ok(stored.into_iter().map(|site| self.cache_site(site)).collect())
+    }
+
+    async fn list_site_rules(
+        &self,
+        known_version: Option<u64>,
+    ) -> Result<Option<SiteRulesUpdate>, ApiError> {
+        let stored = self.store.list_sites().await.map_err(DeskError::from)?;
+        let mut hasher = DefaultHasher::new();
+        stored.iter().for_each(|site| (&site.value.id, site.version).hash(&mut hasher));
+        let version = hasher.finish();
+        let configs = stored.into_iter().map(|site| site.value);
+        let sites = configs.filter(|config| !config.rules.is_empty()).map(|config| RulesOfSite {
+            site: config.id,
+            rules: config.rules,
+            calendars: config.calendars,
+        });
+        Ok((known_version != Some(version))
+            .then(|| SiteRulesUpdate { version, sites: sites.collect() }))
     }
 
     async fn sign_in_with_password(

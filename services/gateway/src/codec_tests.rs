@@ -16,6 +16,8 @@ fn test_event(seq: u32) -> v1::Event {
             client_msg_id: "m".into(),
             text: "grüße \"你好\" 🙂\n".into(),
             attachments: Vec::new(),
+            ask: None,
+            answer: None,
         })),
         ..Default::default()
     }

@@ -62,6 +62,7 @@ impl SessionBasis {
             | Request::Unsubscribe(_)
             | Request::GetHistory(_)
             | Request::ListConversations(_)
+            | Request::ListMacros(_)
             | Request::ListTeam(_) => ApiKeyScope::Read,
             _ => ApiKeyScope::Send,
         })

@@ -93,9 +93,14 @@ async fn execute_due_action(
     };
     match action {
         DueAction::RaiseAlarm(alarm) => {
-            let kind = alarm.kind;
+            let (kind, is_only_for_rules) = (alarm.kind, alarm.actions.is_empty());
             submit(Command::RaiseAlarm(alarm)).await?;
-            metrics::count_alarm(kind);
+            if !is_only_for_rules {
+                metrics::count_alarm(kind);
+            }
+        }
+        DueAction::EndQuickReplies => {
+            submit(Command::EndQuickReplies).await?;
         }
         DueAction::ReturnTransfer { transferred_at } => {
             submit(Command::ReturnTransfer { transferred_at }).await?;

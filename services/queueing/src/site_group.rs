@@ -209,7 +209,7 @@ impl SiteGroup {
                 continue;
             }
             let site = self.sites.entry(summary.site.clone()).or_default();
-            site.config = Some(config.clone());
+            site.set_config(config.clone());
             let previous_counts = gauge_contribution_of_conversation(&site.queues, summary.id);
             let change = site
                 .queues
@@ -275,7 +275,7 @@ impl SiteGroup {
         let Some(site) = self.sites.get_mut(&config.id) else {
             return;
         };
-        site.config = Some(config.clone());
+        site.set_config(config.clone());
         site.alarm_schedule.recheck_all(self.clock.now());
         site.schedule_alarm_check(CHECK_DELAY);
         let mut reordered_queues = Vec::new();

@@ -8,7 +8,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{
-    AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
+    AlarmRule, AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
     WaitEstimate,
 };
 use frontdesk_core::time::Timestamp;
@@ -27,6 +27,8 @@ pub(crate) struct SiteState {
     /// The total capacity of `agents`.
     agent_counts: OnlineAgentCounts,
     pub(crate) config: Option<Arc<SiteConfig>>,
+    /// The alarms of those queues in which a rule about time needs an alarm of its own.
+    pub(crate) alarms_with_rule_timers: HashMap<QueueId, Vec<AlarmRule>>,
     pub(crate) position_updates: PositionUpdateFilter,
     /// No position updates are sent before this time.
     pub(crate) next_position_update: Option<Instant>,
@@ -49,6 +51,17 @@ pub(crate) struct UnservedCheckResult {
 }
 
 impl SiteState {
+    pub(crate) fn set_config(&mut self, config: Arc<SiteConfig>) {
+        if self.config.as_ref().is_some_and(|known| Arc::ptr_eq(known, &config)) {
+            return;
+        }
+        let with_timers = |queue: &QueueConfig| {
+            Some((queue.id.clone(), config.rules.extend_queue_alarms(queue)?))
+        };
+        self.alarms_with_rule_timers = config.queues.iter().filter_map(with_timers).collect();
+        self.config = Some(config);
+    }
+
     /// Stores an agent's state. Returns false if it is outdated.
     pub(crate) fn update_agent(&mut self, view: Arc<AgentView>) -> bool {
         let previous = self.agents.get(&view.id);

@@ -183,6 +183,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         extra_priority_minutes: 0,
         first_message: None,
         customer: None,
+        invitation: None,
     };
     let per_conversation = |bytes: isize| bytes / conversations as isize;
 

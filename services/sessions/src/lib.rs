@@ -22,6 +22,7 @@ mod shard;
 mod shard_epochs;
 mod shard_requests;
 mod shard_statistics;
+mod site_rules;
 mod statistics_records;
 #[cfg(test)]
 mod testing;

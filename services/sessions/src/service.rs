@@ -12,6 +12,7 @@ use crate::shard::{Shard, ShardDeps};
 use crate::shard_epochs::ShardEpochs;
 use crate::shard_requests::{PendingCommand, ReadersToDetach, ShardRequest};
 use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
+use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::Bus;
@@ -23,7 +24,7 @@ use frontdesk_core::shard::ShardId;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
-    ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
+    ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage, Desk,
     EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
     Sessions, ShardHost, StatisticsRecordPage, with_deadline,
 };
@@ -66,6 +67,7 @@ pub struct SessionsService {
     shard_deps: Mutex<Option<ShardDeps>>,
     tasks: Mutex<SessionsTasks>,
     removed_gateways: watch::Sender<RemovedGateways>,
+    site_rules: SiteRulesSender,
     /// The statistics of the owned shards.
     shard_statistics: Mutex<BTreeMap<ShardId, Arc<ShardStatistics>>>,
 }
@@ -74,6 +76,7 @@ pub struct SessionsService {
 struct SessionsTasks {
     shard_tasks: HashMap<ShardId, JoinHandle<()>>,
     notifier_task: Option<JoinHandle<()>>,
+    rules_task: Option<JoinHandle<()>>,
 }
 
 impl SessionsService {
@@ -89,6 +92,7 @@ impl SessionsService {
             let metrics = SessionsMetrics::new();
             let (removed_gateways, removed_receiver) = watch::channel(RemovedGateways::default());
             let (notifier, notifier_task) = ChangeNotifier::start_notifier(deps.observers);
+            let (site_rules, rules_reader) = SiteRulesReader::new_channel();
             let shard_deps = ShardDeps {
                 settings: Arc::new(settings),
                 journal: deps.journal.clone(),
@@ -98,9 +102,10 @@ impl SessionsService {
                 load_turns: Arc::default(),
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
+                site_rules: rules_reader,
             };
             let tasks =
-                SessionsTasks { shard_tasks: HashMap::new(), notifier_task: Some(notifier_task) };
+                SessionsTasks { notifier_task: Some(notifier_task), ..SessionsTasks::default() };
             let service = Self {
                 mailboxes: ShardMailboxes::default(),
                 epochs: ShardEpochs::default(),
@@ -110,12 +115,20 @@ impl SessionsService {
                 shard_deps: Mutex::new(Some(shard_deps)),
                 tasks: Mutex::new(tasks),
                 removed_gateways,
+                site_rules,
                 shard_statistics: Mutex::default(),
             };
             service.claim_and_start_shards(owned).await?;
             Ok(service)
         }
         .boxed()
+    }
+
+    /// Applies the sites' rules from now on. Call it once, before the first request.
+    pub fn follow_site_rules(&self, desk: Arc<dyn Desk>) {
+        self.site_rules.send_replace(None);
+        let refresh = refresh_site_rules(desk, self.site_rules.clone());
+        self.tasks.lock().rules_task = Some(tasks::spawn("sessions.rules", refresh));
     }
 
     /// Claims the shards, then starts one task for each.
@@ -196,6 +209,7 @@ impl SessionsService {
         for (shard, task) in tasks.shard_tasks {
             join_shard_task(shard, task).await;
         }
+        tasks.rules_task.iter().for_each(JoinHandle::abort);
         if let Some(notifier) = tasks.notifier_task {
             // The notifier ends by itself when all shards have ended.
             let _ = notifier.await;

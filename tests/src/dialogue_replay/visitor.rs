@@ -61,6 +61,7 @@ pub(super) fn build_line_message(conversation: &str, line_index: usize, text: &s
         text: text.to_owned(),
         attachment_ids: Vec::new(),
         previous_client_msg_id: String::new(),
+        answer: None,
     }
 }
 

@@ -23,6 +23,7 @@ pub fn new_message(conversation: &str, text: &str) -> SendMessage {
         text: text.to_owned(),
         attachment_ids: Vec::new(),
         previous_client_msg_id: String::new(),
+        answer: None,
     }
 }
 

@@ -274,6 +274,7 @@ fn falsely_acknowledged_message_is_not_forwarded() {
             text: format!("message {id}"),
             attachment_ids: Vec::new(),
             previous_client_msg_id: String::new(),
+            answer: None,
         };
         ClientFrame { id, request: Some(Request::Send(send)) }
     };

@@ -207,6 +207,7 @@ impl SystemConnection for FrontdeskConnection {
             text,
             attachment_ids: Vec::new(),
             previous_client_msg_id: String::new(),
+            answer: None,
         };
         self.queued_frames.push(ClientFrame { id, request: Some(Request::Send(send)) });
     }

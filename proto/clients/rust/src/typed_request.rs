@@ -6,10 +6,10 @@ use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, CloseConversation, ConversationList, ConversationState,
     DeclineOffer, Done, ForceRelease, GetHistory, History, InviteAgent, JoinConversation,
-    LeaveConversation, ListConversations, ListTeam, MarkRead, ProvideContact, RateConversation,
-    RefreshToken, ReopenConversation, SendMessage, SendWhisper, Sent, SetPriority, SetStatus,
-    SetTags, StartConversation, Subscribe, TakeOver, Team, TokenRefreshed, TransferConversation,
-    Unsubscribe, WatchBoard,
+    LeaveConversation, ListConversations, ListMacros, ListTeam, MacroList, MarkRead,
+    ProvideContact, RateConversation, RefreshToken, ReopenConversation, RunMacro, SendMessage,
+    SendWhisper, Sent, SetPriority, SetStatus, SetTags, StartConversation, Subscribe, TakeOver,
+    Team, TokenRefreshed, TransferConversation, Unsubscribe, WatchBoard,
 };
 
 /// A request with the type of its answer.
@@ -62,6 +62,8 @@ typed_requests! {
     TransferConversation(Transfer) => Done(Done),
     SetTags(SetTags) => Done(Done),
     ListTeam(ListTeam) => Team(Team),
+    ListMacros(ListMacros) => MacroList(MacroList),
+    RunMacro(RunMacro) => Sent(Sent),
     InviteAgent(Invite) => Done(Done),
     JoinConversation(Join) => ConversationState(Conversation),
     LeaveConversation(Leave) => Done(Done),

@@ -28,6 +28,7 @@ fn message_request(client_msg_id: &str) -> Request {
         text: "hello".into(),
         attachment_ids: Vec::new(),
         previous_client_msg_id: String::new(),
+        answer: None,
     })
 }
 

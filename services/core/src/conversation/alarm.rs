@@ -3,13 +3,11 @@
 //! `Abandoned` is raised on a conversation that has ended.
 
 use super::alarm_tracker::{AlarmInputs, ConversationPhaseKind};
-use super::command::CommandError;
-use super::command_rules::offer_ended_event;
-use super::event::{ClosedReason, EventBody, OfferOutcome, QueuedReason};
-use super::limits::MAX_EXTRA_PRIORITY_MINUTES;
+use super::event::{EventBody, QueuedReason};
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
-use crate::ids::{ClientMsgId, QueueId};
+use crate::ids::QueueId;
+use crate::rules::{RuleAction, RuleActionKind};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -39,60 +37,6 @@ impl AlarmKind {
             Self::Unanswered => "unanswered",
             Self::Abandoned => "abandoned",
             Self::VisitorLost => "visitor_lost",
-        }
-    }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum AlarmAction {
-    /// Adds this number of minutes to the conversation's priority.
-    RaisePriority(u32),
-    /// Moves the conversation to another queue. Its waiting time is kept.
-    MoveToQueue(QueueId),
-    /// Marks the conversation on the supervisor board.
-    Notify,
-    /// Sends the visitor a message.
-    Message(LocalizedText),
-    /// Closes the conversation.
-    Close,
-}
-
-/// An `AlarmAction` without its values, as events store it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum AlarmActionKind {
-    RaisePriority,
-    MoveToQueue,
-    Notify,
-    Message,
-    Close,
-}
-
-impl AlarmActionKind {
-    pub const ALL: [Self; 5] =
-        [Self::RaisePriority, Self::MoveToQueue, Self::Notify, Self::Message, Self::Close];
-
-    /// The name in the client protocol.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::RaisePriority => "priority",
-            Self::MoveToQueue => "queue",
-            Self::Notify => "notify",
-            Self::Message => "message",
-            Self::Close => "close",
-        }
-    }
-}
-
-impl AlarmAction {
-    pub const fn action_kind(&self) -> AlarmActionKind {
-        match self {
-            Self::RaisePriority(_) => AlarmActionKind::RaisePriority,
-            Self::MoveToQueue(_) => AlarmActionKind::MoveToQueue,
-            Self::Notify => AlarmActionKind::Notify,
-            Self::Message(_) => AlarmActionKind::Message,
-            Self::Close => AlarmActionKind::Close,
         }
     }
 }
@@ -134,8 +78,8 @@ pub struct DueQueueAlarm {
     pub after: Millis,
     /// When the state began. An alarm is raised only once for each state.
     pub since: Timestamp,
-    /// Carried out in this order.
-    pub actions: Vec<AlarmAction>,
+    /// Carried out in this order. Empty if the alarm only makes rules fire.
+    pub actions: Vec<RuleAction>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -147,7 +91,7 @@ pub struct RaisedAlarm {
     /// When the state began.
     pub since: Timestamp,
     /// The actions that were carried out.
-    pub actions: Vec<AlarmActionKind>,
+    pub actions: Vec<RuleActionKind>,
 }
 
 impl AlarmInputs {
@@ -171,93 +115,31 @@ impl AlarmInputs {
     }
 
     /// Whether the current state allows an alarm to carry out these actions.
-    pub fn state_allows_actions(&self, actions: &[AlarmAction]) -> bool {
-        let has_action = |action_kind: AlarmActionKind| {
+    pub fn state_allows_actions(&self, actions: &[RuleAction]) -> bool {
+        let has_action = |action_kind: RuleActionKind| {
             actions.iter().any(|action| action.action_kind() == action_kind)
         };
         // A visitor who has left contact details does not have to stay connected, so the
         // conversation is not closed. An open offer is not taken away from its agent.
-        !(has_action(AlarmActionKind::Close) && self.contact_status == ContactStatus::Provided
-            || has_action(AlarmActionKind::MoveToQueue)
+        !(has_action(RuleActionKind::Close) && self.contact_status == ContactStatus::Provided
+            || has_action(RuleActionKind::MoveToQueue)
                 && self.phase == ConversationPhaseKind::Offered)
     }
 }
 
 impl Conversation {
+    /// `RuleReaction` adds the events of the actions.
     pub(super) fn events_for_alarm(
         &self,
         due_alarm: &DueQueueAlarm,
         now: Timestamp,
-    ) -> Result<Vec<EventBody>, CommandError> {
+    ) -> Vec<EventBody> {
         if !AlarmInputs::inputs_from_summary(&self.summary()).should_raise_alarm(due_alarm, now) {
-            return Ok(vec![]);
+            return vec![];
         }
-        let actions = due_alarm.actions.iter().map(AlarmAction::action_kind).collect();
+        let actions = due_alarm.actions.iter().map(RuleAction::action_kind).collect();
         let DueQueueAlarm { kind, queue, after, since, .. } = due_alarm.clone();
-        let mut bodies =
-            vec![EventBody::AlarmRaised(RaisedAlarm { kind, queue, after, since, actions })];
-        let is_open = !self.is_closed();
-        for (action_index, action) in due_alarm.actions.iter().enumerate() {
-            match action {
-                AlarmAction::Notify => {}
-                AlarmAction::RaisePriority(minutes) if is_open => {
-                    bodies.extend(self.event_for_raised_priority(*minutes));
-                }
-                AlarmAction::MoveToQueue(to)
-                    if *to != self.queue && self.phase == ConversationPhase::Waiting =>
-                {
-                    bodies
-                        .push(EventBody::Queued { queue: to.clone(), reason: QueuedReason::Alarm });
-                }
-                AlarmAction::Message(texts) if is_open => {
-                    bodies.push(self.event_for_alarm_message(action_index, texts)?)
-                }
-                // No event may follow the end of a conversation.
-                AlarmAction::Close => {
-                    bodies.extend(self.events_for_lost_visitor());
-                    break;
-                }
-                AlarmAction::RaisePriority(_)
-                | AlarmAction::MoveToQueue(_)
-                | AlarmAction::Message(_) => {}
-            }
-        }
-        Ok(bodies)
-    }
-
-    fn event_for_raised_priority(&self, minutes: u32) -> Option<EventBody> {
-        let added_minutes = i32::try_from(minutes).unwrap_or(i32::MAX);
-        let extra_priority_minutes = self
-            .extra_priority_minutes
-            .saturating_add(added_minutes)
-            .min(MAX_EXTRA_PRIORITY_MINUTES);
-        (extra_priority_minutes != self.extra_priority_minutes)
-            .then_some(EventBody::PriorityChanged { extra_priority_minutes })
-    }
-
-    /// The message id contains the position of the alarm, so no other message can have it.
-    fn event_for_alarm_message(
-        &self,
-        action_index: usize,
-        texts: &LocalizedText,
-    ) -> Result<EventBody, CommandError> {
-        let id = format!("alarm-{}-{action_index}", self.head_seq.next());
-        let client_msg_id: ClientMsgId = id
-            .parse()
-            .map_err(|_| CommandError::Invalid("cannot create an id for the alarm's message"))?;
-        let text = texts.text_for_language(&self.language);
-        Ok(EventBody::Message { client_msg_id, text, attachments: Vec::new() })
-    }
-
-    fn events_for_lost_visitor(&self) -> Vec<EventBody> {
-        let closed = EventBody::Closed { reason: ClosedReason::VisitorLost };
-        match &self.phase {
-            ConversationPhase::Closed { .. } => vec![],
-            ConversationPhase::Offered(offer) => {
-                vec![offer_ended_event(offer, OfferOutcome::Withdrawn, ""), closed]
-            }
-            ConversationPhase::Waiting | ConversationPhase::Assigned { .. } => vec![closed],
-        }
+        vec![EventBody::AlarmRaised(RaisedAlarm { kind, queue, after, since, actions })]
     }
 
     /// Returns a transfer that no agent took in time. The conversation waits in its old queue for

@@ -1,16 +1,20 @@
 //! The times and raised alarms on which alarm rules depend. They are part of the conversation's
 //! state and are computed from its events.
 
-use super::alarm::{AlarmActionKind, AlarmKind, RaisedAlarm};
+use super::alarm::{AlarmKind, RaisedAlarm};
 use super::event::{ClosedReason, Event, EventBody, QueuedReason};
 use super::limits::MAX_REMEMBERED_ALARMS;
+use super::questions::QuestionPart;
+use super::rule_state::QuickReplyHold;
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
 use super::unserved::ContactStatus;
 use crate::ids::QueueId;
 use crate::principal::Participant;
+use crate::rules::RuleActionKind;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A transfer that no agent has taken yet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +59,12 @@ pub struct AlarmTracker {
     pub was_served: bool,
     /// Alarms whose cause still exists, oldest first.
     pub raised_alarms: Vec<RaisedAlarmWithTime>,
+    /// Set while the conversation is in the quick replies, and therefore not in its queue.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quick_replies: Option<QuickReplyHold>,
+    /// The rule that has marked the conversation on the board, until the staff writes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flagged_by_rule: Option<Arc<str>>,
     /// Connections are not events. This is set only in the answer of the conversation's owner.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub visitor_connection: Option<VisitorConnection>,
@@ -121,6 +131,11 @@ impl AlarmInputs {
     /// When the cause of such an alarm began. `None` if there is no cause.
     pub fn alarm_cause_since(&self, kind: AlarmKind) -> Option<Timestamp> {
         match (kind, self.phase) {
+            (AlarmKind::AnswerOverdue | AlarmKind::LongWait, _)
+                if self.alarm_tracker.quick_replies.is_some() =>
+            {
+                None
+            }
             (
                 AlarmKind::AnswerOverdue,
                 ConversationPhaseKind::Waiting | ConversationPhaseKind::Offered,
@@ -172,7 +187,7 @@ impl AlarmInputs {
             (AlarmKind::AnswerOverdue | AlarmKind::LongWait | AlarmKind::Unanswered, _) => false,
         };
         let alarms = self.alarm_tracker.raised_alarms.iter().map(|raised| &raised.alarm);
-        let shown_alarms = alarms.filter(|alarm| alarm.actions.contains(&AlarmActionKind::Notify));
+        let shown_alarms = alarms.filter(|alarm| alarm.actions.contains(&RuleActionKind::Notify));
         let mut kinds: Vec<AlarmKind> =
             shown_alarms.filter(|a| is_active(a)).map(|a| a.kind).collect();
         kinds.sort_unstable();
@@ -196,7 +211,10 @@ impl Conversation {
             tracker.forget_alarms_of_kind(AlarmKind::VisitorLost);
         }
         match &event.body {
-            EventBody::Message { .. } if is_by_visitor => {
+            EventBody::Message { question, .. }
+                if is_by_visitor
+                    && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
+            {
                 tracker.unanswered_since.get_or_insert(event.at);
             }
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
@@ -219,7 +237,8 @@ impl Conversation {
                 tracker.unanswered_since = None;
                 tracker.pending_transfer = None;
                 let gave_up = matches!(reason, ClosedReason::ByVisitor | ClosedReason::VisitorLost);
-                tracker.abandoned_at = (gave_up && !tracker.was_served).then_some(event.at);
+                let was_waiting = !tracker.was_served && tracker.quick_replies.is_none();
+                tracker.abandoned_at = (gave_up && was_waiting).then_some(event.at);
             }
             EventBody::Reopened
             | EventBody::Queued { reason: QueuedReason::ContactProvided, .. } => {

@@ -1,6 +1,8 @@
 //! Keeps a conversation going after the clock was set back. A time from the wrong clock must never
 //! make an offer, a wait or an alarm last for hours.
 
+use super::limits::QUICK_REPLY_PATIENCE;
+use super::rule_state::QuickReplyHold;
 use super::state::{Conversation, ConversationPhase, Offer};
 use crate::presence::limits::MAX_RESERVATION_TIME;
 use crate::time::Timestamp;
@@ -33,6 +35,9 @@ impl Conversation {
         let alarms = &mut *self.alarm_tracker;
         limit(&mut alarms.last_visitor_action_at);
         alarms.unanswered_since.iter_mut().chain(&mut alarms.abandoned_at).for_each(limit);
+        if let Some(QuickReplyHold::Until(end)) = &mut alarms.quick_replies {
+            *end = (now + QUICK_REPLY_PATIENCE).min(*end);
+        }
         if let Some(transfer) = &mut alarms.pending_transfer {
             limit(&mut transfer.at);
         }

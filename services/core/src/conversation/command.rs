@@ -3,6 +3,7 @@
 use super::alarm::DueQueueAlarm;
 use super::customer::{Customer, CustomerSignIn};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
+use super::questions::AnswerInput;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::principal::{Origin, Participant};
 use crate::skills::Skills;
@@ -31,6 +32,14 @@ pub struct StartRequest {
     pub first_message: Option<(ClientMsgId, Arc<str>)>,
     /// From the visitor's token, if the visitor is signed in.
     pub customer: Option<Arc<Customer>>,
+    pub invitation: Option<Box<AcceptedInvitation>>,
+}
+
+/// The invitation that a visitor has clicked. One that the site does not have is ignored.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AcceptedInvitation {
+    pub rule: Arc<str>,
+    pub variant: Arc<str>,
 }
 
 /// The destination of a transfer.
@@ -69,6 +78,15 @@ pub enum Command {
         /// The sender's message that must come before this one.
         previous_message: Option<ClientMsgId>,
     },
+    /// Visitors only. Answers the open question, also after the conversation has ended.
+    Answer {
+        client_msg_id: ClientMsgId,
+        answer: AnswerInput,
+        /// The sender's message that must come before this one.
+        previous_message: Option<ClientMsgId>,
+    },
+    /// The assigned agent only. Runs the rule with this name and the trigger `hand`.
+    RunMacro { client_msg_id: ClientMsgId, name: Arc<str> },
     /// Staff only. The visitor never sees a note.
     Note {
         client_msg_id: ClientMsgId,
@@ -184,6 +202,8 @@ pub enum Command {
         /// Identifies the transfer. Nothing happens if there was another one since.
         transferred_at: Timestamp,
     },
+    /// From queueing, when the visitor has clicked no quick reply in time.
+    EndQuickReplies,
     /// From the gateway. Gives an open, anonymous conversation to the customer who has signed in.
     IdentifyCustomer(CustomerSignIn),
     /// From desk. Erases the content. The owner also replaces all stored events in the same step.
@@ -204,6 +224,8 @@ impl Command {
     pub fn client_msg_id(&self) -> Option<&ClientMsgId> {
         match self {
             Self::Send { client_msg_id, .. }
+            | Self::Answer { client_msg_id, .. }
+            | Self::RunMacro { client_msg_id, .. }
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
             _ => None,

@@ -1,15 +1,17 @@
 //! Decides which commands are allowed and which events they cause. It reads the state and never
 //! changes it.
 
-use super::command::{Command, CommandError, CommandOutcome};
+use super::command::{Command, CommandError, CommandOutcome, StartRequest};
 use super::event::{
     Attachment, ClosedReason, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
 };
 use super::input_checks::{check_message_content, check_start_request};
 use super::limits::*;
+use super::rule_reaction::events_for_macro;
 use super::state::{Conversation, ConversationPhase, Offer};
 use crate::ids::{AgentId, ClientMsgId, OfferId, QueueId, Seq};
 use crate::principal::{Audience, Origin, Participant, UserRole};
+use crate::rules::RuleEngine;
 use crate::time::Timestamp;
 use std::sync::Arc;
 
@@ -27,10 +29,10 @@ pub(super) fn placeholder_queue() -> QueueId {
 /// Opens a conversation: `Started`, then the first message if there is one, then `Queued`.
 pub(super) fn events_for_start(
     origin: &Origin,
-    command: &Command,
+    start: &StartRequest,
     now: Timestamp,
 ) -> Result<(Participant, Vec<EventBody>), CommandError> {
-    let (Command::Start(start), Origin::Client(principal)) = (command, origin) else {
+    let Origin::Client(principal) = origin else {
         return Err(CommandError::NotFound);
     };
     if principal.role != UserRole::Visitor {
@@ -53,6 +55,7 @@ pub(super) fn events_for_start(
             client_msg_id: id.clone(),
             text: text.clone(),
             attachments: Vec::new(),
+            question: None,
         });
     }
     if start.extra_priority_minutes != 0 {
@@ -70,6 +73,7 @@ impl Conversation {
         &self,
         origin: &Origin,
         command: &Command,
+        rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<CommandDecision, CommandError> {
         let by = match origin {
@@ -94,7 +98,7 @@ impl Conversation {
         if let Origin::Client(principal) = origin {
             self.authorize_command(principal, command)?;
         }
-        let event_bodies = self.events_for_command(&by, command, now)?;
+        let event_bodies = self.events_for_command(&by, command, rules, now)?;
         if !event_bodies.is_empty() && self.erased {
             return Err(CommandError::InvalidState("the conversation was erased"));
         }
@@ -119,6 +123,7 @@ impl Conversation {
         &self,
         by: &Participant,
         command: &Command,
+        rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<Vec<EventBody>, CommandError> {
         Ok(match command {
@@ -126,8 +131,16 @@ impl Conversation {
             Command::Start(_) => vec![],
             Command::Send { client_msg_id, text, attachments, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;
-                self.events_for_message(client_msg_id, text, attachments)?
+                self.events_for_message(by, client_msg_id, text, attachments)?
             }
+            Command::Answer { client_msg_id, answer, previous_message } => {
+                self.check_message_order(by, previous_message.as_ref())?;
+                self.events_for_answer(client_msg_id, answer)?
+            }
+            Command::RunMacro { client_msg_id, name } => {
+                events_for_macro(rules, client_msg_id, name)?
+            }
+            Command::EndQuickReplies => self.events_for_quick_reply_timeout(now),
             Command::Note { client_msg_id, text, mentions } => {
                 self.events_for_note(client_msg_id, text, mentions)?
             }
@@ -165,7 +178,7 @@ impl Conversation {
             Command::AgentLost { agent } => self.events_for_lost_agent(*agent),
             Command::Erase { reason: erased_reason } => self.events_for_erasure(*erased_reason),
             Command::IdentifyCustomer(sign_in) => self.events_for_customer_sign_in(sign_in)?,
-            Command::RaiseAlarm(alarm) => self.events_for_alarm(alarm, now)?,
+            Command::RaiseAlarm(alarm) => self.events_for_alarm(alarm, now),
             Command::ReturnTransfer { transferred_at } => {
                 self.events_for_returned_transfer(*transferred_at)
             }
@@ -207,6 +220,7 @@ impl Conversation {
 
     fn events_for_message(
         &self,
+        by: &Participant,
         id: &ClientMsgId,
         text: &Arc<str>,
         attachments: &[Attachment],
@@ -215,10 +229,17 @@ impl Conversation {
             return Err(CommandError::InvalidState("the conversation is closed"));
         }
         check_message_content(text, attachments)?;
+        if by.id == self.visitor.id
+            && attachments.is_empty()
+            && let Some(choice) = self.choice_from_plain_text(text)
+        {
+            return self.events_for_answer(id, &choice);
+        }
         Ok(vec![EventBody::Message {
             client_msg_id: id.clone(),
             text: text.clone(),
             attachments: attachments.to_vec(),
+            question: None,
         }])
     }
 
@@ -230,7 +251,7 @@ impl Conversation {
         Ok(vec![])
     }
 
-    fn events_for_close(&self, reason: ClosedReason) -> Vec<EventBody> {
+    pub(super) fn events_for_close(&self, reason: ClosedReason) -> Vec<EventBody> {
         match &self.phase {
             ConversationPhase::Closed { .. } => vec![],
             ConversationPhase::Offered(offer) => {
@@ -300,7 +321,7 @@ impl Conversation {
             ConversationPhase::Offered(open_offer) if open_offer.id == offer => Ok(vec![]),
             // This also prevents a late repetition from reviving an old offer.
             _ if now >= expires_at => Err(CommandError::InvalidState("the offer has expired")),
-            ConversationPhase::Waiting => {
+            ConversationPhase::Waiting if !self.is_in_quick_replies() => {
                 Ok(vec![EventBody::Offered { offer, agent: agent.clone(), expires_at }])
             }
             _ => Err(CommandError::InvalidState("the conversation is not waiting")),

@@ -60,9 +60,12 @@ impl Event {
                 attributes.clear();
                 *page = empty_text();
             }
-            EventBody::Message { text, attachments, .. } => {
+            EventBody::Message { text, attachments, question, .. } => {
                 *text = empty_text();
                 attachments.clear();
+                if let Some(part) = question {
+                    part.erase_texts();
+                }
             }
             EventBody::Note { text, .. } | EventBody::Whisper { text, .. } => *text = empty_text(),
             EventBody::OfferEnded { reason, .. } => *reason = empty_text(),
@@ -86,6 +89,7 @@ impl Event {
             | EventBody::GuestLeft { .. }
             | EventBody::PriorityChanged { .. }
             | EventBody::AlarmRaised(_)
+            | EventBody::RuleFired(_)
             | EventBody::TransferReturned { .. }
             | EventBody::Erased { .. } => {}
         }

@@ -2,6 +2,8 @@
 
 use super::alarm::RaisedAlarm;
 use super::customer::Customer;
+use super::questions::QuestionPart;
+use super::rule_state::FiredRule;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
 use crate::principal::{Audience, Participant};
 use crate::skills::Skills;
@@ -51,6 +53,10 @@ pub enum QueuedReason {
     TransferReturned,
     /// An alarm moved it here after a long wait in another queue.
     Alarm,
+    /// A rule or an answer moved it here.
+    Rule,
+    /// It has left the quick replies and begins to wait.
+    QuickReplies,
 }
 
 /// How an offer ended without an assignment.
@@ -77,6 +83,8 @@ pub enum ReleasedReason {
 pub enum ClosedReason {
     ByVisitor,
     ByAgent,
+    /// A rule or an answer to a question has ended it.
+    ByRule,
     /// Its queue does not serve it and asks the visitor for contact details.
     Unserved(UnservedReason),
     /// The visitor had no connection for a long time.
@@ -122,6 +130,8 @@ pub enum EventBody {
         text: Arc<str>,
         /// Already uploaded.
         attachments: Vec<Attachment>,
+        /// Set if the message asks or answers a question.
+        question: Option<Box<QuestionPart>>,
     },
     /// A note that only staff can see.
     Note {
@@ -222,6 +232,7 @@ pub enum EventBody {
     },
     /// An alarm was raised. The events of its actions follow.
     AlarmRaised(RaisedAlarm),
+    RuleFired(Box<FiredRule>),
     /// No agent took a transfer in time. The conversation waits for the agent who transferred it.
     TransferReturned {
         to_agent: Participant,
@@ -263,6 +274,7 @@ impl EventBody {
             | Self::AgentInvited { .. }
             | Self::PriorityChanged { .. }
             | Self::AlarmRaised(_)
+            | Self::RuleFired(_)
             | Self::TransferReturned { .. } => Audience::Internal,
             Self::Started { .. }
             | Self::Message { .. }
@@ -287,6 +299,7 @@ impl EventBody {
             Self::Message { client_msg_id, .. }
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
+            Self::RuleFired(fired) => fired.client_msg_id.as_ref(),
             _ => None,
         }
     }

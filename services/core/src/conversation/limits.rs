@@ -53,3 +53,8 @@ pub const MAX_RECENT_MESSAGE_IDS: usize = 8;
 pub const MAX_CONVERSATION_EVENTS: u32 = 10_000_000;
 /// How long a transfer waits for the named agent. After that, any agent may take it.
 pub const TRANSFER_RESERVATION_TIME: Millis = Millis::from_secs(60);
+/// An answer to a question for a text.
+pub const MAX_ANSWER_BYTES: usize = 2_000;
+pub const MAX_CODE_BYTES: usize = 64;
+/// How long the quick replies wait for a click from a visitor who expects a reply.
+pub const QUICK_REPLY_PATIENCE: Millis = Millis::from_secs(60);

@@ -6,6 +6,7 @@
 
 mod alarm;
 mod alarm_tracker;
+mod apply_command;
 mod clock_jumps;
 mod command;
 mod command_rules;
@@ -17,7 +18,10 @@ mod input_checks;
 mod limits;
 mod openings;
 mod permissions;
+mod questions;
 mod recent_messages;
+mod rule_reaction;
+mod rule_state;
 mod state;
 mod summary;
 mod supervisor_commands;
@@ -26,16 +30,15 @@ mod tests;
 mod transfer;
 mod unserved;
 
-pub use alarm::{
-    AlarmAction, AlarmActionKind, AlarmKind, DueQueueAlarm, LocalizedText, RaisedAlarm,
-};
+pub use alarm::{AlarmKind, DueQueueAlarm, LocalizedText, RaisedAlarm};
 pub use alarm_tracker::{
     AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, RaisedAlarmWithTime,
     VisitorConnection,
 };
+pub use apply_command::AppliedCommand;
 pub use command::{
-    Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest, TransferTarget,
-    UnservedAction,
+    AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
+    TransferTarget, UnservedAction,
 };
 pub use customer::{Customer, CustomerSignIn};
 pub use event::{
@@ -46,6 +49,8 @@ pub use guests::{AttentionRequest, AttentionRequestKind};
 pub use input_checks::is_valid_channel_name;
 pub use limits::*;
 pub use openings::{ConversationOpening, PendingOpenings, has_room_to_open};
-pub use state::{AppliedCommand, Conversation, ConversationPhase, Offer};
+pub use questions::{AnswerInput, AskedQuestion, GivenAnswer, OfferedChoice, QuestionPart};
+pub use rule_state::{FiredRule, QuickReplyHold};
+pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;
 pub use unserved::{ContactStatus, QueueArrival};

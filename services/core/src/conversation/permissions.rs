@@ -39,6 +39,7 @@ impl Conversation {
             Command::Start(_)
             | Command::Reopen
             | Command::Rate { .. }
+            | Command::Answer { .. }
             | Command::ProvideContact(_) => {
                 forbid_unless(is_visitor, "only the visitor may do this")
             }
@@ -62,6 +63,9 @@ impl Conversation {
                     mentions.is_empty() || has_more_than_offer,
                     "accept the offer before you mention anybody",
                 )
+            }
+            Command::RunMacro { .. } => {
+                forbid_unless(self.is_assigned_to(principal), "only the assigned agent may do this")
             }
             Command::SetTags { .. } => forbid_unless(!is_visitor, "only the staff may do this"),
             Command::Transfer { target, note, warm } => {
@@ -106,6 +110,7 @@ impl Conversation {
             | Command::HandleUnserved { .. }
             | Command::RaiseAlarm(_)
             | Command::ReturnTransfer { .. }
+            | Command::EndQuickReplies
             | Command::IdentifyCustomer(_)
             | Command::CloseBlocked
             | Command::Erase { .. }

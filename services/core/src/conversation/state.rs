@@ -1,7 +1,6 @@
 //! The state of a conversation, and how events change it.
 
 use super::alarm_tracker::AlarmTracker;
-use super::command::{Command, CommandError, CommandOutcome};
 use super::customer::Customer;
 use super::event::{
     Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
@@ -9,9 +8,10 @@ use super::event::{
 use super::guests::InvolvedStaff;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
 use super::recent_messages::RecentMessageIds;
+use super::rule_state::RuleState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
-use crate::principal::{Audience, Origin, Participant};
+use crate::principal::{Audience, Participant, ParticipantKind};
 use crate::skills::Skills;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -54,15 +54,6 @@ impl ConversationPhase {
     }
 }
 
-/// The result of a command. `outcome` may be sent only after `events` are durable.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AppliedCommand {
-    /// To append, in this order. May be empty.
-    pub events: Vec<Event>,
-    /// For the sender.
-    pub outcome: CommandOutcome,
-}
-
 /// The state of a conversation. It is computed from the events, except for the read cursors.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conversation {
@@ -93,6 +84,8 @@ pub struct Conversation {
     /// `None`: nobody besides the assigned agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) involved_staff: Option<Box<InvolvedStaff>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) rule_state: Option<Box<RuleState>>,
     pub(super) extra_priority_minutes: i32,
     pub(super) last_agent: Option<Participant>,
     pub(super) tags: Vec<Arc<str>>,
@@ -111,36 +104,6 @@ pub struct Conversation {
 }
 
 impl Conversation {
-    /// Opens a conversation. Checks the command, which must be `Start`, and returns the new state.
-    pub fn start_conversation(
-        id: ConversationId,
-        origin: &Origin,
-        command: &Command,
-        now: Timestamp,
-    ) -> Result<(Self, AppliedCommand), CommandError> {
-        let (by, event_bodies) = super::command_rules::events_for_start(origin, command, now)?;
-        let mut event_bodies = event_bodies.into_iter();
-        let first = event_bodies.next().ok_or(CommandError::NotFound)?;
-        let first = Event {
-            conversation: id,
-            seq: Seq::ZERO.next(),
-            previous_public_seq: Seq::ZERO,
-            at: now,
-            by: by.clone(),
-            body: first,
-        };
-        let mut state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
-        let mut events = vec![first];
-        for body in event_bodies {
-            // The visitor is never the author of an event that the visitor may not see.
-            let is_public = body.audience() == Audience::Public;
-            let author = if is_public { by.clone() } else { Participant::system_participant() };
-            events.push(state.create_and_apply_event(author, body, now));
-        }
-        let outcome = CommandOutcome::Done;
-        Ok((state, AppliedCommand { events, outcome }))
-    }
-
     /// The state after the first event. `None` if that is not `Started`.
     pub fn from_started_event(event: &Event) -> Option<Self> {
         let EventBody::Started { site, attributes, page, language, channel, consent, .. } =
@@ -176,6 +139,7 @@ impl Conversation {
             transfer_note: None,
             transfer_skills: None,
             involved_staff: None,
+            rule_state: None,
             last_agent: None,
             tags: Vec::new(),
             rating: None,
@@ -191,50 +155,6 @@ impl Conversation {
         })
     }
 
-    /// Checks a command and applies the resulting events. After an `Err`, nothing has changed.
-    pub fn apply_command(
-        &mut self,
-        origin: &Origin,
-        command: &Command,
-        now: Timestamp,
-    ) -> Result<AppliedCommand, CommandError> {
-        let decision = self.decide_command(origin, command, now)?;
-        let events: Vec<Event> = decision
-            .event_bodies
-            .into_iter()
-            .map(|body| self.create_and_apply_event(decision.by.clone(), body, now))
-            .collect();
-        let outcome = match (decision.outcome, events.last()) {
-            (Some(outcome), _) => outcome,
-            (None, Some(e)) if e.body.client_msg_id().is_some() => {
-                CommandOutcome::Sent { seq: e.seq, at: e.at, duplicate: false }
-            }
-            (None, _) => CommandOutcome::Done,
-        };
-        if let Command::MarkRead { seq } = command {
-            self.advance_read_cursor(&decision.by, *seq);
-        }
-        Ok(AppliedCommand { events, outcome })
-    }
-
-    fn create_and_apply_event(
-        &mut self,
-        by: Participant,
-        body: EventBody,
-        now: Timestamp,
-    ) -> Event {
-        let event = Event {
-            conversation: self.id,
-            seq: self.head_seq.next(),
-            previous_public_seq: self.public_head_seq,
-            at: self.next_event_time(now),
-            by,
-            body,
-        };
-        self.apply_event(&event);
-        event
-    }
-
     /// Applies the event that directly follows the last one. It may come from the journal or from a
     /// command.
     pub fn apply_event(&mut self, event: &Event) {
@@ -247,12 +167,16 @@ impl Conversation {
         if event.body.audience() == Audience::Public {
             self.public_head_seq = event.seq;
         }
-        if let Some(id) = event.body.client_msg_id() {
+        // The system never repeats a message, and must not push out the ids of those who do.
+        if let Some(id) = event.body.client_msg_id()
+            && event.by.kind != ParticipantKind::System
+        {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }
         self.update_contact_status(event);
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
+        self.update_rule_state(event);
         self.apply_event_body(event);
     }
 
@@ -266,6 +190,7 @@ impl Conversation {
             | EventBody::GuestLeft { .. }
             | EventBody::ContactRequested { .. }
             | EventBody::ContactProvided(_)
+            | EventBody::RuleFired(_)
             | EventBody::AlarmRaised(_) => {}
             EventBody::Message { text, .. } => {
                 if self.preview.is_empty() && event.by.id == self.visitor.id {
@@ -279,7 +204,7 @@ impl Conversation {
                 if *reason != QueuedReason::Transferred {
                     self.transfer_skills = None;
                 }
-                if *reason == QueuedReason::ContactProvided {
+                if let QueuedReason::ContactProvided | QueuedReason::QuickReplies = reason {
                     self.restart_wait(event.at);
                 }
             }
@@ -327,6 +252,8 @@ impl Conversation {
                 self.transfer_skills = None;
             }
             EventBody::Reopened => {
+                // The next episode gets its own rating, even if it is the same.
+                self.rating = None;
                 self.phase = ConversationPhase::Waiting;
                 self.restart_wait(event.at);
             }
@@ -365,7 +292,7 @@ impl Conversation {
         self.excluded_agents.push(id);
     }
 
-    fn advance_read_cursor(&mut self, by: &Participant, seq: Seq) {
+    pub(super) fn advance_read_cursor(&mut self, by: &Participant, seq: Seq) {
         let cursor = if by.id == self.visitor.id {
             &mut self.visitor_read_seq
         } else {

@@ -4,11 +4,12 @@
 
 use super::queue_limits::open_time_since;
 use crate::conversation::{
-    AlarmAction, AlarmInputs, AlarmKind, ContactStatus, ConversationPhaseKind, ConversationSummary,
-    DueQueueAlarm, VisitorConnection,
+    AlarmInputs, AlarmKind, ContactStatus, ConversationPhaseKind, ConversationSummary,
+    DueQueueAlarm, QuickReplyHold, VisitorConnection,
 };
 use crate::ids::{AgentId, QueueId};
 use crate::opening_hours::{OpeningHours, OpeningState};
+use crate::rules::RuleAction;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -25,14 +26,14 @@ pub struct AlarmRule {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Millis>,
     /// Carried out in this order.
-    pub actions: Vec<AlarmAction>,
+    pub actions: Vec<RuleAction>,
 }
 
 impl AlarmRule {
     /// The queue to which the rule moves conversations.
     pub fn target_queue(&self) -> Option<&QueueId> {
         self.actions.iter().find_map(|action| match action {
-            AlarmAction::MoveToQueue(queue) => Some(queue),
+            RuleAction::MoveToQueue(queue) => Some(queue),
             _ => None,
         })
     }
@@ -110,6 +111,8 @@ pub enum DueAction {
     ReturnTransfer {
         transferred_at: Timestamp,
     },
+    /// Put a conversation into its queue, because the visitor has clicked no quick reply.
+    EndQuickReplies,
     /// Ask the owner of the conversation for its current state.
     AskOwner,
 }
@@ -159,6 +162,13 @@ impl ObservedConversation {
             }
         }
         self.assess_transfer_return(settings, is_agent_available, now, &mut assessment);
+        match self.alarm_inputs.alarm_tracker.quick_replies {
+            Some(QuickReplyHold::Until(end)) if now < end => assessment.check_again_at(end),
+            Some(QuickReplyHold::Until(_)) => {
+                assessment.due_actions.push(DueAction::EndQuickReplies)
+            }
+            Some(QuickReplyHold::UntilVisitorActs) | None => {}
+        }
         assessment
     }
 
@@ -237,7 +247,7 @@ impl ObservedConversation {
         assessment: &mut AlarmAssessment,
     ) {
         let inputs = &self.alarm_inputs;
-        let closes_conversation = rule.actions.contains(&AlarmAction::Close);
+        let closes_conversation = rule.actions.contains(&RuleAction::Close);
         if inputs.phase == ConversationPhaseKind::Closed
             || closes_conversation && inputs.contact_status == ContactStatus::Provided
         {

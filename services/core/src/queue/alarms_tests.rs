@@ -4,12 +4,13 @@
 use super::tests::{at, build_summary, conversation, offered, queue};
 use super::*;
 use crate::conversation::{
-    AlarmAction, AlarmKind, AlarmTracker, ConversationPhase, ConversationSummary, PendingTransfer,
-    RaisedAlarm, RaisedAlarmWithTime, VisitorConnection,
+    AlarmKind, AlarmTracker, ConversationPhase, ConversationSummary, PendingTransfer, RaisedAlarm,
+    RaisedAlarmWithTime, VisitorConnection,
 };
 use crate::ids::{AgentId, ConversationId, Seq};
 use crate::opening_hours::OpeningHours;
 use crate::principal::Participant;
+use crate::rules::RuleAction;
 use crate::time::{Millis, Timestamp};
 use proptest::prelude::*;
 use uuid::Uuid;
@@ -19,7 +20,7 @@ fn ann() -> AgentId {
 }
 
 fn alarm_rule(kind: AlarmKind, after: u64) -> AlarmRule {
-    AlarmRule { kind, after: Some(Millis::from_secs(after)), actions: vec![AlarmAction::Notify] }
+    AlarmRule { kind, after: Some(Millis::from_secs(after)), actions: vec![RuleAction::Notify] }
 }
 
 fn alarm_settings(rules: &[AlarmRule]) -> QueueAlarmSettings<'_> {
@@ -51,6 +52,7 @@ fn assess_at(
         DueAction::ReturnTransfer { transferred_at } => {
             format!("return of {}", transferred_at.as_millis() / 1_000)
         }
+        DueAction::EndQuickReplies => "end quick replies".to_owned(),
         DueAction::AskOwner => "ask owner".to_owned(),
     };
     (due_actions.into_iter().map(name).collect(), next_check_at.map(|at| at.as_millis() / 1_000))
@@ -107,7 +109,7 @@ fn raised_alarm_is_not_raised_again() {
 #[test]
 fn move_waits_while_an_offer_is_open() {
     let mut moves = alarm_rule(AlarmKind::LongWait, 10);
-    moves.actions.push(AlarmAction::MoveToQueue(queue("night")));
+    moves.actions.push(RuleAction::MoveToQueue(queue("night")));
     assert_eq!(moves.target_queue(), Some(&queue("night")));
     let rules = [moves];
     let offered_conversation =
@@ -202,7 +204,7 @@ fn visitor_connection_is_checked_only_when_due() {
         assess_at(&observed, &alarm_settings(&rules), true, 261),
         single_action("visitor_lost since 200")
     );
-    rules[0].actions = vec![AlarmAction::Close];
+    rules[0].actions = vec![RuleAction::Close];
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Requested;
     assert_ne!(assess_at(&observed, &alarm_settings(&rules), true, 999), no_action(None));
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Provided;
@@ -443,7 +445,7 @@ proptest! {
                                 owner.summary.head_seq = owner.summary.head_seq.next();
                                 schedule.apply_summary(&owner.summary, at(now));
                             }
-                            DueAction::ReturnTransfer { .. } => prop_assert!(false, "there was no transfer"),
+                            other => prop_assert!(false, "{:?} has no cause", other),
                         }
                     }
                 }

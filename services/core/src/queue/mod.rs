@@ -35,3 +35,5 @@ pub use site_queues::{
 };
 pub use wait_estimate::{HandlingTimes, QueueChatSlots, WaitEstimate};
 pub use waiting_conversation::{OrderKey, WaitingConversation};
+
+pub(crate) use queue_limits::open_time_since;

@@ -87,6 +87,8 @@ impl QueueLimits {
             QueuedReason::Started
             | QueuedReason::Reopened
             | QueuedReason::Unserved(_)
+            | QueuedReason::Rule
+            | QueuedReason::QuickReplies
             | QueuedReason::Alarm => true,
             QueuedReason::Transferred
             | QueuedReason::AgentLost
@@ -240,7 +242,7 @@ impl QueueLimits {
 }
 
 /// The waiting time, counted by the opening hours.
-pub(super) fn open_time_since(
+pub(crate) fn open_time_since(
     hours: Option<&OpeningHours>,
     since: Timestamp,
     now: Timestamp,

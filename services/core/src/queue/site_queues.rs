@@ -59,6 +59,7 @@ pub struct SiteQueuesChange {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum KnownPhase {
+    InQuickReplies,
     Waiting { queue: QueueId, key: OrderKey },
     Assigned { queue: QueueId, since: Timestamp },
     Closed,
@@ -136,6 +137,9 @@ impl SiteQueues {
         let entry = WaitingConversation::from_summary(summary, priority_and_weight);
         let key = entry.order_key();
         let (phase, offer_state) = match &summary.phase {
+            ConversationPhase::Waiting if summary.alarm_tracker.quick_replies.is_some() => {
+                (KnownPhase::InQuickReplies, None)
+            }
             ConversationPhase::Waiting => {
                 (KnownPhase::Waiting { queue: queue.clone(), key }, Some(OfferState::NotOffered))
             }
@@ -147,7 +151,7 @@ impl SiteQueues {
             }
             ConversationPhase::Closed { .. } => (KnownPhase::Closed, None),
         };
-        if offer_state.is_none() && phase != KnownPhase::Closed {
+        if matches!(phase, KnownPhase::Assigned { .. }) {
             self.queues.entry(queue.clone()).or_default().assigned_count += 1;
         }
         let is_closed = phase == KnownPhase::Closed;
@@ -218,7 +222,7 @@ impl SiteQueues {
                 waiting_queue.assigned_count = waiting_queue.assigned_count.saturating_sub(1);
                 None
             }
-            KnownPhase::Closed => None,
+            KnownPhase::InQuickReplies | KnownPhase::Closed => None,
         }
     }
 
@@ -280,6 +284,9 @@ impl SiteQueues {
             .is_some_and(|queued| queued.offer_state == OfferState::Offered);
         let known = self.conversations.get_mut(&listed.id)?;
         let agrees = match (&known.phase, &listed.phase) {
+            (known_phase, _) if listed.alarm_tracker.quick_replies.is_some() => {
+                *known_phase == KnownPhase::InQuickReplies
+            }
             (KnownPhase::Waiting { queue, .. }, ConversationPhase::Waiting) => {
                 *queue == listed.queue && !is_offered
             }
@@ -362,7 +369,7 @@ impl SiteQueues {
     pub fn order_key_of(&self, conversation: ConversationId) -> Option<OrderKey> {
         match &self.conversations.get(&conversation)?.phase {
             KnownPhase::Waiting { key, .. } => Some(*key),
-            KnownPhase::Assigned { .. } | KnownPhase::Closed => None,
+            KnownPhase::Assigned { .. } | KnownPhase::InQuickReplies | KnownPhase::Closed => None,
         }
     }
 

@@ -1,7 +1,11 @@
 //! Chooses the queue of a new conversation. The first rule whose conditions all hold decides. If
 //! there is none, the default queue is used. This module does not check whether the queue exists.
 
+mod word_filter;
 mod word_index;
+
+pub(crate) use word_filter::WordFilter;
+pub(crate) use word_index::WordIndex;
 
 use crate::conversation::{MAX_PAGE_URL_BYTES, MAX_TEXT_BYTES};
 use crate::ids::{CalendarId, QueueId};
@@ -10,7 +14,6 @@ use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use word_index::WordIndex;
 
 /// For one site.
 pub const MAX_ROUTES: usize = 256;
@@ -114,7 +117,7 @@ impl RouteConditions {
     }
 
     /// Returns the first condition that does not hold. `message` indexes `visit.text`.
-    fn find_failed_condition(
+    pub(crate) fn find_failed_condition(
         &self,
         visit: &VisitContext<'_>,
         message: &WordIndex<'_>,
@@ -203,7 +206,7 @@ fn matches_pattern(pattern: &str, text: &str) -> bool {
 }
 
 /// Whether a language tag equals `language` or is a narrower form of it.
-fn matches_language(tag: &str, language: &str) -> bool {
+pub(crate) fn matches_language(tag: &str, language: &str) -> bool {
     let head = language.get(..tag.len());
     let narrower = language.as_bytes().get(tag.len()).is_none_or(|next| *next == b'-');
     narrower && head.is_some_and(|head| head.eq_ignore_ascii_case(tag))

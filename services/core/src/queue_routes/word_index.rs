@@ -4,7 +4,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-pub(super) struct WordIndex<'t> {
+pub(crate) struct WordIndex<'t> {
     text: &'t str,
     /// Built for the first search, because most sites have no rule about the text.
     indexed: OnceCell<IndexedText>,
@@ -17,12 +17,12 @@ struct IndexedText {
 }
 
 impl<'t> WordIndex<'t> {
-    pub(super) fn new(text: &'t str) -> Self {
+    pub(crate) fn new(text: &'t str) -> Self {
         Self { text, indexed: OnceCell::new() }
     }
 
     /// Whether the text contains these words as whole words: `tax` is not in `taxi`.
-    pub(super) fn contains_words(&self, words: &str) -> bool {
+    pub(crate) fn contains_words(&self, words: &str) -> bool {
         let (text, words) = (&self.indexed_text().lower_case, fold_case(words));
         self.candidate_offsets(&words).any(|start| {
             let end = start + words.len();
@@ -56,7 +56,15 @@ impl<'t> WordIndex<'t> {
 /// Converts each character by itself. `str::to_lowercase` examines the neighbours of every `Σ` to
 /// choose between `σ` and `ς`, which is slow. Here both become `σ`.
 fn fold_case(text: &str) -> String {
-    text.chars().flat_map(char::to_lowercase).map(|c| if c == 'ς' { 'σ' } else { c }).collect()
+    text.chars().flat_map(fold_case_of_char).collect()
+}
+
+pub(super) fn fold_case_of_char(c: char) -> impl Iterator<Item = char> {
+    c.to_lowercase().map(|c| if c == 'ς' { 'σ' } else { c })
+}
+
+pub(super) fn continues_word(c: char) -> bool {
+    c.is_lowercase() || c.is_numeric()
 }
 
 /// Splits a lower-case text at every word border. Each part comes with its byte offset.
@@ -72,7 +80,6 @@ fn split_words(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// lower-case letters have a border everywhere, because many of them join words: Chinese has no
 /// spaces, and Arabic adds the article to the word.
 fn is_word_border(text: &str, at: usize) -> bool {
-    let continues_word = |c: char| c.is_lowercase() || c.is_numeric();
     !(text[..at].ends_with(continues_word) && text[at..].starts_with(continues_word))
 }
 

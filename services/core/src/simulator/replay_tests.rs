@@ -107,6 +107,8 @@ fn record_of_outcome(
         requeues: vec![],
         forced_releases: vec![],
         follow_ups: vec![],
+        nps: None,
+        agent_at_survey: None,
     };
     ConversationRecord {
         conversation: ConversationId::from_uuid(Uuid::from_u128(n as u128 + 1)),

@@ -301,7 +301,7 @@ fn emit_handling_statistics<'r>(
         emit(StatisticContribution { queue, agent: Some(agent), value: busy });
     }
     if let Some(rating) = episode.rating {
-        let (queue, agent) = (&episode.queue, episode.last_agent());
+        let (queue, agent) = (&episode.queue, episode.surveyed_agent());
         let agent = agent.filter(|agent| !statistics_config.is_bot(*agent));
         emit(StatisticContribution {
             queue,

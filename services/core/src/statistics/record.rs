@@ -67,6 +67,12 @@ pub struct Episode {
     pub staff_messages: Vec<(AgentId, u32)>,
     /// 1–5. The last rating counts.
     pub rating: Option<u8>,
+    /// 0–10, for the Net Promoter Score. The last answer counts.
+    #[serde(default)]
+    pub nps: Option<u8>,
+    /// The agent who had the conversation at the last rating or score.
+    #[serde(default)]
+    pub agent_at_survey: Option<AgentId>,
     /// When it had to wait again or in another queue, and in which queue.
     pub requeues: Vec<(Timestamp, QueueId)>,
     /// Staff messages that answered nothing and came after a message of another agent.

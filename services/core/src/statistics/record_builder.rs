@@ -6,10 +6,11 @@ use super::record::{
     RecordedOffer, RecordedOfferOutcome, RepeatedWait, RoutingFacts, StaffAnswer,
 };
 use crate::conversation::{
-    ClosedReason, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
+    ClosedReason, Event, EventBody, OfferOutcome, QuestionPart, QueuedReason, ReleasedReason,
 };
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::principal::{Participant, ParticipantKind};
+use crate::rules::QuestionKind;
 use crate::time::Timestamp;
 use std::sync::Arc;
 
@@ -24,6 +25,8 @@ pub struct RecordBuilder {
     unanswered_since: Option<Timestamp>,
     /// The agent who wrote the last message of the staff.
     last_staff_author: Option<AgentId>,
+    /// The episode begins only when the conversation leaves the quick replies.
+    is_in_quick_replies: bool,
 }
 
 impl RecordBuilder {
@@ -39,6 +42,7 @@ impl RecordBuilder {
             current_queue: None,
             unanswered_since: None,
             last_staff_author: None,
+            is_in_quick_replies: false,
         }
     }
 
@@ -65,7 +69,14 @@ impl RecordBuilder {
             }
             EventBody::Reopened => self.begin_episode(at),
             EventBody::Queued { queue, reason } => self.apply_queued_event(queue, *reason, at),
-            EventBody::Message { text, .. } => self.apply_message(&event.by, text, at),
+            EventBody::Message { text, question, .. } => {
+                if let Some(part) = question {
+                    self.apply_question_part(part);
+                }
+                if !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) {
+                    self.apply_message(&event.by, text, at);
+                }
+            }
             EventBody::Offered { agent, .. } => self.apply_offer(agent, at),
             EventBody::OfferEnded { outcome, .. } => self.end_last_offer(match outcome {
                 OfferOutcome::Declined => RecordedOfferOutcome::Declined,
@@ -79,6 +90,7 @@ impl RecordBuilder {
             EventBody::Rated { score, .. } => {
                 if let Some(episode) = self.record.episodes.last_mut() {
                     episode.rating = Some(*score);
+                    episode.agent_at_survey = episode.last_agent();
                 }
             }
             EventBody::Note { .. }
@@ -91,8 +103,26 @@ impl RecordBuilder {
             | EventBody::ContactRequested { .. }
             | EventBody::ContactProvided(_)
             | EventBody::AlarmRaised(_)
+            | EventBody::RuleFired(_)
             | EventBody::TransferReturned { .. }
             | EventBody::Erased { .. } => {}
+        }
+    }
+
+    fn apply_question_part(&mut self, part: &QuestionPart) {
+        match part {
+            QuestionPart::Ask(ask) if ask.before_queue && !self.is_in_quick_replies => {
+                self.is_in_quick_replies = true;
+                let episode = self.record.episodes.pop();
+                self.unqueued_episode = episode.map(|e| (e.began_at, e.visitor_messages));
+            }
+            QuestionPart::Answer(answer) if answer.kind == QuestionKind::Score => {
+                if let Some(episode) = self.record.episodes.last_mut() {
+                    episode.nps = answer.survey_number();
+                    episode.agent_at_survey = episode.last_agent();
+                }
+            }
+            QuestionPart::Ask(_) | QuestionPart::Answer(_) => {}
         }
     }
 
@@ -108,6 +138,13 @@ impl RecordBuilder {
 
     fn apply_queued_event(&mut self, queue: &QueueId, reason: QueuedReason, at: Timestamp) {
         self.current_queue = Some(queue.clone());
+        if reason == QueuedReason::QuickReplies {
+            self.is_in_quick_replies = false;
+            self.unqueued_episode = self.unqueued_episode.map(|(_, messages)| (at, messages));
+            self.unanswered_since = self.unanswered_since.and(Some(at));
+        } else if self.is_in_quick_replies {
+            return;
+        }
         if reason == QueuedReason::ContactProvided {
             self.begin_episode(at);
         }
@@ -130,6 +167,8 @@ impl RecordBuilder {
                 rating: None,
                 requeues: Vec::new(),
                 follow_ups: Vec::new(),
+                nps: None,
+                agent_at_survey: None,
             });
             return;
         }
@@ -201,6 +240,11 @@ impl RecordBuilder {
     }
 
     fn apply_assignment(&mut self, participant: &Participant, at: Timestamp) {
+        if self.is_in_quick_replies
+            && let Some(queue) = self.current_queue.clone()
+        {
+            self.apply_queued_event(&queue, QueuedReason::QuickReplies, at);
+        }
         self.end_last_offer(RecordedOfferOutcome::Accepted);
         let (Some(agent), Some(queue)) = (participant.agent_id(), self.current_queue.clone())
         else {
@@ -245,14 +289,16 @@ impl RecordBuilder {
     }
 
     fn apply_close(&mut self, reason: ClosedReason, at: Timestamp) {
+        (self.is_in_quick_replies, self.unqueued_episode) = (false, None);
         self.end_last_assignment(at);
         self.unanswered_since = None;
         if let Some(episode) = self.unfinished_episode() {
             let end = match reason {
                 ClosedReason::ByVisitor => EpisodeEnd::ByVisitor,
-                ClosedReason::ByAgent | ClosedReason::Blocked | ClosedReason::Erased => {
-                    EpisodeEnd::ByStaff
-                }
+                ClosedReason::ByAgent
+                | ClosedReason::ByRule
+                | ClosedReason::Blocked
+                | ClosedReason::Erased => EpisodeEnd::ByStaff,
                 ClosedReason::Unserved(reason) => EpisodeEnd::Unserved(reason),
                 ClosedReason::VisitorLost => EpisodeEnd::VisitorLost,
             };
@@ -262,6 +308,12 @@ impl RecordBuilder {
 }
 
 impl Episode {
+    /// The agent to whom the rating and the score belong. If the visitor gave them before any agent
+    /// had the conversation, they belong to nobody.
+    pub fn surveyed_agent(&self) -> Option<AgentId> {
+        self.agent_at_survey
+    }
+
     pub fn last_agent(&self) -> Option<AgentId> {
         self.assignments.last().map(|assignment| assignment.agent)
     }

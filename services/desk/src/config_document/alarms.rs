@@ -4,9 +4,10 @@
 use super::document_check::DocumentChecker;
 use super::waiting_limits::default_ask_for_contact_after;
 use super::yaml_format::{YamlDuration, YamlQueue};
-use frontdesk_core::conversation::{AlarmAction, AlarmKind, LocalizedText};
+use frontdesk_core::conversation::{AlarmKind, LocalizedText};
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::queue::{AlarmRule, UnservedPolicy};
+use frontdesk_core::rules::RuleAction;
 use frontdesk_core::site::QueueConfig;
 use frontdesk_core::time::Millis;
 use serde::{Deserialize, Serialize};
@@ -66,7 +67,7 @@ enum YamlAlarmKind {
     VisitorLost,
 }
 
-/// Like `AlarmAction`, with the names used in the document.
+/// Like `RuleAction`, with the names used in the document.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", expecting = "an action of an alarm")]
 enum YamlAlarmAction {
@@ -139,34 +140,35 @@ impl YamlAlarmAction {
         }
     }
 
-    fn to_alarm_action(&self) -> Option<AlarmAction> {
+    fn to_alarm_action(&self) -> Option<RuleAction> {
         Some(match self {
             Self::Priority(span) => {
-                AlarmAction::RaisePriority(u32::try_from(span.0.get() / 60_000).unwrap_or(u32::MAX))
+                RuleAction::RaisePriority(u32::try_from(span.0.get() / 60_000).unwrap_or(u32::MAX))
             }
-            Self::Queue(queue) => AlarmAction::MoveToQueue(queue.clone()),
-            Self::Notify => AlarmAction::Notify,
+            Self::Queue(queue) => RuleAction::MoveToQueue(queue.clone()),
+            Self::Notify => RuleAction::Notify,
             Self::Message(texts) => {
                 let texts = texts.iter().map(|(tag, text)| (&**tag, &**text));
-                AlarmAction::Message(to_localized_text(texts)?)
+                RuleAction::Message(to_localized_text(texts)?)
             }
-            Self::Close => AlarmAction::Close,
+            Self::Close => RuleAction::Close,
         })
     }
 
-    fn from_alarm_action(stored: &AlarmAction) -> Self {
+    fn from_alarm_action(stored: &RuleAction) -> Self {
         match stored {
-            AlarmAction::RaisePriority(minutes) => {
+            RuleAction::RaisePriority(minutes) => {
                 Self::Priority(YamlDuration(Millis::from_mins(u64::from(*minutes))))
             }
-            AlarmAction::MoveToQueue(queue) => Self::Queue(queue.clone()),
-            AlarmAction::Notify => Self::Notify,
-            AlarmAction::Message(texts) => {
+            RuleAction::MoveToQueue(queue) => Self::Queue(queue.clone()),
+            RuleAction::Notify => Self::Notify,
+            RuleAction::Message(texts) => {
                 let texts =
                     texts.iter_translations().map(|(tag, text)| (tag.to_owned(), text.to_owned()));
                 Self::Message(texts.collect())
             }
-            AlarmAction::Close => Self::Close,
+            RuleAction::Close => Self::Close,
+            RuleAction::Ask(_) | RuleAction::Tag(_) => Self::Notify,
         }
     }
 }
@@ -179,8 +181,8 @@ fn to_localized_text<'t>(
 
 /// The default rule for lost visitors: after five minutes the conversation ends with a message.
 fn default_lost_visitor_alarm() -> AlarmRule {
-    let message = to_localized_text(DEFAULT_LOST_VISITOR_MESSAGE).map(AlarmAction::Message);
-    let actions = message.into_iter().chain([AlarmAction::Close]).collect();
+    let message = to_localized_text(DEFAULT_LOST_VISITOR_MESSAGE).map(RuleAction::Message);
+    let actions = message.into_iter().chain([RuleAction::Close]).collect();
     AlarmRule { kind: AlarmKind::VisitorLost, after: Some(DEFAULT_LOST_VISITOR_DELAY), actions }
 }
 

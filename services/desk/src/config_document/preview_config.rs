@@ -42,6 +42,7 @@ pub fn preview_config(
         sign_in: Default::default(),
         proof_of_work_bits: None,
         away_after_missed: None,
+        rules: Default::default(),
     };
     let checked = document_check::check_document(parse_config_document(text)?, &empty, accounts)?;
     let with_document_changes = |account: &AgentAccount| {

@@ -3,10 +3,11 @@
 
 use crate::tests::{demo_site_id, password_sign_in, start_desk};
 use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::conversation::{AlarmAction, AlarmKind};
+use frontdesk_core::conversation::AlarmKind;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::matching::SelectionPolicy;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::rules::RuleAction;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApplySiteConfigResult, Desk, QueueConfig};
 use uuid::Uuid;
@@ -360,10 +361,10 @@ queues:
     let alarm_kinds =
         |queue: &QueueConfig| queue.alarms.iter().map(|rule| rule.kind).collect::<Vec<_>>();
     assert_eq!(alarm_kinds(general), [AlarmKind::AnswerOverdue, AlarmKind::VisitorLost]);
-    assert_eq!(general.alarms[0].actions, [AlarmAction::RaisePriority(10), AlarmAction::Notify]);
+    assert_eq!(general.alarms[0].actions, [RuleAction::RaisePriority(10), RuleAction::Notify]);
     assert_eq!(alarm_kinds(sales), [AlarmKind::LongWait, AlarmKind::VisitorLost]);
     assert_eq!(sales.alarms[1].after, Some(Millis::from_mins(5)));
-    assert_eq!(sales.alarms[1].actions.last(), Some(&AlarmAction::Close));
+    assert_eq!(sales.alarms[1].actions.last(), Some(&RuleAction::Close));
     assert_eq!(
         (general.return_transfer_after, sales.return_transfer_after),
         (None, Some(Millis::from_mins(2)))

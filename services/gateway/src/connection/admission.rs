@@ -119,6 +119,7 @@ fn stored_bytes(frame: &ClientFrame) -> usize {
             | Request::Whisper(_)
             | Request::Transfer(_)
             | Request::Invite(_)
+            | Request::RunMacro(_)
             | Request::SetTags(_)),
         ) => request.encoded_len() + EVENT_OVERHEAD_BYTES,
         _ => 0,

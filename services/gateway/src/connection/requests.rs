@@ -122,7 +122,9 @@ impl<C: ClientTransport> ClientConnection<C> {
                 }
                 Err(error) => error,
             },
-            Some(Request::Send(send)) if send.attachment_ids.is_empty() => {
+            Some(Request::Send(send))
+                if send.attachment_ids.is_empty() && send.answer.is_none() =>
+            {
                 return self.start_send_message(id, send, Instant::now());
             }
             Some(request) => return self.start_request(id, request),

@@ -16,6 +16,7 @@ pub(super) fn send_message_request(id: &str, client_msg_id: &str, text: &str) ->
         text: text.into(),
         attachment_ids: Vec::new(),
         previous_client_msg_id: String::new(),
+        answer: None,
     })
 }
 

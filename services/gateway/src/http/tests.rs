@@ -289,6 +289,7 @@ async fn transcript_is_complete_and_private() {
         text: "grüße 你好".into(),
         attachment_ids: Vec::new(),
         previous_client_msg_id: String::new(),
+        answer: None,
     };
     client.send_and_wait(Ask::Send(send)).await;
     let path = format!("/v1/conversations/{id}/transcript");

@@ -295,6 +295,7 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         EventBody::PriorityChanged(b) => {
             format!("extra priority is now {} minutes", b.extra_priority_minutes)
         }
+        EventBody::RuleFired(b) => format!("rule {}: {}", b.rule, b.actions.join(", ")),
         EventBody::AlarmRaised(b) => format!("alarm: {}", describe_alarm(b)),
         EventBody::TransferReturned(b) => {
             format!("nobody accepted the transfer, returned to {}", name_of(&b.to_agent))

@@ -12,6 +12,7 @@ use frontdesk_core::page_input::PageInputCorrector;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::queue_routes::{self, VisitContext};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::accepted_invitation_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
 use frontdesk_telemetry::LogLimit;
@@ -145,6 +146,7 @@ fn build_start_request(
         extra_priority_minutes,
         first_message,
         customer,
+        invitation: request.invitation.as_deref().map(accepted_invitation_from_proto),
     })
 }
 

@@ -13,6 +13,7 @@ mod guests;
 mod message_files;
 mod request_names;
 mod request_tracing;
+mod rules;
 mod supervisor;
 mod transfer;
 mod typing;
@@ -65,7 +66,10 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
         Request::Rate(r) => visitor::rate_conversation(client, r),
         Request::Reopen(r) => visitor::reopen_conversation(client, &r.conversation_id),
         Request::ProvideContact(r) => visitor::provide_contact_details(client, r),
-        Request::Send(r) => common::send_message_with_files(client, r),
+        Request::Send(r) => match &r.answer {
+            Some(answer) => rules::send_answer(client, &r, answer),
+            None => common::send_message_with_files(client, r),
+        },
         Request::Typing(r) => typing::send_typing_hint(client, &r),
         Request::MarkRead(r) => common::mark_read(client, &r),
         Request::Close(r) => common::close_conversation(client, &r.conversation_id),
@@ -82,6 +86,8 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
         Request::Transfer(r) => transfer::transfer_conversation(client, r),
         Request::SetTags(r) => agent::set_conversation_tags(client, r),
         Request::ListTeam(_) => agent::list_transfer_targets(client),
+        Request::ListMacros(r) => rules::list_macros(client, &r),
+        Request::RunMacro(r) => rules::run_macro(client, r),
         Request::Invite(r) => guests::invite_agent(client, r),
         Request::Join(r) => guests::join_as_guest(client, &r.conversation_id),
         Request::Leave(r) => guests::leave_or_dismiss_guest(client, &r),

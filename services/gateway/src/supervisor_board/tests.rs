@@ -282,6 +282,7 @@ fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSumma
         channel: Default::default(),
         extra_priority_minutes: 0,
         customer: None,
+        invitation: None,
     };
     let (opened, _) = Conversation::start_conversation(
         id,

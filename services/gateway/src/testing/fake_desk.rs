@@ -74,6 +74,7 @@ impl FakeDesk {
             sign_in: Default::default(),
             proof_of_work_bits: Some(self.proof_of_work_bits.load(Ordering::SeqCst))
                 .filter(|bits| *bits > 0),
+            rules: Default::default(),
         })
     }
 

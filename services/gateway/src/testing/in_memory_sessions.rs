@@ -61,6 +61,7 @@ impl InMemorySessions {
             consent_version: None,
             first_message: None,
             customer: None,
+            invitation: None,
         });
         self.apply_command(id, &Origin::Client(visitor.clone()), &start).unwrap();
         id

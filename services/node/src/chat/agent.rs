@@ -108,6 +108,7 @@ impl AgentChatHandler {
             text: text.to_owned(),
             attachment_ids: vec![],
             previous_client_msg_id: String::new(),
+            answer: None,
         }))
     }
 

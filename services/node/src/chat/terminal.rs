@@ -95,6 +95,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
         Body::ContactProvided(c) => {
             format!("{author} can be reached at {} {}: {}", c.email, c.phone, c.text)
         }
+        Body::RuleFired(r) => format!("rule {}: {}", r.rule, r.actions.join(", ")),
         Body::AlarmRaised(a) => {
             let kind = a.kind().as_str_name().trim_start_matches("ALARM_KIND_").to_lowercase();
             format!("alarm: {} ({})", kind.replace('_', " "), a.actions.join(", "))

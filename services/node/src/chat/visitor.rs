@@ -161,6 +161,7 @@ impl ChatHandler for VisitorChatHandler {
                 text: line.to_owned(),
                 attachment_ids: vec![],
                 previous_client_msg_id: String::new(),
+                answer: None,
             })]),
         }
     }

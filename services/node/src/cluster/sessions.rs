@@ -7,7 +7,9 @@ use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_rpc::{ClusterClient, LocalRoles, RemoteConversationObserver, follow_placement};
+use frontdesk_rpc::{
+    ClusterClient, LocalRoles, RemoteConversationObserver, RemoteDesk, follow_placement,
+};
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::journal::Journal;
 use frontdesk_store::postgres::PostgresJournal;
@@ -47,6 +49,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
     let mut settings = process.settings.sessions.clone();
     settings.announce_event_numbers = true;
     let sessions = Arc::new(SessionsService::start(settings, &[], deps).await?);
+    sessions.follow_site_rules(Arc::new(RemoteDesk::new(cluster.clone())));
     let local = ProcessInfoService {
         start_direct_delivery: Some(publisher.direct_delivery_starter()),
         ..process.build_process_info_service()

@@ -279,6 +279,7 @@ async fn start_roles(
         clock: storage.clock.clone(),
     };
     let sessions = Arc::new(SessionsService::start(settings.sessions.clone(), &owned, deps).await?);
+    sessions.follow_site_rules(desk.clone());
     let clock = storage.clock.clone();
     let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
     let files = storage.files.clone();

@@ -2,21 +2,21 @@
 
 use super::fixture::*;
 use frontdesk_core::conversation::{
-    AlarmAction, AlarmKind, Command, ConversationPhase, LocalizedText, QueuedReason,
-    VisitorConnection,
+    AlarmKind, Command, ConversationPhase, LocalizedText, QueuedReason, VisitorConnection,
 };
 use frontdesk_core::queue::AlarmRule;
+use frontdesk_core::rules::RuleAction;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ConversationObserver, Queueing};
 use std::time::Duration;
 use tokio::time::sleep;
 
-fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[AlarmAction]) -> AlarmRule {
+fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[RuleAction]) -> AlarmRule {
     AlarmRule { kind, after: Some(Millis::from_secs(after_secs)), actions: actions.to_vec() }
 }
 
-fn soon_message() -> AlarmAction {
-    AlarmAction::Message(LocalizedText::new([("en".into(), "Soon!".into())].into()).unwrap())
+fn soon_message() -> RuleAction {
+    RuleAction::Message(LocalizedText::new([("en".into(), "Soon!".into())].into()).unwrap())
 }
 
 async fn sleep_secs(seconds: u64) {
@@ -42,12 +42,12 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
             alarm_rule(
                 AlarmKind::AnswerOverdue,
                 0,
-                &[AlarmAction::RaisePriority(10), AlarmAction::Notify],
+                &[RuleAction::RaisePriority(10), RuleAction::Notify],
             ),
             alarm_rule(
                 AlarmKind::LongWait,
                 90,
-                &[soon_message(), AlarmAction::MoveToQueue(queue_id("night"))],
+                &[soon_message(), RuleAction::MoveToQueue(queue_id("night"))],
             ),
         ],
         None,
@@ -81,7 +81,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
 async fn unanswered_message_is_found_without_notification() {
     let fixture = QueueingFixture::new();
     fixture
-        .set_alarm_rules(vec![alarm_rule(AlarmKind::Unanswered, 60, &[AlarmAction::Notify])], None);
+        .set_alarm_rules(vec![alarm_rule(AlarmKind::Unanswered, 60, &[RuleAction::Notify])], None);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
     let updates = [
@@ -117,11 +117,11 @@ async fn lost_visitor_closes_conversation_as_abandoned() {
     let fixture = QueueingFixture::new();
     fixture.set_alarm_rules(
         vec![
-            alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), AlarmAction::Close]),
+            alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Close]),
             AlarmRule {
                 kind: AlarmKind::Abandoned,
                 after: None,
-                actions: vec![AlarmAction::Notify],
+                actions: vec![RuleAction::Notify],
             },
         ],
         None,
@@ -144,7 +144,7 @@ async fn lost_visitor_closes_conversation_as_abandoned() {
 #[tokio::test(start_paused = true)]
 async fn abandonment_during_downtime_raises_one_alarm() {
     let fixture = QueueingFixture::new();
-    let notify = vec![AlarmAction::Notify];
+    let notify = vec![RuleAction::Notify];
     let rule = AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: notify };
     fixture.set_alarm_rules(vec![rule], None);
     for n in 1..=5 {
@@ -173,7 +173,7 @@ async fn abandonment_during_downtime_raises_one_alarm() {
 #[tokio::test(start_paused = true)]
 async fn visitor_who_returns_in_time_raises_no_alarm() {
     let fixture = QueueingFixture::new();
-    let close = [AlarmAction::Close];
+    let close = [RuleAction::Close];
     fixture.set_alarm_rules(vec![alarm_rule(AlarmKind::VisitorLost, 60, &close)], None);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
@@ -193,8 +193,7 @@ async fn visitor_who_returns_in_time_raises_no_alarm() {
 #[tokio::test(start_paused = true)]
 async fn alarm_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
-    fixture
-        .set_alarm_rules(vec![alarm_rule(AlarmKind::LongWait, 60, &[AlarmAction::Notify])], None);
+    fixture.set_alarm_rules(vec![alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])], None);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
     queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
@@ -213,8 +212,7 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
     fixture.open_conversation(1, 1);
     let (_queueing, _running) = fixture.start_queueing();
     sleep_secs(100).await;
-    fixture
-        .set_alarm_rules(vec![alarm_rule(AlarmKind::LongWait, 60, &[AlarmAction::Notify])], None);
+    fixture.set_alarm_rules(vec![alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])], None);
     sleep_secs(11).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::LongWait]);
 }

@@ -183,6 +183,7 @@ impl Desk for QueueingFixture {
             privacy: Default::default(),
             sign_in: Default::default(),
             proof_of_work_bits: None,
+            rules: Default::default(),
         })])
     }
     async fn sign_in_with_password(&self, _: PasswordSignIn) -> Result<AgentAccount, ApiError> {

@@ -60,6 +60,7 @@ fn opened_conversation(n: u128, waiting_since: u64) -> (Conversation, Vec<Event>
         extra_priority_minutes: 0,
         first_message: None,
         customer: None,
+        invitation: None,
     };
     let (site, role, name) = (site_id(), UserRole::Visitor, "".into());
     let origin =

@@ -106,6 +106,7 @@ impl RoutingFixture {
             privacy: Default::default(),
             sign_in: Default::default(),
             proof_of_work_bits: None,
+            rules: Default::default(),
         };
         change(&mut config);
         let fixture = Arc::new_cyclic(|self_ref| Self {
@@ -287,6 +288,7 @@ impl RoutingFixture {
             extra_priority_minutes: 0,
             first_message: None,
             customer: None,
+            invitation: None,
         };
         let origin = Origin::Client(test_principal(UserRole::Visitor, id));
         let opened = Conversation::start_conversation(

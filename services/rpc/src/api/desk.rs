@@ -8,10 +8,11 @@ use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
-use frontdesk_core::ids::VisitorId;
-use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::presence::NodeRole;
+use frontdesk_core::rules::SiteRules;
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
@@ -71,6 +72,21 @@ pub struct AuditPage {
     pub next_page: Option<AuditPosition>,
 }
 
+/// The rules of all sites that have rules or questions.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteRulesUpdate {
+    /// Changes with the configuration of any site.
+    pub version: u64,
+    pub sites: Vec<RulesOfSite>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RulesOfSite {
+    pub site: SiteId,
+    pub rules: Arc<SiteRules>,
+    pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+}
+
 /// Selects files of a site.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -97,6 +113,10 @@ role_calls! {
         async fn find_site_config(&site: SiteId) -> Option<Arc<SiteConfig>> => any_desk_route();
 
         async fn list_site_configs() -> Vec<Arc<SiteConfig>> => any_desk_route();
+
+        /// `None` if the rules still have `known_version`.
+        async fn list_site_rules(known_version: Option<u64>) -> Option<SiteRulesUpdate>
+            => any_desk_route();
 
         /// Checks a password. `Unauthenticated` does not reveal whether the site, the address or
         /// the password was wrong, and takes equally long for each. A success is written to the

@@ -25,7 +25,7 @@ mod voter;
 pub use api_keys::{ApiKeySignIn, ApiKeyWithAccount, NewApiKey};
 pub use desk::{
     ApplySiteConfigResult, AttachmentFilter, AuditPage, CreatedAccountWithPassword, Desk,
-    SiteConfigProblem, TokenRevocationResult,
+    RulesOfSite, SiteConfigProblem, SiteRulesUpdate, TokenRevocationResult,
 };
 pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{

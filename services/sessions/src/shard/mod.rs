@@ -27,6 +27,7 @@ use crate::metrics::SessionsMetrics;
 use crate::settings::SessionsSettings;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::ShardStatistics;
+use crate::site_rules::SiteRulesReader;
 use active_conversation::{
     ActiveConversation, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
 };
@@ -79,6 +80,7 @@ pub(crate) struct ShardDeps {
     pub(crate) load_turns: Arc<LoadTurns>,
     pub(crate) metrics: SessionsMetrics,
     pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,
+    pub(crate) site_rules: SiteRulesReader,
 }
 
 pub(crate) struct Shard {

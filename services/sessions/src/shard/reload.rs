@@ -40,7 +40,8 @@ impl Shard {
         self.sites_of_loads.extend(site.clone().map(|site| (id, site)));
         let permits = self.deps.load_turns.permits_of_site(site);
         let loading = load::load_conversation(journal, permits, id, unsettled_appends);
-        self.loads_in_flight.push(loading.boxed());
+        let rules_loaded = self.deps.site_rules.wait_for_first_load();
+        self.loads_in_flight.push(rules_loaded.then(|()| loading).boxed());
         self.actors.begin_load(id, waiting_requests);
         self.deps.metrics.conversations_loaded.increment(1);
     }

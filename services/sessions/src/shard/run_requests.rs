@@ -8,12 +8,13 @@ use super::load::UnsettledAppends;
 use crate::actor_map::{ActorState, TooManyWaiting};
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
+use crate::site_rules::SiteRulesReader;
 use frontdesk_core::conversation::{
     AlarmKind, AppliedCommand, Command, CommandError, CommandOutcome, Conversation,
     ConversationSummary, DueQueueAlarm, EventBody,
 };
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
@@ -107,6 +108,7 @@ impl Shard {
                 let result = apply_command(
                     active,
                     (&pending_command, trace),
+                    &mut self.deps.site_rules,
                     now,
                     &mut self.spare_boxes,
                     &mut self.event_encoder,
@@ -196,22 +198,30 @@ fn is_durably_erased(active: &ActiveConversation) -> bool {
 fn apply_command(
     active: &mut ActiveConversation,
     (pending_command, trace): (&PendingCommand, Option<TraceContext>),
+    site_rules: &mut SiteRulesReader,
     now: Timestamp,
     spare_boxes: &mut UncommittedPool,
     encoder: &mut EventEncoder,
 ) -> Result<CommandOutcome, CommandError> {
     let envelope = &pending_command.envelope;
-    let list_fields = |c: &Conversation| (c.has_preview(), c.remembered_alarm_count());
+    let list_fields =
+        |c: &Conversation| (c.has_preview(), c.remembered_alarm_count(), c.is_flagged_by_rule());
     let before = active.conversation.as_ref().map(list_fields);
     let step = match &mut active.conversation {
         Some(conversation) => {
-            conversation.apply_command(&envelope.origin, &envelope.command, now)?
+            let rules = site_rules.engine_of_site(conversation.site());
+            conversation.apply_with_rules(&envelope.origin, &envelope.command, rules, now)?
         }
         None => {
-            let (conversation, step) = Conversation::start_conversation(
+            let rules = match &envelope.origin {
+                Origin::Client(principal) => site_rules.engine_of_site(&principal.site),
+                Origin::System => None,
+            };
+            let (conversation, step) = Conversation::start_with_rules(
                 envelope.conversation,
                 &envelope.origin,
                 &envelope.command,
+                rules,
                 now,
             )?;
             active.conversation = Some(conversation);
@@ -246,7 +256,7 @@ fn apply_command(
 /// Whether the event changes no field that lists, queues or routing use.
 fn leaves_lists_unchanged(body: &EventBody) -> bool {
     match body {
-        EventBody::Message { .. } | EventBody::Whisper { .. } => true,
+        EventBody::Message { question: None, .. } | EventBody::Whisper { .. } => true,
         EventBody::Note { mentions, .. } => mentions.is_empty(),
         _ => false,
     }

@@ -187,6 +187,7 @@ pub(crate) fn start_command() -> Command {
         extra_priority_minutes: 0,
         first_message: None,
         customer: None,
+        invitation: None,
     })
 }
 

@@ -5,10 +5,11 @@ use crate::testing::{
     test_visitor,
 };
 use frontdesk_core::conversation::{
-    AlarmAction, AlarmKind, Command, ConversationPhase, DueQueueAlarm, VisitorConnection,
+    AlarmKind, Command, ConversationPhase, DueQueueAlarm, VisitorConnection,
 };
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Origin;
+use frontdesk_core::rules::RuleAction;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, ConversationOwner as _, GatewayAttachRequest, Sessions as _};
 use std::collections::BTreeSet;
@@ -42,7 +43,7 @@ fn visitor_lost_alarm(since: u64) -> Command {
         queue: "sales".parse().unwrap(),
         after: Millis::from_secs(60),
         since: Timestamp::from_millis((1_700_000_000 + since) * 1_000),
-        actions: vec![AlarmAction::Close],
+        actions: vec![RuleAction::Close],
     })
 }
 

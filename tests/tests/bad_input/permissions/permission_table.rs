@@ -88,6 +88,8 @@ pub(super) fn request_name_and_permissions(
         Request::Transfer(_) => ("transfer", FOR_ASSIGNED_AGENT),
         Request::SetTags(_) => ("set_tags", FOR_CONVERSATION_STAFF),
         Request::ListTeam(_) => ("list_team", FOR_STAFF),
+        Request::ListMacros(_) => ("list_macros", FOR_CONVERSATION_STAFF),
+        Request::RunMacro(_) => ("run_macro", FOR_ASSIGNED_AGENT),
         Request::Invite(_) => ("invite", FOR_CONVERSATION_STAFF),
         Request::Join(_) => ("join", FOR_CONVERSATION_STAFF),
         Request::Leave(_) => ("leave", FOR_CONVERSATION_STAFF),

@@ -6,9 +6,9 @@ use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
     AcceptOffer, AddNote, AgentStatus, CloseConversation, Cursor, DeclineOffer, ForceRelease,
     GetHistory, Hello, InviteAgent, JoinConversation, LeaveConversation, ListConversations,
-    ListTeam, MarkRead, Pong, ProvideContact, RateConversation, RefreshToken, ReopenConversation,
-    SendWhisper, SetPriority, SetStatus, SetTags, StartConversation, Subscribe, TakeOver,
-    TransferConversation, Typing, Unsubscribe, WatchBoard,
+    ListMacros, ListTeam, MarkRead, Pong, ProvideContact, RateConversation, RefreshToken,
+    ReopenConversation, RunMacro, SendWhisper, SetPriority, SetStatus, SetTags, StartConversation,
+    Subscribe, TakeOver, TransferConversation, Typing, Unsubscribe, WatchBoard,
 };
 
 /// `id` is the conversation for requests that need one.
@@ -103,6 +103,12 @@ fn sample_agent_requests(id: &str, colleague_id: &str) -> Vec<Request> {
             tags: vec!["billing".into()],
         }),
         Request::ListTeam(ListTeam {}),
+        Request::ListMacros(ListMacros { conversation_id: conversation_id.clone() }),
+        Request::RunMacro(RunMacro {
+            conversation_id: conversation_id.clone(),
+            client_msg_id: new_uuid(),
+            name: "refund".into(),
+        }),
         Request::Invite(InviteAgent {
             conversation_id: conversation_id.clone(),
             agent_id: colleague_id.to_owned(),

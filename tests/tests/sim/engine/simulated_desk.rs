@@ -45,6 +45,7 @@ impl SimulatedDesk {
             privacy: Default::default(),
             sign_in: Default::default(),
             proof_of_work_bits: None,
+            rules: Default::default(),
         };
         let account = |n: usize| {
             let name: Arc<str> = Arc::from(format!("agent {n}"));

@@ -43,6 +43,7 @@ impl ClientSession {
             text: text.to_owned(),
             attachment_ids: Vec::new(),
             previous_client_msg_id: String::new(),
+            answer: None,
         })
         .await
     }

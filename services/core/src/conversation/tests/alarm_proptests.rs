@@ -11,7 +11,7 @@ enum AlarmTestStep {
     Client(Origin, Command),
     System(Command),
     /// An alarm for a state that began at this second, or shortly before it.
-    Alarm(AlarmKind, u64, Vec<AlarmAction>, u64),
+    Alarm(AlarmKind, u64, Vec<RuleAction>, u64),
     ReturnTransfer,
 }
 
@@ -26,14 +26,14 @@ fn any_alarm_kind() -> impl Strategy<Value = AlarmKind> {
     ]
 }
 
-fn any_alarm_actions() -> impl Strategy<Value = Vec<AlarmAction>> {
+fn any_alarm_actions() -> impl Strategy<Value = Vec<RuleAction>> {
     let one = prop_oneof![
-        (0..2_000u32).prop_map(AlarmAction::RaisePriority),
+        (0..2_000u32).prop_map(RuleAction::RaisePriority),
         prop_oneof![Just("sales"), Just("night")]
-            .prop_map(|q| AlarmAction::MoveToQueue(queue_id(q))),
-        Just(AlarmAction::Notify),
-        Just(AlarmAction::Message(localized_text(&[("en", "soon")]))),
-        Just(AlarmAction::Close),
+            .prop_map(|q| RuleAction::MoveToQueue(queue_id(q))),
+        Just(RuleAction::Notify),
+        Just(RuleAction::Message(localized_text(&[("en", "soon")]))),
+        Just(RuleAction::Close),
     ];
     prop::collection::vec(one, 1..4)
 }

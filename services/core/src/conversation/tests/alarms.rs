@@ -8,12 +8,7 @@ pub(super) fn localized_text(all: &[(&str, &str)]) -> LocalizedText {
     LocalizedText::new(all.collect()).unwrap()
 }
 
-fn raise_alarm_command(
-    kind: AlarmKind,
-    since: u64,
-    after: u64,
-    actions: &[AlarmAction],
-) -> Command {
+fn raise_alarm_command(kind: AlarmKind, since: u64, after: u64, actions: &[RuleAction]) -> Command {
     Command::RaiseAlarm(DueQueueAlarm {
         kind,
         queue: queue_id("sales"),
@@ -37,7 +32,7 @@ fn alarm_raised_event(
     kind: AlarmKind,
     since: u64,
     after: u64,
-    actions: &[AlarmActionKind],
+    actions: &[RuleActionKind],
 ) -> EventBody {
     EventBody::AlarmRaised(RaisedAlarm {
         kind,
@@ -51,20 +46,20 @@ fn alarm_raised_event(
 #[test]
 fn alarm_applies_all_actions_once_in_one_append() {
     let (mut conversation, _) = new_conversation();
-    let message = AlarmAction::Message(localized_text(&[("de", "Gleich!"), ("en", "Soon!")]));
+    let message = RuleAction::Message(localized_text(&[("de", "Gleich!"), ("en", "Soon!")]));
     let actions = [
-        AlarmAction::RaisePriority(10),
+        RuleAction::RaisePriority(10),
         message,
-        AlarmAction::MoveToQueue(queue_id("night")),
-        AlarmAction::Notify,
+        RuleAction::MoveToQueue(queue_id("night")),
+        RuleAction::Notify,
     ];
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &actions);
     assert_eq!(events_of_system_command(&mut conversation, &late, 159), [], "not due yet");
     let names = [
-        AlarmActionKind::RaisePriority,
-        AlarmActionKind::Message,
-        AlarmActionKind::MoveToQueue,
-        AlarmActionKind::Notify,
+        RuleActionKind::RaisePriority,
+        RuleActionKind::Message,
+        RuleActionKind::MoveToQueue,
+        RuleActionKind::Notify,
     ];
     assert_eq!(
         events_of_system_command(&mut conversation, &late, 160),
@@ -72,9 +67,10 @@ fn alarm_applies_all_actions_once_in_one_append() {
             alarm_raised_event(AlarmKind::AnswerOverdue, 100, 60, &names),
             EventBody::PriorityChanged { extra_priority_minutes: 10 },
             EventBody::Message {
-                client_msg_id: "alarm-3-1".parse().unwrap(),
+                client_msg_id: "rule-5".parse().unwrap(),
                 text: Arc::from("Soon!"),
                 attachments: vec![],
+                question: None
             },
             EventBody::Queued { queue: queue_id("night"), reason: QueuedReason::Alarm },
         ]
@@ -104,9 +100,9 @@ fn alarm_applies_all_actions_once_in_one_append() {
 #[test]
 fn no_alarm_action_follows_close() {
     let (mut conversation, _) = new_conversation();
-    let actions = [AlarmAction::Close, AlarmAction::MoveToQueue(queue_id("night"))];
+    let actions = [RuleAction::Close, RuleAction::MoveToQueue(queue_id("night"))];
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &actions);
-    let names = [AlarmActionKind::Close, AlarmActionKind::MoveToQueue];
+    let names = [RuleActionKind::Close, RuleActionKind::MoveToQueue];
     assert_eq!(
         events_of_system_command(&mut conversation, &late, 160),
         [
@@ -119,7 +115,7 @@ fn no_alarm_action_follows_close() {
 #[test]
 fn late_alarm_is_raised_once_per_wait() {
     let (mut conversation, _) = new_conversation();
-    let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &[AlarmAction::Notify]);
+    let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &[RuleAction::Notify]);
     assert_eq!(events_of_system_command(&mut conversation, &late, 160).len(), 1);
     conversation
         .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(190)), at_secs(170))
@@ -136,7 +132,7 @@ fn late_alarm_is_raised_once_per_wait() {
         [],
         "the alarm belongs to an earlier wait"
     );
-    let again = raise_alarm_command(AlarmKind::AnswerOverdue, 400, 60, &[AlarmAction::Notify]);
+    let again = raise_alarm_command(AlarmKind::AnswerOverdue, 400, 60, &[RuleAction::Notify]);
     assert_eq!(events_of_system_command(&mut conversation, &again, 460).len(), 1);
 }
 
@@ -149,7 +145,7 @@ fn unanswered_alarm_counts_from_first_unanswered_message() {
     conversation
         .apply_command(&visitor_origin(), &send_command("v2", "anybody?"), at_secs(125))
         .unwrap();
-    let notify = [AlarmAction::Notify];
+    let notify = [RuleAction::Notify];
     assert_eq!(
         events_of_system_command(
             &mut conversation,
@@ -181,9 +177,9 @@ fn unanswered_alarm_counts_from_first_unanswered_message() {
 #[test]
 fn lost_visitor_closes_conversation_and_may_reopen_it() {
     let mut conversation = conversation_with_ann();
-    let bye = AlarmAction::Message(localized_text(&[("fr", "Au revoir"), ("en", "Bye")]));
+    let bye = RuleAction::Message(localized_text(&[("fr", "Au revoir"), ("en", "Bye")]));
     let lost_alarm = |since| {
-        raise_alarm_command(AlarmKind::VisitorLost, since, 60, &[bye.clone(), AlarmAction::Close])
+        raise_alarm_command(AlarmKind::VisitorLost, since, 60, &[bye.clone(), RuleAction::Close])
     };
     conversation
         .apply_command(&visitor_origin(), &send_command("v1", "hello?"), at_secs(120))
@@ -211,9 +207,9 @@ fn visitor_with_contact_details_is_not_closed_as_lost() {
     conversation
         .apply_command(&visitor_origin(), &contact_command("ann@example.org"), at_secs(110))
         .unwrap();
-    let close = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[AlarmAction::Close]);
+    let close = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Close]);
     assert_eq!(events_of_system_command(&mut conversation, &close, 400), []);
-    let notify = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[AlarmAction::Notify]);
+    let notify = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Notify]);
     assert_eq!(events_of_system_command(&mut conversation, &notify, 400).len(), 1);
 }
 
@@ -221,11 +217,11 @@ fn visitor_with_contact_details_is_not_closed_as_lost() {
 fn abandoned_alarm_is_raised_once_and_only_if_unserved() {
     let (mut conversation, _) = new_conversation();
     conversation.apply_command(&visitor_origin(), &Command::Close, at_secs(130)).unwrap();
-    let abandoned = raise_alarm_command(AlarmKind::Abandoned, 130, 0, &[AlarmAction::Notify]);
+    let abandoned = raise_alarm_command(AlarmKind::Abandoned, 130, 0, &[RuleAction::Notify]);
     let events = events_of_system_command(&mut conversation, &abandoned, 131);
     assert_eq!(
         events,
-        [alarm_raised_event(AlarmKind::Abandoned, 130, 0, &[AlarmActionKind::Notify])]
+        [alarm_raised_event(AlarmKind::Abandoned, 130, 0, &[RuleActionKind::Notify])]
     );
     assert_eq!(events_of_system_command(&mut conversation, &abandoned, 132), []);
     let mut served = conversation_with_ann();
@@ -239,7 +235,7 @@ fn alarm_does_not_move_offered_conversation() {
     conversation
         .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(190)), at_secs(150))
         .unwrap();
-    let moves = [AlarmAction::MoveToQueue(queue_id("night"))];
+    let moves = [RuleAction::MoveToQueue(queue_id("night"))];
     assert_eq!(
         events_of_system_command(
             &mut conversation,
@@ -328,7 +324,7 @@ fn text_falls_back_to_english_then_first_language() {
 #[test]
 fn only_queueing_raises_alarms() {
     let (mut conversation, _) = new_conversation();
-    let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &[AlarmAction::Notify]);
+    let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &[RuleAction::Notify]);
     for origin in [visitor_origin(), agent_origin(ANN), supervisor_origin()] {
         assert!(conversation.apply_command(&origin, &late, at_secs(500)).is_err());
     }

@@ -17,6 +17,7 @@ fn start_command_with_marker() -> Command {
         consent_version: Some(Arc::from("v1")),
         first_message: Some(("m1".parse().unwrap(), text)),
         customer: None,
+        invitation: None,
     })
 }
 

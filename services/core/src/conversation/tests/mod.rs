@@ -16,6 +16,7 @@ mod unserved;
 use super::*;
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, VisitorId};
 use crate::principal::{Origin, Participant, ParticipantKind, Principal, UserRole};
+use crate::rules::{RuleAction, RuleActionKind};
 use crate::skills::{SkillLevel, Skills};
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
@@ -82,6 +83,7 @@ fn start_command() -> Command {
         extra_priority_minutes: 0,
         first_message: None,
         customer: None,
+        invitation: None,
     })
 }
 

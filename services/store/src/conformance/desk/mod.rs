@@ -144,6 +144,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
         privacy: Default::default(),
         sign_in: Default::default(),
         proof_of_work_bits: None,
+        rules: Default::default(),
     }
 }
 

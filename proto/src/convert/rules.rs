@@ -1,0 +1,231 @@
+//! Questions, answers, actions and fired rules, in both directions.
+
+use super::ConvertError;
+use super::command::string_map_from_proto;
+use super::event::parse_field;
+use crate::internal::{self, rule_action};
+use crate::v1;
+use frontdesk_core::conversation::{
+    AcceptedInvitation, AnswerInput, AskedQuestion, FiredRule, GivenAnswer, LocalizedText,
+    OfferedChoice, QuestionPart,
+};
+use frontdesk_core::ids::{ClientMsgId, Seq};
+use frontdesk_core::rules::{QuestionKind, RuleAction, RuleActionKind, RuleTrigger};
+
+fn question_kind_to_proto(kind: QuestionKind) -> v1::QuestionKind {
+    match kind {
+        QuestionKind::Choice => v1::QuestionKind::Choice,
+        QuestionKind::Text => v1::QuestionKind::Text,
+        QuestionKind::Email => v1::QuestionKind::Email,
+        QuestionKind::Phone => v1::QuestionKind::Phone,
+        QuestionKind::Stars => v1::QuestionKind::Stars,
+        QuestionKind::Score => v1::QuestionKind::Score,
+        QuestionKind::Code => v1::QuestionKind::Code,
+    }
+}
+
+fn question_kind_from_proto(kind: v1::QuestionKind) -> Result<QuestionKind, ConvertError> {
+    match kind {
+        v1::QuestionKind::Choice => Ok(QuestionKind::Choice),
+        v1::QuestionKind::Text => Ok(QuestionKind::Text),
+        v1::QuestionKind::Email => Ok(QuestionKind::Email),
+        v1::QuestionKind::Phone => Ok(QuestionKind::Phone),
+        v1::QuestionKind::Stars => Ok(QuestionKind::Stars),
+        v1::QuestionKind::Score => Ok(QuestionKind::Score),
+        v1::QuestionKind::Code => Ok(QuestionKind::Code),
+        v1::QuestionKind::Unspecified => Err(ConvertError::InvalidField("question.kind")),
+    }
+}
+
+/// A message with only its fields `ask` and `answer`.
+pub(super) fn question_part_to_proto(part: Option<&QuestionPart>) -> v1::Message {
+    let mut message = v1::Message::default();
+    match part {
+        Some(QuestionPart::Ask(ask)) => {
+            let choices = ask.choices.iter().map(|choice| v1::Choice {
+                value: choice.value.to_string(),
+                label: choice.label.to_string(),
+            });
+            message.ask = Some(Box::new(v1::Ask {
+                question: ask.question.to_string(),
+                kind: question_kind_to_proto(ask.kind).into(),
+                prompt: ask.prompt.to_string(),
+                choices: choices.collect(),
+                before_queue: ask.before_queue,
+            }));
+        }
+        Some(QuestionPart::Answer(answer)) => {
+            message.answer = Some(Box::new(v1::Answer {
+                question: answer.question.to_string(),
+                kind: question_kind_to_proto(answer.kind).into(),
+                ..answer_input_to_proto(&answer.input)
+            }));
+        }
+        None => {}
+    }
+    message
+}
+
+pub(super) fn question_part_from_proto(
+    message: &v1::Message,
+) -> Result<Option<Box<QuestionPart>>, ConvertError> {
+    let to_choice = |choice: &v1::Choice| OfferedChoice {
+        value: choice.value.as_str().into(),
+        label: choice.label.as_str().into(),
+    };
+    let part = match (&message.ask, &message.answer) {
+        (Some(ask), _) => QuestionPart::Ask(AskedQuestion {
+            question: parse_field(&ask.question, "ask.question")?,
+            kind: question_kind_from_proto(ask.kind())?,
+            prompt: ask.prompt.as_str().into(),
+            choices: ask.choices.iter().map(to_choice).collect(),
+            before_queue: ask.before_queue,
+        }),
+        (None, Some(answer)) => QuestionPart::Answer(GivenAnswer {
+            question: parse_field(&answer.question, "answer.question")?,
+            kind: question_kind_from_proto(answer.kind())?,
+            input: answer_input_from_proto(answer),
+        }),
+        (None, None) => return Ok(None),
+    };
+    Ok(Some(Box::new(part)))
+}
+
+pub(super) fn answer_input_to_proto(input: &AnswerInput) -> v1::Answer {
+    v1::Answer {
+        ask_seq: input.ask_seq.get(),
+        value: input.value.to_string(),
+        comment: input.comment.to_string(),
+        ..v1::Answer::default()
+    }
+}
+
+/// The part of an answer that the visitor chooses.
+pub fn answer_input_from_proto(answer: &v1::Answer) -> AnswerInput {
+    AnswerInput {
+        ask_seq: Seq::new(answer.ask_seq),
+        value: answer.value.as_str().into(),
+        comment: answer.comment.as_str().into(),
+    }
+}
+
+pub(super) fn accepted_invitation_to_proto(
+    accepted: &AcceptedInvitation,
+) -> v1::AcceptedInvitation {
+    v1::AcceptedInvitation {
+        rule: accepted.rule.to_string(),
+        variant: accepted.variant.to_string(),
+    }
+}
+
+pub fn accepted_invitation_from_proto(
+    accepted: &v1::AcceptedInvitation,
+) -> Box<AcceptedInvitation> {
+    let (rule, variant) = (accepted.rule.as_str().into(), accepted.variant.as_str().into());
+    Box::new(AcceptedInvitation { rule, variant })
+}
+
+pub(super) fn fired_rule_to_proto(fired: &FiredRule) -> v1::RuleFired {
+    v1::RuleFired {
+        rule: fired.rule.to_string(),
+        trigger: fired.trigger.as_str().to_owned(),
+        actions: fired.actions.iter().map(|action| action.as_str().to_owned()).collect(),
+        variant: fired.variant.as_deref().unwrap_or_default().to_owned(),
+        client_msg_id: fired.client_msg_id.as_ref().map_or("", ClientMsgId::as_str).to_owned(),
+    }
+}
+
+pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRule>, ConvertError> {
+    let trigger = RuleTrigger::ALL.into_iter().find(|trigger| trigger.as_str() == fired.trigger);
+    let client_msg_id = (!fired.client_msg_id.is_empty())
+        .then(|| parse_field(&fired.client_msg_id, "rule_fired.client_msg_id"));
+    Ok(Box::new(FiredRule {
+        rule: fired.rule.into(),
+        trigger: trigger.ok_or(ConvertError::InvalidField("rule_fired.trigger"))?,
+        actions: action_kinds_from_proto(&fired.actions),
+        variant: (!fired.variant.is_empty()).then(|| fired.variant.into()),
+        client_msg_id: client_msg_id.transpose()?,
+    }))
+}
+
+/// Leaves out unknown actions, because their effects are events of their own.
+pub(super) fn action_kinds_from_proto(names: &[String]) -> Vec<RuleActionKind> {
+    let by_name = |name: &String| RuleActionKind::ALL.into_iter().find(|a| a.as_str() == name);
+    names.iter().filter_map(by_name).collect()
+}
+
+pub(super) fn rule_action_to_proto(action: &RuleAction) -> internal::RuleAction {
+    let action = match action {
+        RuleAction::RaisePriority(minutes) => rule_action::Action::RaisePriority(*minutes),
+        RuleAction::MoveToQueue(queue) => rule_action::Action::MoveToQueue(queue.to_string()),
+        RuleAction::Notify => rule_action::Action::Notify(true),
+        RuleAction::Message(texts) => {
+            let texts =
+                texts.iter_translations().map(|(tag, text)| (tag.to_owned(), text.to_owned()));
+            rule_action::Action::Message(internal::LocalizedText { texts: texts.collect() })
+        }
+        RuleAction::Close => rule_action::Action::Close(true),
+        RuleAction::Ask(question) => rule_action::Action::Ask(question.to_string()),
+        RuleAction::Tag(tag) => rule_action::Action::Tag(tag.to_string()),
+    };
+    internal::RuleAction { action: Some(action) }
+}
+
+pub(super) fn rule_action_from_proto(
+    action: internal::RuleAction,
+) -> Result<RuleAction, ConvertError> {
+    Ok(match action.action.ok_or(ConvertError::InvalidField("alarm.action"))? {
+        rule_action::Action::RaisePriority(minutes) => RuleAction::RaisePriority(minutes),
+        rule_action::Action::MoveToQueue(queue) => {
+            RuleAction::MoveToQueue(parse_field(&queue, "alarm.queue")?)
+        }
+        rule_action::Action::Notify(_) => RuleAction::Notify,
+        rule_action::Action::Message(message) => {
+            let texts = LocalizedText::new(string_map_from_proto(message.texts));
+            RuleAction::Message(texts.ok_or(ConvertError::InvalidField("alarm.message"))?)
+        }
+        rule_action::Action::Close(_) => RuleAction::Close,
+        rule_action::Action::Ask(name) => RuleAction::Ask(parse_field(&name, "alarm.ask")?),
+        rule_action::Action::Tag(tag) => RuleAction::Tag(tag.into()),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn questions_and_answers_round_trip() {
+        use QuestionKind::{Choice, Code, Email, Phone, Score, Stars, Text};
+        for kind in [Choice, Text, Email, Phone, Stars, Score, Code] {
+            let ask = QuestionPart::Ask(AskedQuestion {
+                question: "topic".parse().unwrap(),
+                kind,
+                prompt: "What is it about?".into(),
+                choices: vec![OfferedChoice { value: "tax".into(), label: "Taxes".into() }],
+                before_queue: true,
+            });
+            let input =
+                AnswerInput { ask_seq: Seq::new(4), value: "5".into(), comment: "fast".into() };
+            let answer = GivenAnswer { question: "topic".parse().unwrap(), kind, input };
+            for part in [Some(ask), Some(QuestionPart::Answer(answer)), None] {
+                let message = question_part_to_proto(part.as_ref());
+                assert_eq!(question_part_from_proto(&message), Ok(part.map(Box::new)));
+            }
+        }
+    }
+
+    #[test]
+    fn fired_rules_round_trip() {
+        for trigger in RuleTrigger::ALL {
+            let fired = FiredRule {
+                rule: "rate us".into(),
+                trigger,
+                actions: RuleActionKind::ALL.to_vec(),
+                variant: (trigger == RuleTrigger::Visit).then(|| "b".into()),
+                client_msg_id: (trigger == RuleTrigger::Hand).then(|| "m-1".parse().unwrap()),
+            };
+            assert_eq!(fired_rule_from_proto(fired_rule_to_proto(&fired)), Ok(Box::new(fired)));
+        }
+    }
+}

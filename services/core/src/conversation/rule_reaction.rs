@@ -1,0 +1,312 @@
+//! Carries out the actions of rules, alarms, macros and answers, in the same append as their cause.
+//!
+//! Only the events of the command itself are causes, and those of a macro, which a person runs. The
+//! events of all other actions never are, so rules cannot form a loop.
+
+use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
+use super::command_rules::offer_ended_event;
+use super::event::{ClosedReason, Event, EventBody, OfferOutcome, QueuedReason};
+use super::limits::{MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
+use super::questions::{GivenAnswer, QuestionPart};
+use super::rule_state::FiredRule;
+use super::state::{Conversation, ConversationPhase};
+use crate::ids::{ClientMsgId, QueueId};
+use crate::principal::Participant;
+use crate::rules::{
+    ANYTHING_ELSE, PERSON_CHOICE, Question, QuestionKind, Rule, RuleAction, RuleActionKind,
+    RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
+};
+use crate::time::Timestamp;
+use std::sync::Arc;
+
+/// The origin of an action.
+#[derive(Clone, Copy)]
+enum ActionSource<'a> {
+    Alarm,
+    Rule(RuleTrigger),
+    /// The choice or question that the visitor has answered.
+    Answer,
+    /// The agent who runs the macro is the author of its events.
+    Macro(&'a Participant),
+}
+
+/// The reaction to one command.
+pub(super) struct RuleReaction<'a> {
+    conversation: &'a mut Conversation,
+    engine: Option<&'a RuleEngine>,
+    now: Timestamp,
+    events: Vec<Event>,
+}
+
+fn find_macro<'r>(engine: Option<&'r RuleEngine>, name: &str) -> Option<&'r Rule> {
+    engine?.site_rules().macros().find(|rule| &*rule.name == name)
+}
+
+fn rule_fired_event(rule: &Rule, client_msg_id: Option<&ClientMsgId>) -> EventBody {
+    EventBody::RuleFired(Box::new(FiredRule {
+        rule: rule.name.clone(),
+        trigger: rule.trigger,
+        actions: rule.actions.iter().map(RuleAction::action_kind).collect(),
+        variant: None,
+        client_msg_id: client_msg_id.cloned(),
+    }))
+}
+
+pub(super) fn events_for_macro(
+    engine: Option<&RuleEngine>,
+    client_msg_id: &ClientMsgId,
+    name: &str,
+) -> Result<Vec<EventBody>, CommandError> {
+    let rule = find_macro(engine, name);
+    let rule = rule.ok_or(CommandError::InvalidState("the site has no such macro"))?;
+    Ok(vec![rule_fired_event(rule, Some(client_msg_id))])
+}
+
+impl<'a> RuleReaction<'a> {
+    pub(super) fn new(
+        conversation: &'a mut Conversation,
+        engine: Option<&'a RuleEngine>,
+        now: Timestamp,
+    ) -> Self {
+        Self { conversation, engine, now, events: Vec::new() }
+    }
+
+    /// Repeats the invitation as the first line of the conversation.
+    pub(super) fn greet_with_invitation(mut self, accepted: &AcceptedInvitation) -> Vec<Event> {
+        let rule = self.engine.and_then(|engine| engine.site_rules().find_rule(&accepted.rule));
+        let texts = rule.and_then(|rule| rule.invitation.as_ref()?.variants.get(&accepted.variant));
+        if let (Some(rule), Some(texts)) = (rule, texts) {
+            let source = ActionSource::Rule(rule.trigger);
+            let fired = FiredRule {
+                rule: rule.name.clone(),
+                trigger: rule.trigger,
+                actions: vec![RuleActionKind::Invite],
+                variant: Some(accepted.variant.clone()),
+                client_msg_id: None,
+            };
+            self.append_event(source, EventBody::RuleFired(Box::new(fired)));
+            self.run_actions(source, &[RuleAction::Message(texts.clone())]);
+        }
+        self.events
+    }
+
+    pub(super) fn react_to_start(mut self, first_message: Option<&str>) -> Vec<Event> {
+        let started = RuleCause::Started { first_message: first_message.unwrap_or_default() };
+        let mut rules = self.select_rules(started);
+        if let Some(text) = first_message {
+            rules.extend(self.select_rules(RuleCause::Message(text)));
+        }
+        self.fire_rules(&rules);
+        self.events
+    }
+
+    /// Adds the reaction to `events`, which the command has caused and which are applied already.
+    pub(super) fn react_to_command(mut self, command: &Command, events: &mut Vec<Event>) {
+        let Some(first_event) = events.first() else { return };
+        if let Command::RunMacro { name, .. } = command
+            && let Some(rule) = find_macro(self.engine, name)
+        {
+            self.run_actions(ActionSource::Macro(&first_event.by), &rule.actions);
+            events.append(&mut self.events);
+        }
+        // All rules are selected before any action, so that none depends on what another does.
+        let causes = events.iter().filter_map(RuleCause::from_event);
+        let rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
+        if let Command::RaiseAlarm(alarm) = command {
+            self.run_actions(ActionSource::Alarm, &alarm.actions);
+        }
+        match events.first().and_then(RuleCause::from_event) {
+            Some(RuleCause::Answered(answer)) => self.react_to_answer(answer, &rules),
+            Some(RuleCause::Message(_)) => {
+                self.leave_quick_replies();
+                self.fire_rules(&rules);
+            }
+            _ => self.fire_rules(&rules),
+        }
+        events.append(&mut self.events);
+    }
+
+    fn react_to_answer(&mut self, answer: &GivenAnswer, rules: &[&Rule]) {
+        if answer.choice() == Some(PERSON_CHOICE) {
+            self.leave_quick_replies();
+        }
+        let question = self.engine.and_then(|e| e.site_rules().find_question(&answer.question));
+        let actions = question.map_or(&[][..], |q| q.actions_for_answer(&answer.input.value));
+        self.run_actions(ActionSource::Answer, actions);
+        self.fire_rules(rules);
+        if !self.conversation.is_in_quick_replies() || self.conversation.open_question().is_some() {
+            return;
+        }
+        let gave_text = actions.iter().any(|action| matches!(action, RuleAction::Message(_)));
+        match question.filter(|question| question.kind == QuestionKind::Choice && gave_text) {
+            Some(question) => {
+                let prompt = built_in_text(&ANYTHING_ELSE, &self.conversation.language);
+                let ask = self.conversation.event_for_question(question, prompt, true);
+                self.append_event(ActionSource::Answer, ask);
+            }
+            None => self.leave_quick_replies(),
+        }
+    }
+
+    fn leave_quick_replies(&mut self) {
+        if self.conversation.is_in_quick_replies() {
+            let queued = self.conversation.event_for_joining_queue();
+            self.append_event(ActionSource::Answer, queued);
+        }
+    }
+
+    fn select_rules(&self, cause: RuleCause<'_>) -> Vec<&'a Rule> {
+        match self.engine {
+            Some(engine) => engine.select_rules(cause, self.conversation, self.now),
+            None => Vec::new(),
+        }
+    }
+
+    /// A rule whose actions would change nothing leaves no trace.
+    fn fire_rules(&mut self, rules: &[&Rule]) {
+        for rule in rules {
+            let source = ActionSource::Rule(rule.trigger);
+            let has_effect = |action: &RuleAction| match action {
+                RuleAction::Notify => !self.conversation.is_closed(),
+                action => !self.events_for_action(source, action).is_empty(),
+            };
+            if !self.conversation.has_fired_late_rule(&rule.name)
+                && rule.actions.iter().any(has_effect)
+            {
+                self.append_event(source, rule_fired_event(rule, None));
+                self.run_actions(source, &rule.actions);
+            }
+        }
+    }
+
+    fn run_actions(&mut self, source: ActionSource<'_>, actions: &[RuleAction]) {
+        for action in actions {
+            for body in self.events_for_action(source, action) {
+                self.append_event(source, body);
+            }
+        }
+    }
+
+    fn append_event(&mut self, source: ActionSource<'_>, body: EventBody) {
+        let author = match source {
+            ActionSource::Macro(agent) => agent.clone(),
+            _ => Participant::system_participant(),
+        };
+        self.events.push(self.conversation.create_and_apply_event(author, body, self.now));
+    }
+
+    /// Whether an earlier action has ended the conversation.
+    fn has_closed(&self) -> bool {
+        self.events.iter().any(|event| matches!(event.body, EventBody::Closed { .. }))
+    }
+
+    /// Whether an earlier action has asked a question. A second one would replace it unseen.
+    fn has_asked(&self) -> bool {
+        let (first, open_question) = (self.events.first(), self.conversation.open_question());
+        first.zip(open_question).is_some_and(|(first, (ask_seq, _))| ask_seq >= first.seq)
+    }
+
+    fn events_for_action(&self, source: ActionSource<'_>, action: &RuleAction) -> Vec<EventBody> {
+        let conversation = &*self.conversation;
+        if self.has_closed() || matches!(source, ActionSource::Alarm) && conversation.is_closed() {
+            return vec![];
+        }
+        let event = match action {
+            // The event that names the rule or alarm has this effect.
+            RuleAction::Notify => None,
+            RuleAction::Message(texts) => {
+                let text = texts.text_for_language(&conversation.language);
+                let text = fill_in_name(&text, &conversation.visitor.name);
+                Some(conversation.event_for_rule_message(text, None))
+            }
+            RuleAction::Ask(name) => {
+                let question = self.engine.and_then(|e| e.site_rules().find_question(name));
+                question
+                    .filter(|_| !self.has_asked())
+                    .map(|q| conversation.event_for_ask(q, source))
+            }
+            RuleAction::Tag(tag) => conversation.event_for_added_tag(tag),
+            RuleAction::RaisePriority(minutes) => conversation.event_for_raised_priority(*minutes),
+            RuleAction::MoveToQueue(queue) => return conversation.events_for_move(queue, source),
+            RuleAction::Close => {
+                return conversation.events_for_close(match source {
+                    ActionSource::Alarm => ClosedReason::VisitorLost,
+                    ActionSource::Macro(_) => ClosedReason::ByAgent,
+                    ActionSource::Rule(_) | ActionSource::Answer => ClosedReason::ByRule,
+                });
+            }
+        };
+        event.into_iter().collect()
+    }
+}
+
+impl Conversation {
+    /// The message id contains the position of the event, so no other message can have it.
+    fn event_for_rule_message(&self, text: Arc<str>, part: Option<QuestionPart>) -> EventBody {
+        let id = format!("rule-{}", self.head_seq.next());
+        let client_msg_id = id.parse().expect("a word and a number are a valid id");
+        let question = part.map(Box::new);
+        EventBody::Message { client_msg_id, text, attachments: Vec::new(), question }
+    }
+
+    fn event_for_ask(&self, question: &Question, source: ActionSource<'_>) -> EventBody {
+        let begins_quick_replies = matches!(source, ActionSource::Rule(RuleTrigger::Started))
+            && question.kind == QuestionKind::Choice;
+        let prompt = question.text.text_for_language(&self.language);
+        let prompt = fill_in_name(&prompt, &self.visitor.name);
+        self.event_for_question(
+            question,
+            prompt,
+            begins_quick_replies || self.is_in_quick_replies(),
+        )
+    }
+
+    fn event_for_question(
+        &self,
+        question: &Question,
+        prompt: Arc<str>,
+        before_queue: bool,
+    ) -> EventBody {
+        let ask = self.localize_question(question, prompt, before_queue);
+        self.event_for_rule_message(ask.plain_text(), Some(QuestionPart::Ask(ask)))
+    }
+
+    fn event_for_added_tag(&self, tag: &Arc<str>) -> Option<EventBody> {
+        let position = self.tags.binary_search(tag).err().filter(|_| self.tags.len() < MAX_TAGS)?;
+        let mut tags = self.tags.clone();
+        tags.insert(position, tag.clone());
+        Some(EventBody::TagsChanged { tags })
+    }
+
+    fn event_for_raised_priority(&self, minutes: u32) -> Option<EventBody> {
+        let added_minutes = i32::try_from(minutes).unwrap_or(i32::MAX);
+        let extra_priority_minutes = self
+            .extra_priority_minutes
+            .saturating_add(added_minutes)
+            .min(MAX_EXTRA_PRIORITY_MINUTES);
+        (extra_priority_minutes != self.extra_priority_minutes && !self.is_closed())
+            .then_some(EventBody::PriorityChanged { extra_priority_minutes })
+    }
+
+    /// Only a macro takes a conversation from its agent.
+    fn events_for_move(&self, queue: &QueueId, source: ActionSource<'_>) -> Vec<EventBody> {
+        let queued = |reason| EventBody::Queued { queue: queue.clone(), reason };
+        match (&self.phase, source) {
+            (ConversationPhase::Assigned { .. }, ActionSource::Macro(_)) => {
+                let target = TransferTarget::Queue(queue.clone());
+                self.events_for_transfer(&target, &Arc::from(""), false).unwrap_or_default()
+            }
+            (_, ActionSource::Answer) if self.is_in_quick_replies() => {
+                vec![queued(QueuedReason::QuickReplies)]
+            }
+            _ if *queue == self.queue => vec![],
+            (ConversationPhase::Waiting, ActionSource::Alarm) => vec![queued(QueuedReason::Alarm)],
+            (ConversationPhase::Waiting, _) => vec![queued(QueuedReason::Rule)],
+            (ConversationPhase::Offered(offer), ActionSource::Rule(_) | ActionSource::Answer) => {
+                let withdrawn = offer_ended_event(offer, OfferOutcome::Withdrawn, "");
+                vec![withdrawn, queued(QueuedReason::Rule)]
+            }
+            _ => vec![],
+        }
+    }
+}

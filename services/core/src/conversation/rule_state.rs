@@ -1,0 +1,157 @@
+//! The part of a conversation's state that rules and questions add: the open question, the quick
+//! replies and the mark on the board. It is computed from the events.
+
+use super::event::{Event, EventBody, QueuedReason};
+use super::limits::QUICK_REPLY_PATIENCE;
+use super::questions::{AskedQuestion, QuestionPart};
+use super::state::Conversation;
+use super::unserved::ContactStatus;
+use crate::ids::{ClientMsgId, Seq};
+use crate::rules::{QuestionKind, RuleActionKind, RuleFacts, RuleTrigger};
+use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// A rule has fired. The events of its actions follow.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FiredRule {
+    pub rule: Arc<str>,
+    pub trigger: RuleTrigger,
+    pub actions: Vec<RuleActionKind>,
+    /// Set for an invitation.
+    pub variant: Option<Arc<str>>,
+    /// Set for a macro, so that a repeated request runs it only once.
+    pub client_msg_id: Option<ClientMsgId>,
+}
+
+/// How long a conversation stays in the quick replies. Meanwhile it is not in its queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum QuickReplyHold {
+    /// The visitor has asked nothing, so no agent is needed yet.
+    UntilVisitorActs,
+    /// The visitor expects a reply, and gets an agent even without a click.
+    Until(Timestamp),
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct RuleState {
+    open_question: Option<(Seq, AskedQuestion)>,
+    /// Each fires once in a wait. Otherwise two rules could pass a conversation back and forth.
+    fired_late_rules: Vec<Arc<str>>,
+}
+
+impl Conversation {
+    pub(super) fn open_question(&self) -> Option<(Seq, &AskedQuestion)> {
+        let (seq, ask) = self.rule_state.as_ref()?.open_question.as_ref()?;
+        Some((*seq, ask))
+    }
+
+    pub(super) fn has_fired_late_rule(&self, name: &Arc<str>) -> bool {
+        self.rule_state.as_ref().is_some_and(|state| state.fired_late_rules.contains(name))
+    }
+
+    pub(super) fn is_in_quick_replies(&self) -> bool {
+        self.alarm_tracker.quick_replies.is_some()
+    }
+
+    pub fn is_flagged_by_rule(&self) -> bool {
+        self.alarm_tracker.flagged_by_rule.is_some()
+    }
+
+    pub(crate) fn rule_facts(&self) -> RuleFacts<'_> {
+        let mut attributes = Cow::Borrowed(&self.attributes);
+        if let Some(customer) = &self.customer {
+            attributes.to_mut().extend(customer.attributes.clone());
+        }
+        RuleFacts {
+            page: &self.page,
+            language: &self.language,
+            channel: self.channel.as_deref().unwrap_or_default(),
+            attributes,
+            queue: &self.queue,
+            tags: &self.tags,
+            was_served: self.alarm_tracker.was_served,
+        }
+    }
+
+    pub(super) fn event_for_joining_queue(&self) -> EventBody {
+        EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::QuickReplies }
+    }
+
+    pub(super) fn events_for_quick_reply_timeout(&self, now: Timestamp) -> Vec<EventBody> {
+        match self.alarm_tracker.quick_replies {
+            Some(QuickReplyHold::Until(end)) if end <= now => vec![self.event_for_joining_queue()],
+            _ => vec![],
+        }
+    }
+
+    /// Must be called after `update_alarm_tracker`.
+    pub(super) fn update_rule_state(&mut self, event: &Event) {
+        if matches!(event.body, EventBody::Message { .. }) && event.by.agent_id().is_some() {
+            self.alarm_tracker.flagged_by_rule = None;
+        }
+        match &event.body {
+            EventBody::Message { question: Some(part), .. } => {
+                self.apply_question_part(part, event)
+            }
+            EventBody::RuleFired(fired) => {
+                if fired.actions.contains(&RuleActionKind::Notify) {
+                    self.alarm_tracker.flagged_by_rule = Some(fired.rule.clone());
+                }
+                if fired.trigger == RuleTrigger::Late {
+                    let state = self.rule_state.get_or_insert_default();
+                    state.fired_late_rules.push(fired.rule.clone());
+                }
+            }
+            EventBody::ContactProvided(_) if self.is_in_quick_replies() => {
+                let end = event.at + QUICK_REPLY_PATIENCE;
+                self.alarm_tracker.quick_replies = Some(QuickReplyHold::Until(end));
+            }
+            EventBody::Queued { reason: QueuedReason::QuickReplies, .. }
+            | EventBody::Assigned { .. } => {
+                self.alarm_tracker.quick_replies = None;
+                if let Some(state) = &mut self.rule_state {
+                    state.open_question.take_if(|(_, ask)| ask.kind == QuestionKind::Choice);
+                    state.fired_late_rules.clear();
+                }
+            }
+            EventBody::Closed { .. }
+            | EventBody::Reopened
+            | EventBody::Queued { reason: QueuedReason::ContactProvided, .. }
+            | EventBody::Erased { .. } => {
+                self.rule_state = None;
+                self.alarm_tracker.quick_replies = None;
+                self.alarm_tracker.flagged_by_rule = None;
+            }
+            _ => {}
+        }
+    }
+
+    fn apply_question_part(&mut self, part: &QuestionPart, event: &Event) {
+        let tracker = &mut self.alarm_tracker;
+        let open_question = match part {
+            QuestionPart::Ask(ask) => {
+                if ask.before_queue {
+                    let expects_reply = tracker.unanswered_since.is_some()
+                        || ask.kind.has_written_answer()
+                        || self.contact_status == ContactStatus::Provided;
+                    tracker.quick_replies = Some(match expects_reply {
+                        true => QuickReplyHold::Until(event.at + QUICK_REPLY_PATIENCE),
+                        false => QuickReplyHold::UntilVisitorActs,
+                    });
+                }
+                Some((event.seq, ask.clone()))
+            }
+            QuestionPart::Answer(answer) => {
+                // A visitor who makes a choice has seen the way to a person.
+                if tracker.quick_replies.is_some() && answer.choice().is_some() {
+                    tracker.unanswered_since = None;
+                }
+                None
+            }
+        };
+        self.rule_state.get_or_insert_default().open_question = open_question;
+    }
+}

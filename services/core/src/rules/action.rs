@@ -1,0 +1,86 @@
+//! The actions that rules, alarms and answers to questions share.
+
+use crate::conversation::LocalizedText;
+use crate::ids::{QuestionId, QueueId};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RuleAction {
+    /// Adds this number of minutes to the conversation's priority.
+    RaisePriority(u32),
+    /// Moves the conversation to another queue. Its waiting time is kept.
+    MoveToQueue(QueueId),
+    /// Marks the conversation on the supervisor board.
+    Notify,
+    /// Sends the visitor a message.
+    Message(LocalizedText),
+    Close,
+    Ask(QuestionId),
+    /// Adds a tag.
+    Tag(Arc<str>),
+}
+
+/// An action without its values, as events store it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RuleActionKind {
+    RaisePriority,
+    MoveToQueue,
+    Notify,
+    Message,
+    Close,
+    Ask,
+    Tag,
+    /// The widget has shown an invitation.
+    Invite,
+}
+
+impl RuleActionKind {
+    pub const ALL: [Self; 8] = [
+        Self::RaisePriority,
+        Self::MoveToQueue,
+        Self::Notify,
+        Self::Message,
+        Self::Close,
+        Self::Ask,
+        Self::Tag,
+        Self::Invite,
+    ];
+
+    /// The name in the document and in the client protocol.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::RaisePriority => "priority",
+            Self::MoveToQueue => "queue",
+            Self::Notify => "notify",
+            Self::Message => "message",
+            Self::Close => "close",
+            Self::Ask => "ask",
+            Self::Tag => "tag",
+            Self::Invite => "invite",
+        }
+    }
+}
+
+impl RuleAction {
+    pub const fn action_kind(&self) -> RuleActionKind {
+        match self {
+            Self::RaisePriority(_) => RuleActionKind::RaisePriority,
+            Self::MoveToQueue(_) => RuleActionKind::MoveToQueue,
+            Self::Notify => RuleActionKind::Notify,
+            Self::Message(_) => RuleActionKind::Message,
+            Self::Close => RuleActionKind::Close,
+            Self::Ask(_) => RuleActionKind::Ask,
+            Self::Tag(_) => RuleActionKind::Tag,
+        }
+    }
+
+    pub const fn asked_question(&self) -> Option<&QuestionId> {
+        match self {
+            Self::Ask(question) => Some(question),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! Rules and questions of a site: what happens (`on`), under which conditions (`when`), after which
+//! time (`after`), and what Frontdesk then does (`do`).
+//!
+//! This module selects rules, and `conversation` carries out their actions in the same append as
+//! their cause. A rule must never react to another rule or to a bot.
+
+mod action;
+mod conditions;
+mod engine;
+mod invitation;
+mod question;
+mod replay;
+mod texts;
+
+pub use action::{RuleAction, RuleActionKind};
+pub use conditions::{ClosingSide, NumberRange, RuleConditions};
+pub use engine::RuleEngine;
+pub use invitation::{CONTROL_GROUP, Invitation, PublicInvitation, PublicVariant};
+pub use question::{PERSON_CHOICE, Question, QuestionChoice, QuestionKind};
+pub use replay::{RuleFiring, RuleReplay};
+pub use texts::fill_in_name;
+
+pub(crate) use conditions::{RuleCause, RuleFacts};
+pub(crate) use texts::{ANYTHING_ELSE, TALK_TO_A_PERSON, built_in_text};
+
+use crate::conversation::AlarmKind;
+use crate::ids::QuestionId;
+use crate::queue::AlarmRule;
+use crate::site::QueueConfig;
+use crate::time::Millis;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// For one site.
+pub const MAX_RULES: usize = 256;
+pub const MAX_QUESTIONS: usize = 128;
+/// For one rule, question or choice.
+pub const MAX_ACTIONS: usize = 8;
+/// Bounds the events that one message can cause.
+pub const MAX_RULES_PER_CAUSE: usize = 8;
+pub const MAX_RULE_NAME_BYTES: usize = 80;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", expecting = "a trigger, such as started")]
+pub enum RuleTrigger {
+    /// A page is open. The widget evaluates it.
+    Visit,
+    /// The page reports an event. The widget evaluates it.
+    Event,
+    Started,
+    /// The visitor writes. An answer to a question does not count.
+    Message,
+    /// The visitor answers a question.
+    Answered,
+    /// The agent who has the conversation does not answer.
+    Unanswered,
+    /// The conversation waits too long in its queue.
+    Late,
+    /// A person ends the conversation.
+    Closed,
+    Rated,
+    /// An agent runs the rule as a macro.
+    Hand,
+}
+
+impl RuleTrigger {
+    pub const ALL: [Self; 10] = [
+        Self::Visit,
+        Self::Event,
+        Self::Started,
+        Self::Message,
+        Self::Answered,
+        Self::Unanswered,
+        Self::Late,
+        Self::Closed,
+        Self::Rated,
+        Self::Hand,
+    ];
+
+    /// The name in the document and in the client protocol.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Visit => "visit",
+            Self::Event => "event",
+            Self::Started => "started",
+            Self::Message => "message",
+            Self::Answered => "answered",
+            Self::Unanswered => "unanswered",
+            Self::Late => "late",
+            Self::Closed => "closed",
+            Self::Rated => "rated",
+            Self::Hand => "hand",
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rule {
+    /// Unique within the site.
+    pub name: Arc<str>,
+    pub trigger: RuleTrigger,
+    pub after: Option<Millis>,
+    /// How long an invitation is not shown again; `None`: for ever.
+    pub every: Option<Millis>,
+    pub disabled: bool,
+    pub conditions: RuleConditions,
+    /// Carried out in this order. Empty for an invitation.
+    pub actions: Vec<RuleAction>,
+    /// Set for the triggers `Visit` and `Event`.
+    pub invitation: Option<Invitation>,
+}
+
+impl Rule {
+    /// An enabled rule without conditions.
+    pub fn new(name: &str, trigger: RuleTrigger, actions: Vec<RuleAction>) -> Self {
+        Self {
+            name: name.into(),
+            trigger,
+            after: None,
+            every: None,
+            disabled: false,
+            conditions: RuleConditions::default(),
+            actions,
+            invitation: None,
+        }
+    }
+
+    /// The alarm that is the cause of a rule about time, with its `after`.
+    pub fn causing_alarm(&self) -> Option<(AlarmKind, Option<Millis>)> {
+        let kind = match (self.trigger, self.after) {
+            (RuleTrigger::Late, None) => AlarmKind::AnswerOverdue,
+            (RuleTrigger::Late, Some(_)) => AlarmKind::LongWait,
+            (RuleTrigger::Unanswered, _) => AlarmKind::Unanswered,
+            _ => return None,
+        };
+        Some((kind, self.after))
+    }
+
+    /// The rule's messages as one text, for a visitor with this language and name.
+    pub fn message_text(&self, language: &str, visitor_name: &str) -> String {
+        let messages = self.actions.iter().filter_map(|action| match action {
+            RuleAction::Message(texts) => Some(texts.text_for_language(language)),
+            _ => None,
+        });
+        messages.map(|text| fill_in_name(&text, visitor_name)).collect::<Vec<_>>().join("\n\n")
+    }
+}
+
+/// The sections `rules` and `questions` of a site.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteRules {
+    /// Rules with the same cause fire in this order.
+    pub rules: Vec<Rule>,
+    pub questions: Vec<Question>,
+}
+
+impl SiteRules {
+    pub fn is_empty(&self) -> bool {
+        self.rules.is_empty() && self.questions.is_empty()
+    }
+
+    pub fn enabled_rules(&self) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(|rule| !rule.disabled)
+    }
+
+    /// Also finds a disabled rule.
+    pub fn find_rule(&self, name: &str) -> Option<&Rule> {
+        self.rules.iter().find(|rule| &*rule.name == name)
+    }
+
+    pub fn find_question(&self, name: &QuestionId) -> Option<&Question> {
+        self.questions.iter().find(|question| question.name == *name)
+    }
+
+    /// The rules that agents run by hand.
+    pub fn macros(&self) -> impl Iterator<Item = &Rule> {
+        self.enabled_rules().filter(|rule| rule.trigger == RuleTrigger::Hand)
+    }
+
+    /// Whether a new conversation may begin with choices.
+    pub fn has_quick_replies(&self) -> bool {
+        let starting = self.enabled_rules().filter(|rule| rule.trigger == RuleTrigger::Started);
+        let asked = starting.flat_map(|rule| &rule.actions).filter_map(RuleAction::asked_question);
+        asked.filter_map(|name| self.find_question(name)).any(|q| q.kind == QuestionKind::Choice)
+    }
+
+    /// The queue's alarms, and an alarm without actions for each further time at which a rule may
+    /// fire. `None` if the queue's own alarms suffice.
+    pub fn extend_queue_alarms(&self, queue: &QueueConfig) -> Option<Vec<AlarmRule>> {
+        let mut timers: Vec<AlarmRule> = Vec::new();
+        let rules = self.enabled_rules().filter(|rule| rule.conditions.allows_queue(&queue.id));
+        for (kind, after) in rules.filter_map(Rule::causing_alarm) {
+            let mut known = queue.alarms.iter().chain(&timers);
+            if !known.any(|alarm| alarm.kind == kind && alarm.after == after) {
+                timers.push(AlarmRule { kind, after, actions: Vec::new() });
+            }
+        }
+        (!timers.is_empty()).then(|| queue.alarms.iter().cloned().chain(timers).collect())
+    }
+}

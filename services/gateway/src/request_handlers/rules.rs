@@ -1,0 +1,80 @@
+//! Answers to questions, and macros. The conversation's owner carries out all actions.
+
+use super::{PendingMessage, RequestExecution, agent_lookup};
+use crate::connection::ConnectedClient;
+use frontdesk_core::conversation::{Command, ConversationSummary};
+use frontdesk_core::ids::{ClientMsgId, ConversationId};
+use frontdesk_core::rules::Rule;
+use frontdesk_proto::convert::answer_input_from_proto;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::traces;
+use std::sync::Arc;
+
+/// Keeps a list of 256 macros within one reply.
+const MAX_LISTED_TEXT_BYTES: usize = 2_400;
+
+pub(super) fn send_answer(
+    client: &ConnectedClient,
+    r: &v1::SendMessage,
+    answer: &v1::Answer,
+) -> Result<RequestExecution, ApiError> {
+    if !r.attachment_ids.is_empty() {
+        return Err(ApiError::InvalidArgument("an answer cannot have attachments".into()));
+    }
+    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let previous_message = Some(r.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
+    let command = Command::Answer {
+        client_msg_id: client_msg_id.clone(),
+        answer: answer_input_from_proto(answer),
+        previous_message: previous_message.map(str::parse).transpose()?,
+    };
+    Ok(submit_and_answer_sent(client, r.conversation_id.parse()?, client_msg_id, command))
+}
+
+pub(super) fn run_macro(
+    client: &ConnectedClient,
+    r: v1::RunMacro,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let command = Command::RunMacro { client_msg_id: client_msg_id.clone(), name: r.name.into() };
+    Ok(submit_and_answer_sent(client, r.conversation_id.parse()?, client_msg_id, command))
+}
+
+fn submit_and_answer_sent(
+    client: &ConnectedClient,
+    id: ConversationId,
+    client_msg_id: ClientMsgId,
+    command: Command,
+) -> RequestExecution {
+    let trace = traces::current_trace_context();
+    let message = PendingMessage::submit_message_command(client, id, client_msg_id, command, trace);
+    RequestExecution::Concurrent(Box::pin(message.wait_for_answer()))
+}
+
+pub(super) fn list_macros(
+    client: &Arc<ConnectedClient>,
+    r: &v1::ListMacros,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let (client, id): (_, ConversationId) = (client.clone(), r.conversation_id.parse()?);
+    // In order, because the list may be large: only one is built at a time.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        super::StartedRequest::with_answer(build_macro_list(&client, id).await)
+    })))
+}
+
+async fn build_macro_list(client: &ConnectedClient, id: ConversationId) -> super::RequestAnswer {
+    let summary = client.load_conversation_summary(id).await?;
+    let site = agent_lookup::load_own_site(client).await?;
+    let macros = site.rules.macros().map(|rule| macro_for_visitor(rule, &summary)).collect();
+    Ok(Some(Frame::MacroList(v1::MacroList { macros })))
+}
+
+fn macro_for_visitor(rule: &Rule, summary: &ConversationSummary) -> v1::Macro {
+    let mut text = rule.message_text(&summary.language, &summary.visitor.name);
+    text.truncate(text.floor_char_boundary(MAX_LISTED_TEXT_BYTES));
+    let actions = rule.actions.iter().map(|action| action.action_kind().as_str().to_owned());
+    v1::Macro { name: rule.name.to_string(), text, actions: actions.collect() }
+}
