@@ -43,3 +43,23 @@ export function otherFactsOfEvent(event: ConversationEvent): ChatFacts {
   if (event.queued) return { closedReason: undefined };
   return event.reopened ? { contactRequest: undefined, rating: undefined } : {};
 }
+
+/** Only the newest question is open. `open` is the one before this event. */
+export function questionFactsOfEvent(
+  event: ConversationEvent,
+  open: ChatFacts["question"],
+): ChatFacts {
+  const { ask, answer } = event.message ?? {};
+  if (ask)
+    return {
+      question: { ...ask, seq: event.seq },
+      ...(ask.beforeQueue && { inQuickReplies: true }),
+    };
+  if (answer) return { question: undefined };
+  if (event.closed || event.reopened) return { question: undefined, inQuickReplies: false };
+  if (!event.assigned && event.queued?.reason !== "QUEUED_REASON_QUICK_REPLIES") return {};
+  return {
+    question: open?.kind === "QUESTION_KIND_CHOICE" ? undefined : open,
+    inQuickReplies: false,
+  };
+}

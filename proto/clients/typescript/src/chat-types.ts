@@ -2,6 +2,8 @@
 
 import type { Refused } from "./errors.js";
 import type {
+  Answer,
+  Ask,
   Attachment,
   ClosedReason,
   ContactDetails,
@@ -28,6 +30,10 @@ export interface Message {
   readonly text: string;
   /** Until `seq` is set, a file may lack its name, and its `id` is empty before the upload. */
   readonly attachments: readonly Attachment[];
+  /** A question. Show its `prompt` in place of `text`, which also lists the choices. */
+  readonly ask?: Ask | undefined;
+  /** The answer to the question whose `seq` is `askSeq`. */
+  readonly answer?: Answer | undefined;
   /** `read` means that the other side has read an own message. `failed` needs `retry` or `discard`. */
   readonly status: "sending" | "stored" | "read" | "failed";
   /** Why the message failed. */
@@ -59,6 +65,10 @@ export interface ChatState {
   readonly peerReadSeq: number;
   /** The number of messages from the other side after `readSeq`. */
   readonly unread: number;
+  /** The question that `Chat.answer` answers. A closed chat can have one, which is a survey. */
+  readonly question?: (Ask & { readonly seq: number }) | undefined;
+  /** The visitor is choosing among quick replies. The chat is `waiting`, but in no queue yet. */
+  readonly inQuickReplies?: boolean | undefined;
   /** Set while the visitor is asked for contact details. */
   readonly contactRequest?: ContactRequest | undefined;
   /** The contact details that the server has stored. */

@@ -2,6 +2,7 @@
 
 import type { Delivery } from "./chat-types.js";
 import { Conversation } from "./conversation.js";
+import { createRandomId } from "./ids.js";
 import type { ContactDetails } from "./wire/event-decoders.js";
 
 /** A visitor's chat. `Frontdesk.start` creates one. */
@@ -9,6 +10,17 @@ export class Chat extends Conversation {
   /** Puts a closed chat back into its queue. */
   reopen(): Delivery {
     return this.deliver({ reopen: { conversationId: this.id } });
+  }
+
+  /**
+   * Answers `state.question`: with the `value` of a choice, a text, an address, or a number as text.
+   * Stars and scores may have a comment of at most 2,000 bytes. The server refuses a wrong value with
+   * `ERROR_CODE_INVALID_ARGUMENT`, and a late answer with `ERROR_CODE_FAILED_PRECONDITION`.
+   */
+  answer(value: string, comment = ""): Delivery {
+    const answer = { askSeq: this.state.question?.seq ?? 0, value, comment };
+    const id = createRandomId();
+    return this.deliver({ send: { conversationId: this.id, clientMsgId: id, answer } }, id);
   }
 
   /** Rates the chat from 1 (bad) to 5 (good). The comment has at most 2,000 bytes. */

@@ -4,6 +4,7 @@ import {
   type ChatFacts,
   factsOfSummary,
   otherFactsOfEvent,
+  questionFactsOfEvent,
   summaryFactsOfEvent,
 } from "./chat-facts.js";
 import type {
@@ -244,13 +245,14 @@ export class Conversation extends Observable {
 
   /** @internal */
   applyEvent(event: ConversationEvent): void {
-    const { phase, typing } = this.#facts;
+    const { phase, typing, question } = this.#facts;
     this.#events.push(event);
     this.update({
       ...(phase === "starting" && { phase: "waiting" }),
       ...(event.seq > this.#summarySeq && summaryFactsOfEvent(event)),
       ...(event.assigned && phase === "closed" && { agent: event.assigned.agent }),
       ...otherFactsOfEvent(event),
+      ...questionFactsOfEvent(event, question),
       ...(event.message && event.by?.id === typing?.id && { typing: undefined }),
     });
   }

@@ -61,6 +61,8 @@ export interface StartOptions {
   timeZone?: string | undefined;
   /** How the visitor came, such as `web`: 1–32 characters of `a-z0-9-`. */
   channel?: string | undefined;
+  /** An invitation of the site that the visitor has accepted. Its text becomes the first message. */
+  invitation?: { rule: string; variant: string } | undefined;
   /** `state.consent.version`, after the visitor has accepted that text. */
   consentVersion?: string | undefined;
 }

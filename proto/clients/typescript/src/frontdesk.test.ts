@@ -104,6 +104,31 @@ describe("a chat", () => {
     expect(tab.socket.takeFrame("typing").typing.typing).toBe(false);
   });
 
+  it("has the newest question open until its answer, and a survey after the end", async () => {
+    const tab = await site.openTab();
+    const chat = await tab.startChat("Hello");
+    const choice = { kind: "QUESTION_KIND_CHOICE", beforeQueue: true } as const;
+    tab.pushEvent(2, { message: { ask: choice } });
+    chat.answer("delivery");
+    await settle();
+    const answer = { askSeq: 2, value: "delivery" };
+    expect(tab.socket.takeFrame("send").send.answer).toMatchObject(answer);
+    expect(chat.messages.at(-1)).toMatchObject({ answer, status: "sending" });
+    const openSeqs = [
+      { message: { answer } },
+      { message: { ask: choice } },
+      { queued: { reason: "QUEUED_REASON_QUICK_REPLIES" as const } },
+      { message: { ask: { kind: "QUESTION_KIND_EMAIL" as const } } },
+      { assigned: { agent: ALEX } },
+      { closed: {} },
+      { message: { ask: { kind: "QUESTION_KIND_STARS" as const } } },
+    ].map((body, index) => {
+      tab.pushEvent(3 + index, body);
+      return `${chat.state.question?.seq ?? "-"}${chat.state.inQuickReplies ? " quick" : ""}`;
+    });
+    expect(openSeqs).toEqual(["- quick", "4 quick", "-", "6", "6", "-", "9"]);
+  });
+
   it("derives its state from events and pushes, in snapshots that do not change", async () => {
     const tab = await site.openTab();
     const chat = await tab.startChat("Hello");

@@ -17,7 +17,10 @@ export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";
 export type {
   AlarmKind,
   AlarmRaisedEvent,
+  Answer,
+  Ask,
   Attachment,
+  Choice,
   ClosedReason,
   Consent,
   ContactDetails,
@@ -26,6 +29,7 @@ export type {
   Customer,
   OfferOutcome,
   Participant,
+  QuestionKind,
   QueuedEvent,
   QueuedReason,
   ReleasedEvent,

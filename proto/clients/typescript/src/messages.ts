@@ -2,7 +2,7 @@
 
 import type { Message } from "./chat-types.js";
 import type { OutboxEntry } from "./connection/outbox.js";
-import type { Attachment, ConversationEvent, Participant } from "./wire/event-decoders.js";
+import type { Answer, Attachment, ConversationEvent, Participant } from "./wire/event-decoders.js";
 
 export function isVisitor(participant: Participant | undefined): boolean {
   return participant?.kind === "PARTICIPANT_KIND_VISITOR";
@@ -43,6 +43,8 @@ export function listMessages(sources: MessageSources): Message[] {
       kind: message ? "message" : note ? "note" : "whisper",
       text: body.text ?? "",
       attachments: message?.attachments ?? [],
+      ask: message?.ask,
+      answer: message?.answer,
       status: own && seq <= peerReadSeq ? "read" : "stored",
       error: undefined,
     });
@@ -57,7 +59,8 @@ export function listMessages(sources: MessageSources): Message[] {
       by: me,
       own: true,
       kind: "addNote" in request ? "note" : "whisper" in request ? "whisper" : "message",
-      text: body.text ?? "",
+      text: body.text ?? body.answer?.value ?? "",
+      answer: body.answer as Answer | undefined,
       attachments: pendingFiles.get(id) ?? (body.attachmentIds ?? []).map((id) => ({ id })),
       status: status === "failed" ? status : status === "sent" ? "stored" : "sending",
       error,
@@ -68,7 +71,7 @@ export function listMessages(sources: MessageSources): Message[] {
 
 function getMessageBody(
   request: OutboxEntry["request"],
-): { text?: string; attachmentIds?: string[] } | undefined {
+): { text?: string; attachmentIds?: string[]; answer?: { value?: string } } | undefined {
   if ("start" in request) return request.start.firstMessage;
   if ("send" in request) return request.send;
   if ("addNote" in request) return request.addNote;

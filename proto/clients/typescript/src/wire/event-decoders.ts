@@ -22,6 +22,7 @@ export type AlarmKind = EnumName<schema.AlarmKindJson>;
 export type ClosedReason = EnumName<schema.ClosedReasonJson>;
 export type OfferOutcome = EnumName<schema.OfferOutcomeJson>;
 export type QueuedReason = EnumName<schema.QueuedReasonJson>;
+export type QuestionKind = EnumName<schema.QuestionKindJson>;
 export type UnservedReason = EnumName<schema.UnservedReasonJson>;
 
 /** Replaces a missing time. */
@@ -59,6 +60,30 @@ export const decodeConsent = messageDecoder({
 } satisfies MemberDecoders<schema.ConsentJson>);
 export type Consent = Decoded<typeof decodeConsent>;
 
+const decodeChoice = messageDecoder({
+  value: decodeString,
+  label: decodeString,
+} satisfies MemberDecoders<schema.ChoiceJson>);
+export type Choice = Decoded<typeof decodeChoice>;
+
+const decodeAsk = messageDecoder({
+  question: decodeString,
+  kind: decodeEnumName<schema.QuestionKindJson>,
+  prompt: decodeString,
+  choices: listDecoder(decodeChoice),
+  beforeQueue: decodeBool,
+} satisfies MemberDecoders<schema.AskJson>);
+export type Ask = Decoded<typeof decodeAsk>;
+
+export const decodeAnswer = messageDecoder({
+  askSeq: decodeUint32,
+  value: decodeString,
+  comment: decodeString,
+  question: decodeString,
+  kind: decodeEnumName<schema.QuestionKindJson>,
+} satisfies MemberDecoders<schema.AnswerJson>);
+export type Answer = Decoded<typeof decodeAnswer>;
+
 /** The events that visitors receive. `staff-decoders.ts` adds the others. */
 export const publicEventMembers = {
   conversationId: decodeId,
@@ -80,6 +105,8 @@ export const publicEventMembers = {
     clientMsgId: decodeString,
     text: decodeString,
     attachments: listDecoder(decodeAttachment),
+    ask: decodeAsk,
+    answer: decodeAnswer,
   } satisfies MemberDecoders<schema.MessageJson>),
   queued: messageDecoder({
     queue: decodeString,

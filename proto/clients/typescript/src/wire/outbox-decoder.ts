@@ -18,6 +18,7 @@ import {
   mapDecoder,
   messageDecoder,
 } from "./decoder.js";
+import { decodeAnswer } from "./event-decoders.js";
 
 /** Milliseconds since 1970 within the range of `Date`. */
 const decodeDateMs = integerDecoder(0, 8_640_000_000_000_000);
@@ -28,6 +29,7 @@ const messageMemberDecoders = {
   text: decodeString,
   attachmentIds: listDecoder(decodeId),
   previousClientMsgId: decodeString,
+  answer: decodeAnswer,
 } satisfies MemberDecoders<schema.SendMessageJson>;
 
 const decodeOutboxRequests = messageDecoder({
@@ -44,6 +46,10 @@ const decodeOutboxRequests = messageDecoder({
       channel: decodeString,
       consentVersion: decodeString,
       timeZone: decodeString,
+      invitation: messageDecoder({
+        rule: decodeString,
+        variant: decodeString,
+      } satisfies MemberDecoders<schema.AcceptedInvitationJson>),
     } satisfies MemberDecoders<schema.StartConversationJson>,
     "conversationId",
   ),
