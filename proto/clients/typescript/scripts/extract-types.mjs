@@ -8,7 +8,7 @@ const generated = new URL("../src/generated/", import.meta.url);
 const JSON_TYPE_PATTERN = /^\/\*\*\n(?: \*.*\n)+export type \w+Json = (?:.*;|\{\n[\s\S]*?^\};)$/gm;
 
 const types = ["export type TimestampJson = string;", "export type DurationJson = string;"];
-for (const name of ["auth", "chat", "event", "queue"]) {
+for (const name of ["auth", "chat", "event", "queue", "rules"]) {
   const code = await readFile(new URL(`frontdesk/v1/${name}_pb.ts`, generated), "utf8");
   types.push(...code.match(JSON_TYPE_PATTERN));
 }

@@ -131,6 +131,8 @@ export const decodeConversationState = messageDecoder(
     customer: decodeCustomer,
     warnings: listDecoder(decodeString),
     visitorLeftAt: decodeTimestamp,
+    inQuickReplies: decodeBool,
+    flaggedByRule: decodeString,
   } satisfies MemberDecoders<schema.ConversationStateJson>,
   "conversationId",
 );

@@ -75,6 +75,13 @@ export const decodeEvent = messageDecoder(
     transferReturned: messageDecoder({
       toAgent: decodeParticipant,
     } satisfies MemberDecoders<schema.TransferReturnedJson>),
+    ruleFired: messageDecoder({
+      rule: decodeString,
+      trigger: decodeString,
+      actions: listDecoder(decodeString),
+      variant: decodeString,
+      clientMsgId: decodeString,
+    } satisfies MemberDecoders<schema.RuleFiredJson>),
   } satisfies MemberDecoders<schema.EventJson>,
   "conversationId",
   "seq",
@@ -143,6 +150,16 @@ const decodeBoardPush = messageDecoder({
 } satisfies MemberDecoders<schema.BoardPushJson>);
 export type BoardPush = Decoded<typeof decodeBoardPush>;
 
+const decodeMacro = messageDecoder(
+  {
+    name: decodeString,
+    text: decodeString,
+    actions: listDecoder(decodeString),
+  } satisfies MemberDecoders<schema.MacroJson>,
+  "name",
+);
+export type Macro = Decoded<typeof decodeMacro>;
+
 export const decodeServerFrame = messageDecoder({
   ...visitorFrameMembers,
   welcome: messageDecoder({
@@ -192,6 +209,9 @@ export const decodeServerFrame = messageDecoder({
     "conversationId",
   ),
   board: decodeBoardPush,
+  macroList: messageDecoder({
+    macros: listDecoder(decodeMacro),
+  } satisfies MemberDecoders<schema.MacroListJson>),
   visitorPresence: messageDecoder(
     {
       conversationId: decodeId,
