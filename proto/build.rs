@@ -5,11 +5,12 @@ use std::{env, error::Error, fs, path::PathBuf};
 
 use prost::Message as _;
 
-const PROTO_FILES: [&str; 8] = [
+const PROTO_FILES: [&str; 9] = [
     "frontdesk/v1/event.proto",
     "frontdesk/v1/queue.proto",
     "frontdesk/v1/chat.proto",
     "frontdesk/v1/auth.proto",
+    "frontdesk/v1/configuration.proto",
     "frontdesk/v1/admin.proto",
     "frontdesk/internal/v1/command.proto",
     "frontdesk/internal/v1/delivery.proto",

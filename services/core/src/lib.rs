@@ -4,6 +4,7 @@
 //! the commands.
 
 pub mod audit;
+pub mod config_history;
 pub mod conversation;
 pub mod delivery_key;
 pub mod failure_throttle;
@@ -29,6 +30,7 @@ pub mod shard;
 pub mod sign_in_settings;
 pub mod simulator;
 pub mod site;
+pub mod site_images;
 pub mod skills;
 pub mod staffing;
 pub mod statistics;
@@ -36,3 +38,4 @@ pub mod steady_time;
 pub mod time;
 pub mod trace_context;
 pub mod visitor_block;
+pub mod widget_settings;

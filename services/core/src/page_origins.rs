@@ -29,6 +29,11 @@ impl PageOrigin {
         scheme.is_some_and(|scheme| Self::from_header(&format!("{scheme}://{host}")) == *self)
     }
 
+    /// Whether the page has no origin that a site could allow by name.
+    pub fn is_opaque(&self) -> bool {
+        self.0 == NO_ORIGIN
+    }
+
     /// Whether the page comes from the machine on which the browser runs.
     pub fn is_loopback(&self) -> bool {
         let url = Url::parse(&self.0).ok();

@@ -13,6 +13,7 @@ use crate::queue_routes::QueueRoute;
 use crate::rules::SiteRules;
 use crate::sign_in_settings::SignInSettings;
 use crate::time::{Millis, Timestamp};
+use crate::widget_settings::WidgetSettings;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,6 +22,8 @@ use std::sync::Arc;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueueConfig {
     pub id: QueueId,
+    /// The name that staff see; `None`: the id.
+    pub title: Option<String>,
     /// Priority, in minutes of waiting time.
     pub priority_minutes: u32,
     /// Slots of an agent that one chat takes.
@@ -48,6 +51,7 @@ impl QueueConfig {
     pub fn queue_with_defaults(id: QueueId) -> Self {
         Self {
             id,
+            title: None,
             priority_minutes: 0,
             weight: 1,
             offer_timeout: Millis::from_secs(30),
@@ -72,6 +76,7 @@ pub struct SiteConfig {
     pub widget_key: String,
     /// Pages that may show the widget, besides those of the gateway itself.
     pub origins: Vec<OriginRule>,
+    pub widget: WidgetSettings,
     /// For conversations that name no queue. Must be one of `queues`.
     pub default_queue: QueueId,
     /// At least one.

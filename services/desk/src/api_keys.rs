@@ -100,7 +100,9 @@ impl DeskService {
         // Nobody learns the random password.
         let bot =
             NewAgent { site: site.clone(), email, role: UserRole::Agent, profile, password: None };
-        Ok(self.create_agent(bot).await?.account)
+        let account = self.create_agent(bot).await?.account;
+        self.record_config_version(site, author.into()).await;
+        Ok(account)
     }
 
     pub(crate) async fn load_api_keys(

@@ -282,20 +282,26 @@ mod tests {
         let desk = start_desk(temp.path()).await;
         desk.ensure_dev_site().await.unwrap();
         let text = "title: New\nqueues: [{ name: general }]\n";
+        let options = frontdesk_rpc::ApplyOptions { prune: true, expected_version: None };
         let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..author_at(1) };
-        assert!(desk.apply_site_config(&demo_site_id(), text, Some(unwritable)).await.is_err());
+        assert!(
+            desk.apply_site_config(&demo_site_id(), text, options, Some(unwritable)).await.is_err()
+        );
         assert_ne!(
             desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().title,
             "New",
             "the document was not applied"
         );
 
-        let planned = desk.apply_site_config(&demo_site_id(), text, None).await.unwrap();
+        let planned = desk.apply_site_config(&demo_site_id(), text, options, None).await.unwrap();
         let log = async || {
             desk.read_audit_page(AuditQuery::query_for_site(demo_site_id())).await.unwrap().entries
         };
         assert_eq!(log().await, [], "a preview is not recorded");
-        let done = desk.apply_site_config(&demo_site_id(), text, Some(author_at(2))).await.unwrap();
+        let done = desk
+            .apply_site_config(&demo_site_id(), text, options, Some(author_at(2)))
+            .await
+            .unwrap();
         let entries = log().await;
         let [entry] = entries.as_slice() else { panic!("one entry, not {entries:?}") };
         assert_eq!(
@@ -306,9 +312,9 @@ mod tests {
         assert_eq!(details["version"], done.version);
         assert_eq!(details["changes"], json!(planned.change_lines));
 
-        desk.apply_site_config(&demo_site_id(), text, Some(author_at(3))).await.unwrap();
+        desk.apply_site_config(&demo_site_id(), text, options, Some(author_at(3))).await.unwrap();
         let refused = desk
-            .apply_site_config(&demo_site_id(), "queues: []\n", Some(author_at(4)))
+            .apply_site_config(&demo_site_id(), "queues: []\n", options, Some(author_at(4)))
             .await
             .unwrap();
         assert_eq!(refused.problems.len(), 1);

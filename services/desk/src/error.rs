@@ -17,6 +17,8 @@ pub enum DeskError {
     /// The caller may not do this, for the given reason.
     #[error("{0}")]
     Forbidden(String),
+    #[error("the configuration has version {current}, not {expected}; read it again")]
+    StaleVersion { expected: u32, current: u32 },
     /// Another call changed the data at the same time, or the store is unavailable. Try again.
     #[error("unavailable: {0}")]
     Unavailable(String),
@@ -48,7 +50,9 @@ impl From<DeskError> for ApiError {
     fn from(error: DeskError) -> Self {
         match error {
             DeskError::Invalid(reason) => Self::InvalidArgument(reason),
-            DeskError::Taken(_) => Self::InvalidState(error.to_string()),
+            DeskError::Taken(_) | DeskError::StaleVersion { .. } => {
+                Self::InvalidState(error.to_string())
+            }
             DeskError::Forbidden(reason) => Self::Forbidden(reason),
             DeskError::NotFound(object) => Self::NotFound(object.into()),
             DeskError::Unavailable(reason) => Self::unavailable(reason),

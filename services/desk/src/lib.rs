@@ -25,6 +25,7 @@ mod refused_sign_ins;
 mod service;
 mod settings;
 mod sign_in_settings;
+mod site_images;
 mod siteless_sign_in;
 mod statistics;
 #[cfg(test)]

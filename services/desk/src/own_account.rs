@@ -48,6 +48,7 @@ impl DeskService {
             .await?;
         self.store.change_account_profile(account.clone()).await?;
         self.clear_caches();
+        self.record_config_version(&account.site, account.into()).await;
         Ok(())
     }
 

@@ -183,8 +183,12 @@ impl DeskService {
             password: None,
         });
         match creation.await {
+            Ok(created) => {
+                self.record_config_version(&sign_in.site, (&created.account).into()).await;
+                Ok(())
+            }
             // A concurrent sign-in has created the account.
-            Ok(_) | Err(DeskError::Taken(_)) => Ok(()),
+            Err(DeskError::Taken(_)) => Ok(()),
             Err(error) => Err(error),
         }
     }
@@ -210,6 +214,7 @@ impl DeskService {
             account.profile.supervisor = role == UserRole::Supervisor;
             self.store.change_account(account.clone()).await?;
             self.clear_caches();
+            self.record_config_version(&sign_in.site, (&account).into()).await;
         }
         Ok(account)
     }

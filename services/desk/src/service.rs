@@ -16,10 +16,12 @@ use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
 use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
+use frontdesk_core::site_images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_block::VisitorBlockRecord;
+use frontdesk_proto::v1;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplySiteConfigResult,
+    AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplyOptions, ApplySiteConfigResult,
     AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
     PasswordSignIn, ProviderSignIn, RulesOfSite, SiteConfig, SiteRulesUpdate,
     TokenRevocationResult, UnbindIdentitiesResult,
@@ -39,6 +41,8 @@ const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 const MAX_LISTED_ATTACHMENTS: u32 = 500;
 /// Keeps the list of a conversation's files below 1 MB. Running uploads may add a few more.
 const MAX_CONVERSATION_ATTACHMENTS: usize = 1_000;
+/// Origins that are remembered for each site.
+const MAX_SEEN_ORIGINS: u32 = 32;
 
 pub struct DeskService {
     pub(crate) store: Arc<dyn DeskStore>,
@@ -177,9 +181,66 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         document: &str,
+        options: ApplyOptions,
         author: Option<AuditAuthor>,
     ) -> Result<ApplySiteConfigResult, ApiError> {
-        Ok(self.apply_config_document(site, document, author).await?)
+        Ok(self.apply_config_document(site, document, options, author).await?)
+    }
+
+    async fn export_site_document(
+        &self,
+        site: &SiteId,
+        known_version: u32,
+    ) -> Result<v1::Configuration, ApiError> {
+        Ok(self.export_current_config(site, known_version).await?)
+    }
+
+    async fn export_site_document_version(
+        &self,
+        site: &SiteId,
+        version: u32,
+    ) -> Result<v1::Configuration, ApiError> {
+        Ok(self.export_config_version(site, version).await?)
+    }
+
+    async fn list_site_document_versions(
+        &self,
+        site: &SiteId,
+        before: u32,
+        limit: u32,
+    ) -> Result<Vec<v1::ConfigurationVersion>, ApiError> {
+        Ok(self.list_config_history(site, before, limit).await?)
+    }
+
+    async fn add_site_image(&self, site: &SiteId, content: Vec<u8>) -> Result<ImageId, ApiError> {
+        Ok(self.store_uploaded_image(site, content).await?)
+    }
+
+    async fn set_agent_picture(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        content: Option<Vec<u8>>,
+    ) -> Result<(), ApiError> {
+        Ok(self.store_agent_picture(site, agent, content).await?)
+    }
+
+    async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {
+        Ok(self.store.find_image(key).await.map_err(DeskError::from)?)
+    }
+
+    async fn record_seen_origin(
+        &self,
+        site: &SiteId,
+        origin: &str,
+        seen_at: Timestamp,
+    ) -> Result<(), ApiError> {
+        let stored = self.store.put_seen_origin(site, origin.into(), seen_at, MAX_SEEN_ORIGINS);
+        Ok(stored.await.map_err(DeskError::from)?)
+    }
+
+    async fn list_seen_origins(&self, site: &SiteId) -> Result<Vec<(String, Timestamp)>, ApiError> {
+        Ok(self.store.list_seen_origins(site).await.map_err(DeskError::from)?)
     }
 
     async fn revoke_account_tokens(

@@ -1,6 +1,7 @@
 //! `AdminService`: gRPC calls for supervisors. Each call sees only the caller's site.
 
 mod callers;
+mod configuration;
 mod conversation_list;
 mod streams;
 
@@ -30,16 +31,11 @@ use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::convert::{agent_view_to_agent_state, summary_to_conversation_state};
 use frontdesk_proto::v1::{self, admin_service_server::AdminService};
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::convert::{
-    queue_view_to_proto, routing_explanation_to_proto, site_config_result_to_proto,
-};
+use frontdesk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use std::sync::Arc;
-use std::time::Duration;
 use tonic::{Request, Response, Status};
 
 const DEFAULT_LIST_LIMIT: u32 = 100;
-/// Long, because each new account's password is hashed, which takes about 50 ms.
-const APPLY_DEADLINE: Duration = Duration::from_secs(300);
 
 pub(crate) struct GrpcAdminService {
     shared: Arc<GatewayState>,
@@ -299,26 +295,56 @@ impl AdminService for GrpcAdminService {
         request: Request<v1::ApplyConfigurationRequest>,
     ) -> Result<Response<v1::ApplyConfigurationResponse>, Status> {
         let principal = self.authenticate_supervisor_or_bot(&request).await?;
-        let author = audit::audit_author(&self.shared, &principal, peer_of_request(&request));
-        let v1::ApplyConfigurationRequest { document, dry_run } = request.into_inner();
-        let call = self.shared.deps.desk.apply_site_config(
-            &principal.site,
-            &document,
-            author.filter(|_| !dry_run),
-        );
-        let applied = with_deadline(APPLY_DEADLINE, "desk", call)
-            .await
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        if !dry_run && applied.problems.is_empty() {
-            let changes = applied.change_lines.len();
-            tracing::info!(
-                site = %principal.site,
-                by = %principal.id,
-                changes,
-                "site configuration applied"
-            );
-        }
-        Ok(Response::new(site_config_result_to_proto(applied)))
+        let (peer, request) = (peer_of_request(&request), request.into_inner());
+        to_grpc_response(
+            configuration::apply_configuration(&self.shared, &principal, peer, request).await,
+        )
+    }
+
+    async fn get_configuration(
+        &self,
+        request: Request<v1::GetConfigurationRequest>,
+    ) -> Result<Response<v1::Configuration>, Status> {
+        let site = self.authenticate_supervisor_or_bot(&request).await?.site;
+        let call =
+            self.shared.deps.desk.export_site_document(&site, request.get_ref().known_version);
+        to_grpc_response(with_deadline(CALL_DEADLINE, "desk", call).await)
+    }
+
+    async fn get_configuration_version(
+        &self,
+        request: Request<v1::GetConfigurationVersionRequest>,
+    ) -> Result<Response<v1::Configuration>, Status> {
+        let site = self.authenticate_supervisor(&request).await?.site;
+        let call =
+            self.shared.deps.desk.export_site_document_version(&site, request.get_ref().version);
+        to_grpc_response(with_deadline(CALL_DEADLINE, "desk", call).await)
+    }
+
+    async fn list_configuration_versions(
+        &self,
+        request: Request<v1::ListConfigurationVersionsRequest>,
+    ) -> Result<Response<v1::ListConfigurationVersionsResponse>, Status> {
+        let site = self.authenticate_supervisor(&request).await?.site;
+        let request = request.into_inner();
+        to_grpc_response(configuration::list_history(&self.shared, &site, request).await)
+    }
+
+    async fn upload_image(
+        &self,
+        request: Request<v1::UploadImageRequest>,
+    ) -> Result<Response<v1::UploadImageResponse>, Status> {
+        let (principal, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
+        let content = request.into_inner().content;
+        to_grpc_response(configuration::upload_image(&self.shared, &principal.site, content).await)
+    }
+
+    async fn get_setup_status(
+        &self,
+        request: Request<v1::GetSetupStatusRequest>,
+    ) -> Result<Response<v1::SetupStatus>, Status> {
+        let site = self.authenticate_supervisor(&request).await?.site;
+        to_grpc_response(configuration::load_setup_status(&self.shared, &site).await)
     }
 
     async fn explain_assignment(

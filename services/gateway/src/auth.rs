@@ -32,7 +32,7 @@ use uuid::Uuid;
 const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
 const MAX_EMAIL_BYTES: usize = 254;
 pub(crate) const MAX_PASSWORD_BYTES: usize = 200;
-const MAX_SITE_KEY_BYTES: usize = 200;
+pub(crate) const MAX_SITE_KEY_BYTES: usize = 200;
 
 /// The site of a widget's key, if the calling page may use the widget.
 pub(crate) async fn find_widget_site_checking_origin(

@@ -2,6 +2,7 @@
 
 use crate::connection_table::ConnectionTable;
 use crate::deps::GatewayDeps;
+use crate::http::{ImageCache, WidgetDocumentCache};
 use crate::limiter::Limiter;
 use crate::login_throttle::NetworkLoginThrottle;
 use crate::metrics::{GatewayMetrics, TransportKind};
@@ -48,6 +49,8 @@ pub(crate) struct GatewayState {
     pub(crate) connection_table: ConnectionTable,
     pub(crate) refused_pages: RefusedPages,
     pub(crate) pollers: PollerTable,
+    pub(crate) widget_documents: WidgetDocumentCache,
+    pub(crate) images: ImageCache,
 }
 
 impl GatewayState {
@@ -73,6 +76,8 @@ impl GatewayState {
             connection_table: ConnectionTable::default(),
             refused_pages: RefusedPages::default(),
             pollers: PollerTable::default(),
+            widget_documents: WidgetDocumentCache::default(),
+            images: ImageCache::default(),
         })
     }
 

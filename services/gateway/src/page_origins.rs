@@ -35,12 +35,16 @@ impl CallingPage {
     pub(crate) fn is_served_by_gateway(&self) -> bool {
         self.origin.is_served_by(&self.host)
     }
+}
 
-    fn is_allowed(&self, site: &SiteConfig, allow_loopback: bool) -> bool {
-        self.is_served_by_gateway()
-            || (allow_loopback && self.origin.is_loopback())
-            || site.origins.iter().any(|rule| rule.allows_page(&self.origin))
-    }
+/// Whether a page of another server may call for the site.
+pub(crate) fn is_origin_allowed(
+    shared: &GatewayState,
+    site: &SiteConfig,
+    origin: &PageOrigin,
+) -> bool {
+    (shared.settings.loopback_origins && origin.is_loopback())
+        || site.origins.iter().any(|rule| rule.allows_page(origin))
 }
 
 /// Refuses a page that may not call for the site, and logs it.
@@ -49,10 +53,9 @@ pub(crate) fn check_page_origin(
     site: &SiteConfig,
     page: Option<&CallingPage>,
 ) -> Result<(), ApiError> {
-    let allow_loopback = shared.settings.loopback_origins;
-    let Some(CallingPage { origin, .. }) =
-        page.filter(|page| !page.is_allowed(site, allow_loopback))
-    else {
+    let Some(CallingPage { origin, .. }) = page.filter(|page| {
+        !page.is_served_by_gateway() && !is_origin_allowed(shared, site, &page.origin)
+    }) else {
         return Ok(());
     };
     if shared.refused_pages.remember_if_new(&site.id, origin) {

@@ -83,7 +83,7 @@ impl<'a> DevAnnouncement<'a> {
         println!("  Demo shop      {}", self.demo);
         println!("  Agent console  {}", self.console);
         println!("  Board          {}", self.supervisor);
-        println!("  Settings       {}", self.admin);
+        println!("  Settings       {}   (start here; sign in as the supervisor)", self.admin);
         println!("  Site           {}   (key {})", self.site, self.site_key);
         println!("  Widget         {}", widget_script_tag(&self.listen, self.site_key));
         for account in self.agents {

@@ -234,6 +234,7 @@ impl SiteState {
             let estimate = self.queues.estimate_wait(&queue.id, needed_slots, slots, now);
             QueueView {
                 queue: QueueKey { site: config.id.clone(), queue: queue.id.clone() },
+                title: queue.title.clone(),
                 waiting: counts.waiting,
                 offered: counts.offered,
                 longest_wait_since: counts.oldest_since,

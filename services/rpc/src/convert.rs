@@ -18,12 +18,14 @@ pub fn site_config_result_to_proto(
         line: to_u32(problem.line),
         column: to_u32(problem.column),
         reason: problem.reason,
+        field: problem.field,
     });
     let accounts = result.created_accounts.into_iter();
     let accounts = accounts
         .map(|account| v1::CreatedAccount { email: account.email, password: account.password });
     v1::ApplyConfigurationResponse {
-        version: to_u32(result.version),
+        version: result.version,
+        kept: result.kept_parts,
         changes: result.change_lines,
         problems: problems.collect(),
         created_accounts: accounts.collect(),
@@ -68,6 +70,7 @@ pub fn queue_view_to_proto(view: &QueueView) -> v1::QueueState {
         longest_wait_since: view.longest_wait_since.map(timestamp_to_proto),
         estimated_wait: view.estimated_wait.map(millis_to_proto),
         agents_online: view.agents_online,
+        title: view.title.clone().unwrap_or_default(),
     }
 }
 

@@ -5,6 +5,7 @@
 //! is valid. `core` defines the types.
 
 use crate::people::{OwnAccountStore, VisitorBlockStore};
+use crate::site_setup::SiteSetupStore;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
@@ -61,7 +62,9 @@ pub enum AttachmentListQuery {
 /// The desk's tables. Only titles and profiles may contain NUL. A search for text with NUL finds
 /// nothing.
 #[async_trait]
-pub trait DeskStore: OwnAccountStore + VisitorBlockStore + Send + Sync + 'static {
+pub trait DeskStore:
+    OwnAccountStore + VisitorBlockStore + SiteSetupStore + Send + Sync + 'static
+{
     /// Sorted by id.
     async fn list_sites(&self) -> Result<Vec<Versioned<SiteConfig>>, DeskStoreError>;
 

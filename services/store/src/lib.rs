@@ -15,6 +15,7 @@ pub mod journal;
 pub mod people;
 pub mod postgres;
 pub mod s3;
+pub mod site_setup;
 mod sql_common;
 pub mod sqlite;
 #[cfg(any(test, feature = "conformance"))]

@@ -104,7 +104,7 @@ async fn send_yaml_aliases(attacker: &Attacker, supervisor: &str) -> Result<(), 
         let aliases = vec![format!("*a{}", level - 1); 10].join(", ");
         document += &format!("      a{level}: &a{level} [{aliases}]\n");
     }
-    let apply = ApplyConfigurationRequest { document, dry_run: true };
+    let apply = ApplyConfigurationRequest { document, dry_run: true, ..Default::default() };
     let request = attacker.client.build_grpc_request("AdminService/ApplyConfiguration", supervisor);
     let answer = attacker.client.call(request, grpc_message(&apply.encode_to_vec())).await?;
     let answer = ApplyConfigurationResponse::decode(answer.get(5..).unwrap_or_default());

@@ -85,7 +85,7 @@ fn sample_desk_calls() -> [&'static str; 3] {
     [
         r#"list_site_configs {}"#,
         r#"list_token_generations {"site":"demo"}"#,
-        r#"apply_site_config {"site":"demo","document":"title: x","by":null}"#,
+        r#"apply_site_config {"site":"demo","document":"","options":{"prune":true},"by":null}"#,
     ]
 }
 

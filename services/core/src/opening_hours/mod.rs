@@ -13,13 +13,13 @@ pub use local_day::day_bounds;
 pub use named_time_zone::NamedTimeZone;
 pub use open_times::OpeningState;
 pub use shift::{OpeningHoursError, OpeningShift};
+pub use stored_format::StoredOpeningHours;
 
 use jiff::civil::{Date, Weekday};
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
-use stored_format::StoredOpeningHours;
 
 /// For one day.
 pub const MAX_SHIFTS: usize = 12;

@@ -19,10 +19,10 @@ const WEEKDAYS: [(&str, Weekday); 7] = [
 /// The stored form of opening hours.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct StoredOpeningHours {
-    zone: String,
-    week: BTreeMap<String, Vec<String>>,
-    holidays: BTreeMap<String, Vec<String>>,
+pub struct StoredOpeningHours {
+    pub zone: String,
+    pub week: BTreeMap<String, Vec<String>>,
+    pub holidays: BTreeMap<String, Vec<String>>,
 }
 
 impl TryFrom<StoredOpeningHours> for OpeningHours {

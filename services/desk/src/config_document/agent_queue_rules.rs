@@ -93,29 +93,29 @@ pub(super) fn check_agent_queues_and_languages(
     served_queues: &[YamlServedQueue],
     languages: &[Language],
     is_queue: impl Fn(&QueueId) -> bool,
-    mut refuse: impl FnMut(String),
+    mut refuse: impl FnMut(&str, String),
 ) {
     let mut names = HashSet::new();
     for queue in served_queues {
         let name = queue.queue_name();
         if !is_queue(name) {
-            refuse(format!("there is no queue {name}"));
+            refuse("queues", format!("there is no queue {name}"));
         }
         if !names.insert(name) {
-            refuse(format!("queue {name} is listed twice"));
+            refuse("queues", format!("queue {name} is listed twice"));
         }
         if let Some(max) =
             queue.conversation_limit().filter(|max| !(1..=MAX_CAPACITY).contains(max))
         {
-            refuse(format!("queue {name}: max {max} is not within 1 to {MAX_CAPACITY}"));
+            refuse("queues", format!("queue {name}: max {max} is not within 1 to {MAX_CAPACITY}"));
         }
     }
     let mut seen = HashSet::new();
     if let Some(duplicate) = languages.iter().find(|language| !seen.insert(*language)) {
-        refuse(format!("language {duplicate} is listed twice"));
+        refuse("languages", format!("language {duplicate} is listed twice"));
     }
     if languages.len() > MAX_AGENT_LANGUAGES {
-        refuse(format!("there are more than {MAX_AGENT_LANGUAGES} languages"));
+        refuse("languages", format!("there are more than {MAX_AGENT_LANGUAGES} languages"));
     }
 }
 
@@ -126,24 +126,26 @@ pub(super) fn check_and_convert_matching_rules(
     queue: &YamlQueue,
     needs: SkillRequirements,
 ) -> MatchingRules {
-    let mut refuse =
-        |reason: String| checker.add_problem(at, format!("queue {}: {reason}", queue.name));
+    let mut refuse = checker.queue_refusal(at, &queue.name);
     for (setting, max, most) in [
         ("max_per_agent", queue.max_per_agent, MAX_CAPACITY),
         ("max_active", queue.max_active, MAX_ACTIVE_CONVERSATIONS),
     ] {
         if let Some(max) = max.filter(|max| !(1..=most).contains(max)) {
-            refuse(format!("{setting} {max} is not within 1 to {most}"));
+            refuse(setting, format!("{setting} {max} is not within 1 to {most}"));
         }
     }
     let relax_after = queue.language.and_then(|rule| rule.relax_after);
     if relax_after.is_some() && queue.language.is_some_and(|rule| !rule.require) {
-        refuse("language: relax_after needs require: true".into());
+        refuse("language", "language: relax_after needs require: true".into());
     }
     let (least, most) = RELAX_AFTER_RANGE;
     if let Some(span) = relax_after.filter(|span| !(least..=most).contains(&span.0)) {
         let (least, most) = (YamlDuration(least), YamlDuration(most));
-        refuse(format!("language: relax_after {span} is not within {least} to {most}"));
+        refuse(
+            "language.relax_after",
+            format!("language: relax_after {span} is not within {least} to {most}"),
+        );
     }
     let required = queue.language.filter(|rule| rule.require);
     MatchingRules {

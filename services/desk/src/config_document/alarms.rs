@@ -193,6 +193,18 @@ pub(crate) fn with_document_defaults(mut queue: QueueConfig) -> QueueConfig {
     QueueConfig { alarms: vec![default_lost_visitor_alarm()], return_transfer_after, ..queue }
 }
 
+/// Removes the rule for lost visitors if applying the queue would add it again.
+pub(super) fn without_default_alarm(mut queue: YamlQueue) -> YamlQueue {
+    let default_alarms = to_yaml_alarms(&[default_lost_visitor_alarm()]);
+    let is_for_lost = |alarm: &&Spanned<YamlAlarm>| alarm.value.on == YamlAlarmKind::VisitorLost;
+    if queue.alarms.ends_with(&default_alarms)
+        && queue.alarms.iter().filter(is_for_lost).count() == 1
+    {
+        queue.alarms.pop();
+    }
+    queue
+}
+
 /// The value of `return_transfer_after` if it is absent.
 pub(super) const fn default_return_transfer_after() -> YamlDuration {
     YamlDuration(Millis::from_mins(2))

@@ -2,9 +2,10 @@
 
 use super::change_lines;
 use super::document_check::DocumentChecker;
+use super::yaml_format::without_position;
 use frontdesk_core::ids::CalendarId;
-use frontdesk_core::opening_hours::OpeningHours;
-use serde::Deserialize;
+use frontdesk_core::opening_hours::{OpeningHours, StoredOpeningHours};
+use serde::{Deserialize, Serialize};
 use serde_saphyr::{Location, Spanned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,10 +13,10 @@ use std::sync::Arc;
 /// Maximum number of calendars per site.
 const MAX_CALENDARS: usize = 64;
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a calendar")]
 pub(super) struct YamlCalendar {
-    name: CalendarId,
+    pub(super) name: CalendarId,
     /// A time zone name from the IANA database.
     zone: Spanned<String>,
     /// Shifts for a day or several days of the week.
@@ -75,6 +76,19 @@ fn calendar_to_opening_hours(
         }
     }
     hours
+}
+
+pub(super) fn to_yaml_calendar((name, hours): (&CalendarId, &Arc<OpeningHours>)) -> YamlCalendar {
+    let StoredOpeningHours { zone, week, holidays } = OpeningHours::clone(hours).into();
+    let to_yaml_days = |days: BTreeMap<String, Vec<String>>| {
+        days.into_iter().map(|(day, shifts)| (day, without_position(shifts))).collect()
+    };
+    YamlCalendar {
+        name: name.clone(),
+        zone: without_position(zone),
+        week: to_yaml_days(week),
+        holidays: to_yaml_days(holidays),
+    }
 }
 
 /// Describes the differences between calendars, one line each.

@@ -1,17 +1,20 @@
 //! Checks whether the configuration in a document can work, and reports problems with their
 //! positions. Changes nothing.
 
-use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue, YamlRole};
-use super::{agent_queue_rules, alarms, calendars, identity, privacy, routes, waiting_limits};
+use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue};
+use super::{
+    agent_check, agent_queue_rules, alarms, calendars, identity, privacy, routes, waiting_limits,
+    widget,
+};
 use crate::validate;
-use frontdesk_core::ids::{CalendarId, QueueId, SkillId};
+use frontdesk_core::ids::{CalendarId, QueueId};
 use frontdesk_core::page_origins::OriginRule;
 use frontdesk_core::presence::limits::{MAX_CAPACITY, MAX_RESERVATION_TIME, MAX_WRAP_UP};
-use frontdesk_core::skills::{SkillRequirementStep, SkillRequirements, Skills};
+use frontdesk_core::skills::{SkillRequirementStep, SkillRequirements};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig, SiteConfigProblem};
 use serde_saphyr::{Location, Spanned};
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 /// Maximum number of queues per site.
 const MAX_QUEUES: usize = 256;
@@ -80,8 +83,9 @@ pub(super) fn check_document(
         MAX_PROOF_BITS,
     );
     let privacy = privacy::check_and_convert_privacy(&mut checker, &document);
-    let sign_in =
-        identity::check_and_convert_identity(&mut checker, &document.identity, &site.sign_in);
+    let widget = widget::check_and_convert_widget(&mut checker, document.widget.as_ref());
+    let identity = document.identity.unwrap_or_default();
+    let sign_in = identity::check_and_convert_identity(&mut checker, &identity, &site.sign_in);
     waiting_limits::check_queue_references_and_cycles(
         &mut checker,
         &document.queues.value,
@@ -89,7 +93,10 @@ pub(super) fn check_document(
         &calendars,
     );
     let agents = checker.check_and_normalize_agents(&document.agents, &queues);
-    let enabled_agents = predict_enabled_agents(accounts, &agents);
+    checker.check_supervisor_remains(&document.agents, &agents, accounts);
+    let is_deleted = |name: &QueueId| site.find_queue(name).is_some() && !is_queue(name);
+    checker.check_queues_of_omitted_accounts(&agents, accounts, is_deleted);
+    let enabled_agents = agent_check::predict_enabled_agents(accounts, &agents);
     for (yaml_queue, queue) in document.queues.value.iter().zip(&queues) {
         checker.check_queue_can_be_served(yaml_queue.referenced, queue, &enabled_agents);
     }
@@ -99,7 +106,8 @@ pub(super) fn check_document(
     }
     let site = SiteConfig {
         title: document.title.unwrap_or_else(|| site.title.clone()),
-        origins: origins.unwrap_or_else(|| site.origins.clone()),
+        origins: origins.unwrap_or_default(),
+        widget,
         default_queue: default_queue.unwrap_or_else(|| site.default_queue.clone()),
         queues,
         routes,
@@ -115,7 +123,24 @@ pub(super) fn check_document(
 
 impl DocumentChecker {
     pub(super) fn add_problem(&mut self, at: Location, reason: String) {
-        self.problems.push(SiteConfigProblem { line: at.line(), column: at.column(), reason });
+        self.add_field_problem(at, "", reason);
+    }
+
+    /// Adds a problem with a field of the object that begins at `at`.
+    pub(super) fn add_field_problem(&mut self, at: Location, field: &str, reason: String) {
+        let (line, column, field) = (at.line(), at.column(), field.to_owned());
+        self.problems.push(SiteConfigProblem { line, column, field, reason });
+    }
+
+    /// A function that adds a problem with a field of this queue.
+    pub(super) fn queue_refusal(
+        &mut self,
+        at: Location,
+        queue: &QueueId,
+    ) -> impl FnMut(&str, String) {
+        move |field: &str, reason: String| {
+            self.add_field_problem(at, field, format!("queue {queue}: {reason}"))
+        }
     }
 
     fn parse_origins(&mut self, yaml_origins: &Spanned<Vec<Spanned<String>>>) -> Vec<OriginRule> {
@@ -158,11 +183,22 @@ impl DocumentChecker {
         let mut queues = Vec::new();
         for Spanned { value, referenced, .. } in &yaml_queues.value {
             if !names.insert(&value.name) {
-                self.add_problem(*referenced, format!("queue {} is listed twice", value.name));
+                self.add_field_problem(
+                    *referenced,
+                    "name",
+                    format!("queue {} is listed twice", value.name),
+                );
             }
             queues.push(self.check_and_convert_queue(*referenced, value));
         }
         queues
+    }
+
+    fn check_queue_title(&mut self, at: Location, queue: &YamlQueue) -> Option<String> {
+        let title = validate::normalize_name(queue.title.as_ref()?);
+        title
+            .map_err(|reason| self.queue_refusal(at, &queue.name)("title", reason.to_string()))
+            .ok()
     }
 
     fn check_and_convert_queue(&mut self, at: Location, queue: &YamlQueue) -> QueueConfig {
@@ -171,7 +207,7 @@ impl DocumentChecker {
             let slots = queue.slots_per_chat;
             let reason =
                 format!("queue {name}: slots_per_chat {slots} is not within 1 to {MAX_CAPACITY}");
-            self.add_problem(at, reason);
+            self.add_field_problem(at, "slots_per_chat", reason);
         }
         for (setting, span, least, most) in [
             ("priority", queue.priority, Millis::ZERO, MAX_QUEUE_PRIORITY),
@@ -188,7 +224,7 @@ impl DocumentChecker {
                 let (least, most) = (YamlDuration(least), YamlDuration(most));
                 let reason =
                     format!("queue {name}: {setting} {span} is not within {least} to {most}");
-                self.add_problem(at, reason);
+                self.add_field_problem(at, setting, reason);
             }
         }
         if let Some(span) = queue.answer_within
@@ -197,20 +233,20 @@ impl DocumentChecker {
             let (least, most) = (YamlDuration(MIN_ANSWER_TARGET), YamlDuration(MAX_ANSWER_TARGET));
             let reason =
                 format!("queue {name}: answer_within {span} is not within {least} to {most}");
-            self.add_problem(at, reason);
+            self.add_field_problem(at, "answer_within", reason);
         }
         let minutes = queue.priority.0.get() / 60_000;
         if Millis::from_mins(minutes) != queue.priority.0 {
             let reason =
                 format!("queue {name}: priority {} must be in whole minutes", queue.priority);
-            self.add_problem(at, reason);
+            self.add_field_problem(at, "priority", reason);
         }
         let yaml_steps = queue.skills.iter();
         let steps = yaml_steps
             .map(|s| SkillRequirementStep { after: s.after.0, skills: s.require.clone() })
             .collect();
         let skill_requirements = SkillRequirements::new(steps).unwrap_or_else(|error| {
-            self.add_problem(at, format!("queue {name}: skills: {error}"));
+            self.add_field_problem(at, "skills", format!("queue {name}: skills: {error}"));
             SkillRequirements::default()
         });
         let limits = waiting_limits::check_and_convert_waiting_limits(self, at, queue);
@@ -218,6 +254,7 @@ impl DocumentChecker {
         let return_transfer_after = alarms::check_transfer_return_delay(self, at, queue);
         QueueConfig {
             id: queue.name.clone(),
+            title: self.check_queue_title(at, queue),
             priority_minutes: u32::try_from(minutes).unwrap_or(u32::MAX),
             weight: queue.slots_per_chat,
             offer_timeout: queue.offer_timeout.0,
@@ -236,147 +273,6 @@ impl DocumentChecker {
             return_transfer_after,
         }
     }
-
-    /// Checks the agents. Returns them with addresses and names in their stored form.
-    fn check_and_normalize_agents(
-        &mut self,
-        yaml_agents: &[Spanned<YamlAgent>],
-        queues: &[QueueConfig],
-    ) -> Vec<YamlAgent> {
-        let mut addresses = HashSet::new();
-        let mut agents = Vec::new();
-        for Spanned { value, referenced, .. } in yaml_agents {
-            let mut agent = value.clone();
-            let mut refuse = |reason: String| {
-                self.add_problem(*referenced, format!("agent {}: {reason}", value.email));
-            };
-            match validate::normalize_email(&value.email) {
-                Ok(email) => agent.email = email,
-                Err(reason) => refuse(reason.to_string()),
-            }
-            match validate::normalize_name(&value.name) {
-                Ok(name) => agent.name = name,
-                Err(reason) => refuse(reason.to_string()),
-            }
-            if value.bot && matches!(value.role, YamlRole::Supervisor) {
-                refuse("a bot cannot be a supervisor".into());
-            }
-            if let Err(reason) = validate::check_agent_capacity(value.capacity) {
-                refuse(reason.to_string());
-            }
-            let is_known = |name: &QueueId| queues.iter().any(|queue| queue.id == *name);
-            agent_queue_rules::check_agent_queues_and_languages(
-                &value.queues,
-                &value.languages,
-                is_known,
-                &mut refuse,
-            );
-            if !addresses.insert(agent.email.clone()) {
-                refuse("is listed twice".into());
-            }
-            agents.push(agent);
-        }
-        agents
-    }
-
-    /// Checks that some agent can take the queue's conversations. Skipped while there are no
-    /// accounts, because the first document may be applied before they are created.
-    fn check_queue_can_be_served(
-        &mut self,
-        at: Location,
-        queue: &QueueConfig,
-        enabled_agents: &EnabledAgentsAfterApply,
-    ) {
-        let serving: Vec<&EnabledAgent> = enabled_agents.agents_serving_queue(&queue.id).collect();
-        if enabled_agents.0.is_empty() {
-            return;
-        }
-        let name = &queue.id;
-        if let Some(skill) =
-            enabled_agents.find_skill_that_nobody_has(&queue.rules.skill_requirements)
-        {
-            self.add_problem(at, format!("queue {name}: no agent has the skill {skill}"));
-            return;
-        }
-        if queue.rules.language_rule.is_some() && serving.iter().all(|agent| agent.has_no_languages)
-        {
-            let reason = format!(
-                "queue {name}: requires the visitor's language, but none of its agents has languages"
-            );
-            self.add_problem(at, reason);
-        }
-        let Some(max_capacity) = serving.iter().map(|agent| agent.capacity).max() else { return };
-        if max_capacity < queue.weight {
-            let slots = queue.weight;
-            let reason = format!(
-                "queue {name}: slots_per_chat {slots} exceeds the capacity of its agents (at most {max_capacity})"
-            );
-            self.add_problem(at, reason);
-        }
-        let last_step_skills =
-            queue.rules.skill_requirements.steps().last().map(|step| &step.skills);
-        let some_agent_has = |required: &Skills| serving.iter().any(|m| m.skills.satisfy(required));
-        if last_step_skills.is_some_and(|required| !some_agent_has(required)) {
-            let reason =
-                format!("queue {name}: none of its agents has the skills of its last step");
-            self.add_problem(at, reason);
-        }
-    }
-}
-
-/// All agents who may sign in after the document is applied.
-struct EnabledAgentsAfterApply(BTreeMap<String, EnabledAgent>);
-
-struct EnabledAgent {
-    queues: Vec<QueueId>,
-    skills: Skills,
-    capacity: u32,
-    has_no_languages: bool,
-}
-
-impl EnabledAgentsAfterApply {
-    fn agents_serving_queue(&self, queue: &QueueId) -> impl Iterator<Item = &EnabledAgent> {
-        self.0.values().filter(|m| m.queues.is_empty() || m.queues.contains(queue))
-    }
-
-    fn find_skill_that_nobody_has<'n>(
-        &self,
-        requirements: &'n SkillRequirements,
-    ) -> Option<&'n SkillId> {
-        let is_known = |skill: &SkillId| self.0.values().any(|m| m.skills.level(skill).is_some());
-        let mut required_skills = requirements.steps().iter().flat_map(|step| step.skills.iter());
-        required_skills.find(|(skill, _)| !is_known(skill)).map(|(skill, _)| skill)
-    }
-}
-
-fn predict_enabled_agents(
-    accounts: &[AgentAccount],
-    agents: &[YamlAgent],
-) -> EnabledAgentsAfterApply {
-    let mut enabled_agents = BTreeMap::new();
-    for account in accounts.iter().filter(|account| !account.disabled) {
-        let profile = &account.profile;
-        let (queues, skills) = (profile.queues.clone(), profile.skills.clone());
-        let (capacity, has_no_languages) = (profile.capacity, profile.languages.is_empty());
-        enabled_agents.insert(
-            account.email.clone(),
-            EnabledAgent { queues, skills, capacity, has_no_languages },
-        );
-    }
-    for agent in agents {
-        if agent.disabled {
-            enabled_agents.remove(&agent.email);
-            continue;
-        }
-        let queues = agent.queues.iter().map(|queue| queue.queue_name().clone()).collect();
-        let (skills, capacity) = (agent.skills.clone(), agent.capacity);
-        let has_no_languages = agent.languages.is_empty();
-        enabled_agents.insert(
-            agent.email.clone(),
-            EnabledAgent { queues, skills, capacity, has_no_languages },
-        );
-    }
-    EnabledAgentsAfterApply(enabled_agents)
 }
 
 /// Returns the account with the changes from the document.

@@ -2,19 +2,20 @@
 //! the JWTs of customers. It must never accept or repeat a private key.
 
 use super::document_check::DocumentChecker;
+use super::yaml_format::without_position;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::sign_in_settings::{
     AnonymousVisitors, MAX_IDENTITY_PUBLIC_KEYS, SignInSettings,
 };
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_saphyr::Spanned;
 
 /// The bytes before an Ed25519 key in a SubjectPublicKeyInfo (RFC 8410).
 const ED25519_DER_PREFIX: [u8; 12] =
     [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "the identity settings")]
 pub(super) struct YamlIdentity {
     /// Whether visitors may chat without a JWT. They may if absent.
@@ -50,6 +51,16 @@ pub(super) fn check_and_convert_identity(
         Some(true) | None => AnonymousVisitors::Allowed,
     };
     SignInSettings { anonymous_visitors, identity_public_keys, ..current.clone() }
+}
+
+/// `None` if everything has its default.
+pub(super) fn to_yaml_identity(stored: &SignInSettings) -> Option<YamlIdentity> {
+    let keys = stored.identity_public_keys.iter();
+    let public_keys: Vec<_> = keys.map(|key| without_position(STANDARD.encode(key))).collect();
+    let allow_anonymous =
+        (stored.anonymous_visitors == AnonymousVisitors::Refused).then_some(false);
+    (allow_anonymous.is_some() || !public_keys.is_empty())
+        .then_some(YamlIdentity { allow_anonymous, public_keys })
 }
 
 /// Accepts PEM, its Base64 line alone, and the Base64 of the key's 32 bytes.

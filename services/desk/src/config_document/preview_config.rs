@@ -2,7 +2,7 @@
 //! uses it. It must not change the configuration.
 
 use super::yaml_format::YamlAgent;
-use super::{document_check, parse_config_document};
+use super::{document_check, finish_problems, parse_config_document};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
 use std::collections::BTreeMap;
@@ -32,6 +32,7 @@ pub fn preview_config(
         id: site.clone(),
         title: String::new(),
         widget_key: String::new(),
+        widget: Default::default(),
         origins: Vec::new(),
         // Replaced by the document's first queue or the default queue that it names.
         default_queue: "general".parse().expect("a slug"),
@@ -44,7 +45,8 @@ pub fn preview_config(
         away_after_missed: None,
         rules: Default::default(),
     };
-    let checked = document_check::check_document(parse_config_document(text)?, &empty, accounts)?;
+    let checked = document_check::check_document(parse_config_document(text)?, &empty, accounts)
+        .map_err(|problems| finish_problems(text, problems))?;
     let with_document_changes = |account: &AgentAccount| {
         let yaml_agent = checked.agents.iter().find(|agent| agent.email == account.email);
         yaml_agent.map_or_else(
@@ -54,16 +56,7 @@ pub fn preview_config(
     };
     let is_new = |agent: &&YamlAgent| accounts.iter().all(|account| account.email != agent.email);
     let new_accounts = checked.agents.iter().filter(is_new).zip(1..).map(|(agent, number)| {
-        let id = AgentId::from_uuid(Uuid::from_u128(number));
-        AgentAccount {
-            id,
-            site: site.clone(),
-            email: agent.email.clone(),
-            role: agent.role.into(),
-            profile: agent.to_agent_profile(),
-            disabled: agent.disabled,
-            token_generation: 0,
-        }
+        agent.to_new_account(site, AgentId::from_uuid(Uuid::from_u128(number)))
     });
     let new_accounts = new_accounts.collect();
     let existing_accounts = accounts.iter().map(with_document_changes).collect();

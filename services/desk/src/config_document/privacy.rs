@@ -133,13 +133,13 @@ fn check_and_convert_retention(
                 YamlRetentionTime(YamlDuration(MAX_RETENTION)),
             );
             let reason = format!("retention: {setting} {span} is not within {least} to {most}");
-            checker.add_problem(*referenced, reason);
+            checker.add_field_problem(*referenced, setting, reason);
         }
     }
     let (closed, attachments) = (value.closed, value.attachments);
     if closed.zip(attachments).is_some_and(|(closed, attachments)| attachments > closed) {
         let reason = "retention: attachments cannot be kept longer than closed chats";
-        checker.add_problem(*referenced, reason.into());
+        checker.add_field_problem(*referenced, "attachments", reason.into());
     }
     RetentionPeriods {
         closed_conversations: closed.map(|s| s.0.0),
@@ -156,15 +156,21 @@ fn check_and_convert_consent(
     let is_invalid_text =
         |text: &str| text.trim().is_empty() || text.len() > MAX_CONSENT_TEXT_BYTES;
     let YamlConsent { version, text, link } = yaml_consent;
-    let problem = if !(1..=MAX_CONSENT_VERSION_BYTES).contains(&version.len()) {
-        format!("the version must have 1 to {MAX_CONSENT_VERSION_BYTES} bytes")
+    let (field, problem) = if !(1..=MAX_CONSENT_VERSION_BYTES).contains(&version.len()) {
+        ("version", format!("the version must have 1 to {MAX_CONSENT_VERSION_BYTES} bytes"))
     } else if text.is_empty() || text.len() > MAX_CONSENT_LANGUAGES {
-        format!("the text must have 1 to {MAX_CONSENT_LANGUAGES} languages")
+        ("text", format!("the text must have 1 to {MAX_CONSENT_LANGUAGES} languages"))
     } else if let Some((tag, _)) = text.iter().find(|(_, text)| is_invalid_text(text)) {
-        format!("the text in {tag} is empty or longer than {MAX_CONSENT_TEXT_BYTES} bytes")
+        (
+            "text",
+            format!("the text in {tag} is empty or longer than {MAX_CONSENT_TEXT_BYTES} bytes"),
+        )
     } else if !link.is_empty() && (!is_web_address(link) || link.len() > MAX_CONSENT_LINK_BYTES) {
-        format!(
-            "the link must begin with https:// or http:// and have at most {MAX_CONSENT_LINK_BYTES} bytes"
+        (
+            "link",
+            format!(
+                "the link must begin with https:// or http:// and have at most {MAX_CONSENT_LINK_BYTES} bytes"
+            ),
         )
     } else {
         let texts = text.iter().map(|(tag, text)| (tag.as_str().into(), text.as_str().into()));
@@ -174,7 +180,7 @@ fn check_and_convert_consent(
             link: link.as_str().into(),
         });
     };
-    checker.add_problem(at, format!("consent: {problem}"));
+    checker.add_field_problem(at, field, format!("consent: {problem}"));
     None
 }
 
@@ -206,14 +212,14 @@ pub(super) fn describe_privacy_changes(
     changes
 }
 
-fn to_yaml_retention(privacy: &PrivacySettings) -> YamlRetention {
+pub(super) fn to_yaml_retention(privacy: &PrivacySettings) -> YamlRetention {
     let RetentionPeriods { closed_conversations: closed, attachments } = privacy.retention;
     let days =
         |period: Option<Millis>| period.map(|period| YamlRetentionTime(YamlDuration(period)));
     YamlRetention { closed: days(closed), attachments: days(attachments) }
 }
 
-fn to_yaml_consent(privacy: &PrivacySettings) -> Option<YamlConsent> {
+pub(super) fn to_yaml_consent(privacy: &PrivacySettings) -> Option<YamlConsent> {
     privacy.consent.as_ref().map(|consent| YamlConsent {
         version: consent.version.to_string(),
         text: consent

@@ -19,9 +19,9 @@ const MAX_ROUTE_NAME_BYTES: usize = 80;
 
 /// Like `QueueRoute`, but unknown fields are errors.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a rule")]
+#[serde(deny_unknown_fields, expecting = "a route")]
 pub(super) struct YamlQueueRoute {
-    name: String,
+    pub(super) name: String,
     #[serde(default)]
     when: YamlRouteConditions,
     queue: QueueId,
@@ -31,7 +31,7 @@ pub(super) struct YamlQueueRoute {
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields, expecting = "conditions of a rule")]
+#[serde(default, deny_unknown_fields, expecting = "conditions of a route")]
 struct YamlRouteConditions {
     page: Vec<String>,
     language: Vec<String>,
@@ -72,52 +72,60 @@ pub(super) fn check_and_convert_routes(
     let mut names = HashSet::new();
     let mut routes: Vec<QueueRoute> = Vec::new();
     for (nth, Spanned { value, referenced, .. }) in yaml_routes.iter().enumerate() {
-        let mut refuse =
-            |reason: &str| add_route_problem(checker, *referenced, &value.name, reason);
+        let mut refuse = |field: &str, reason: &str| {
+            checker.add_field_problem(
+                *referenced,
+                field,
+                format!("route {}: {reason}", value.name),
+            );
+        };
         if nth == MAX_ROUTES {
-            refuse(&format!("there are more than {MAX_ROUTES} rules"));
+            refuse("", &format!("there are more than {MAX_ROUTES} routes"));
         }
         if value.name.is_empty() || value.name.len() > MAX_ROUTE_NAME_BYTES {
-            refuse(&format!("the name must have 1 to {MAX_ROUTE_NAME_BYTES} bytes"));
+            refuse("name", &format!("the name must have 1 to {MAX_ROUTE_NAME_BYTES} bytes"));
         }
         if !names.insert(&value.name) {
-            refuse("is listed twice");
+            refuse("name", "is listed twice");
         }
         if !is_queue(&value.queue) {
-            refuse(&format!("there is no queue {}", value.queue));
+            refuse("queue", &format!("there is no queue {}", value.queue));
         }
         for (condition, list) in value.when.conditions_with_alternatives() {
-            check_condition_alternatives(condition, list).unwrap_or_else(|reason| refuse(&reason));
+            check_condition_alternatives(condition, list)
+                .unwrap_or_else(|reason| refuse("when", &reason));
         }
         if let Some(missing) = value.when.during.as_ref().filter(|name| !is_calendar(name)) {
-            refuse(&format!("there is no calendar {missing}"));
+            refuse("when.during", &format!("there is no calendar {missing}"));
         }
         if let Some(invalid) = value.when.channel.iter().find(|name| !is_valid_channel_name(name)) {
-            refuse(&format!("channel: {invalid:?} must have 1 to 32 characters: a-z, 0-9 and -"));
+            refuse(
+                "when.channel",
+                &format!("channel: {invalid:?} must have 1 to 32 characters: a-z, 0-9 and -"),
+            );
         }
         if let Some(reason) =
             value.when.language.iter().find_map(|tag| parse_language_tag(tag).err())
         {
-            refuse(&reason.to_string());
+            refuse("when.language", &reason.to_string());
         }
         let priority_minutes = priority_to_whole_minutes(value.priority).unwrap_or_else(|reason| {
-            refuse(&reason);
+            refuse("priority", &reason);
             0
         });
         let when = value.when.to_route_conditions();
         if let Some(earlier) = routes.iter().find(|earlier| earlier.conditions.is_implied_by(&when))
         {
             let earlier = &earlier.name;
-            refuse(&format!("can never match: rule {earlier} matches the same chats first"));
+            refuse(
+                "when",
+                &format!("can never match: route {earlier} matches the same chats first"),
+            );
         }
         let (name, queue) = (value.name.clone(), value.queue.clone());
         routes.push(QueueRoute { name, conditions: when, queue, priority_minutes });
     }
     routes
-}
-
-fn add_route_problem(checker: &mut DocumentChecker, at: Location, rule: &str, reason: &str) {
-    checker.add_problem(at, format!("rule {rule}: {reason}"));
 }
 
 fn priority_to_whole_minutes(priority: YamlDuration) -> Result<u32, String> {
@@ -151,6 +159,17 @@ fn check_condition_alternatives(condition: &str, list: &[String]) -> Result<(), 
     }
 }
 
+pub(super) fn to_yaml_route(stored: &QueueRoute) -> YamlQueueRoute {
+    let RouteConditions { page, language, attributes, text, channel, during } =
+        stored.conditions.clone();
+    YamlQueueRoute {
+        name: stored.name.clone(),
+        when: YamlRouteConditions { page, language, attributes, text, channel, during },
+        queue: stored.queue.clone(),
+        priority: YamlDuration(Millis::from_mins(stored.priority_minutes.into())),
+    }
+}
+
 /// Describes the differences between rules, one line each.
 pub(super) fn describe_route_changes(before: &[QueueRoute], now: &[QueueRoute]) -> Vec<String> {
     let by_name = |all: &[QueueRoute], name: &str| all.iter().find(|r| r.name == name).cloned();
@@ -158,14 +177,14 @@ pub(super) fn describe_route_changes(before: &[QueueRoute], now: &[QueueRoute]) 
     for route in now {
         let old = by_name(before, &route.name);
         changes.extend(change_lines::describe_object_changes(
-            &format!("rule {}", route.name),
+            &format!("route {}", route.name),
             old.as_ref(),
             Some(route),
         ));
     }
     for removed in before.iter().filter(|old| by_name(now, &old.name).is_none()) {
         changes.extend(change_lines::describe_object_changes(
-            &format!("rule {}", removed.name),
+            &format!("route {}", removed.name),
             Some(removed),
             None,
         ));
@@ -177,7 +196,7 @@ pub(super) fn describe_route_changes(before: &[QueueRoute], now: &[QueueRoute]) 
     let (old_order, new_order) = (order(before, now), order(now, before));
     if old_order != new_order {
         changes.push(format!(
-            "~ rules: order {} -> {}",
+            "~ routes: order {} -> {}",
             old_order.join(", "),
             new_order.join(", ")
         ));

@@ -9,10 +9,10 @@ use frontdesk_core::matching::SelectionPolicy;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rules::RuleAction;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApplySiteConfigResult, Desk, QueueConfig};
+use frontdesk_rpc::{ApplyOptions, ApplySiteConfigResult, Desk, QueueConfig};
 use uuid::Uuid;
 
-const VALID_DOCUMENT: &str = "
+pub(super) const VALID_DOCUMENT: &str = "
 title: Möbel
 default_queue: general
 queues:
@@ -42,22 +42,25 @@ agents:
   - { email: new@demo.example, name: Nora, role: supervisor }
 ";
 
-/// Applies a document as a supervisor.
-pub(crate) async fn apply_document(
-    desk: &crate::DeskService,
-    text: &str,
-    dry_run: bool,
-) -> ApplySiteConfigResult {
-    let author = AuditAuthor {
+pub(super) fn supervisor_author() -> AuditAuthor {
+    AuditAuthor {
         at: Timestamp::ZERO,
         id: AgentId::from_uuid(Uuid::from_u128(1)),
         name: "Sue".into(),
         role: UserRole::Supervisor,
         network_address: "".into(),
-    };
-    Desk::apply_site_config(desk, &demo_site_id(), text, (!dry_run).then_some(author))
-        .await
-        .unwrap()
+    }
+}
+
+/// Applies a document as a supervisor, and deletes what it leaves out.
+pub(crate) async fn apply_document(
+    desk: &crate::DeskService,
+    text: &str,
+    dry_run: bool,
+) -> ApplySiteConfigResult {
+    let options = ApplyOptions { prune: true, expected_version: None };
+    let author = (!dry_run).then(supervisor_author);
+    desk.apply_site_config(&demo_site_id(), text, options, author).await.unwrap()
 }
 
 #[tokio::test]
@@ -81,8 +84,8 @@ async fn document_is_previewed_then_applied_once() {
             "+ queue tax",
             "- queue sales",
             "+ calendar office",
-            "+ rule german",
-            "+ rule vip",
+            "+ route german",
+            "+ route vip",
             "~ agent agent@demo.example: capacity 4 -> 6",
             "~ agent agent@demo.example: queues [] -> [\"tax\",\"general\"]",
             "~ agent agent@demo.example: skills {} -> {\"german\":3,\"tax\":5}",
@@ -131,7 +134,7 @@ async fn document_is_previewed_then_applied_once() {
 }
 
 #[tokio::test]
-async fn origins_are_normalized_and_optional() {
+async fn origins_are_normalized() {
     let temp = tempfile::tempdir().unwrap();
     let desk = start_desk(temp.path()).await;
     desk.ensure_dev_site().await.unwrap();
@@ -150,10 +153,7 @@ queues: [{ name: general }, { name: sales }]
         async || desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().origins.len();
     assert_eq!(origins().await, 2);
     let without = "queues: [{ name: general }, { name: sales }]\n";
-    assert_eq!(apply_document(&desk, without, false).await.change_lines, [""; 0]);
-    assert_eq!(origins().await, 2, "origins stay unchanged if they are absent");
-    let none = format!("origins: []\n{without}");
-    assert_eq!(apply_document(&desk, &none, false).await.change_lines.len(), 1);
+    assert_eq!(apply_document(&desk, without, false).await.change_lines.len(), 1);
     assert_eq!(origins().await, 0);
 }
 
@@ -171,7 +171,7 @@ async fn invalid_documents_are_refused_with_line() {
     let agent = "agents:\n  - { email: a@b, name: A, skills: { tax: 3 } }\n";
     for (line, word, text) in [
         (1, "one queue", "queues: []\n".to_owned()),
-        (1, "field", "title: x\n".to_owned()),
+        (0, "one queue", "title: x\n".to_owned()),
         (2, "colour", "queues:\n  - { name: a, colour: red }\n".to_owned()),
         (2, "a-z", "queues:\n  - { name: Ä }\n".to_owned()),
         (2, "not a duration", "queues:\n  - { name: a, wrap_up: soon }\n".to_owned()),

@@ -29,18 +29,20 @@ pub(super) fn check_and_convert_waiting_limits(
     at: Location,
     queue: &YamlQueue,
 ) -> QueueLimits {
-    let mut refuse =
-        |reason: String| checker.add_problem(at, format!("queue {}: {reason}", queue.name));
+    let mut refuse = checker.queue_refusal(at, &queue.name);
     if let Some(max) = queue.max_waiting
         && !(1..=MAX_WAITING_CONVERSATIONS).contains(&max)
     {
-        refuse(format!("max_waiting {max} is not within 1 to {MAX_WAITING_CONVERSATIONS}"));
+        refuse(
+            "max_waiting",
+            format!("max_waiting {max} is not within 1 to {MAX_WAITING_CONVERSATIONS}"),
+        );
     }
     let ask_after = Some(queue.ask_for_contact_after).filter(|after| after.0 != Millis::ZERO);
     for (setting, wait) in [("max_wait", queue.max_wait), ("ask_for_contact_after", ask_after)] {
         if let Some(wait) = wait.filter(|w| !(MIN_WAIT_LIMIT..=MAX_WAIT_LIMIT).contains(&w.0)) {
             let (least, most) = (YamlDuration(MIN_WAIT_LIMIT), YamlDuration(MAX_WAIT_LIMIT));
-            refuse(format!("{setting} {wait} is not within {least} to {most}"));
+            refuse(setting, format!("{setting} {wait} is not within {least} to {most}"));
         }
     }
     let closed = ("when_closed", &queue.when_closed, "hours", queue.hours.is_some());
@@ -53,10 +55,10 @@ pub(super) fn check_and_convert_waiting_limits(
     );
     for (setting, policy, limit, has_limit) in [closed, full, max_wait_reached] {
         if policy.is_some() && !has_limit {
-            refuse(format!("{setting} needs {limit}"));
+            refuse(setting, format!("{setting} needs {limit}"));
         }
         if *policy == Some(UnservedPolicy::Wait) && limit != "hours" {
-            refuse(format!("{setting}: wait has no effect, remove {limit} instead"));
+            refuse(setting, format!("{setting}: wait has no effect, remove {limit} instead"));
         }
     }
     let or_default = |policy: &Option<UnservedPolicy>| policy.clone().unwrap_or_default();
@@ -78,19 +80,25 @@ pub(super) fn check_queue_references_and_cycles(
     calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
 ) {
     for (Spanned { referenced, .. }, queue) in yaml_queues.iter().zip(queues) {
-        let mut refuse = |reason: String| {
-            checker.add_problem(*referenced, format!("queue {}: {reason}", queue.id))
-        };
+        let mut refuse = checker.queue_refusal(*referenced, &queue.id);
         if let Some(missing) = queue.hours.as_ref().filter(|name| !calendars.contains_key(*name)) {
-            refuse(format!("there is no calendar {missing}"));
+            refuse("hours", format!("there is no calendar {missing}"));
         }
         let is_queue = |name: &QueueId| queues.iter().any(|queue| queue.id == *name);
-        if let Some(missing) = queue.limits.fallback_queues().find(|name| !is_queue(name)) {
-            refuse(format!("there is no queue {missing}"));
+        for (setting, policy) in [
+            ("when_closed", &queue.limits.when_closed),
+            ("when_full", &queue.limits.when_full),
+            ("when_max_wait_reached", &queue.limits.when_max_wait_reached),
+        ] {
+            if let UnservedPolicy::Queue(name) = policy
+                && !is_queue(name)
+            {
+                refuse(setting, format!("there is no queue {name}"));
+            }
         }
         if let Some(cycle) = find_queue_cycle(queues, &queue.id) {
             let names: Vec<&str> = cycle.iter().map(|name| name.as_str()).collect();
-            refuse(format!("unserved chats would move in a circle: {}", names.join(" -> ")));
+            refuse("", format!("unserved chats would move in a circle: {}", names.join(" -> ")));
         }
     }
 }

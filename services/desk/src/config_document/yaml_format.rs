@@ -8,7 +8,8 @@ use super::identity::YamlIdentity;
 use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
 use super::waiting_limits;
-use frontdesk_core::ids::{CalendarId, QueueId};
+use super::widget::YamlWidget;
+use frontdesk_core::ids::{AgentId, CalendarId, QueueId, SiteId};
 use frontdesk_core::language::Language;
 use frontdesk_core::matching::{AcceptanceMode, SelectionPolicy};
 use frontdesk_core::presence::AgentProfile;
@@ -18,18 +19,21 @@ use frontdesk_core::site::{AgentAccount, QueueConfig, SiteConfig};
 use frontdesk_core::skills::Skills;
 use frontdesk_core::time::Millis;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_saphyr::Spanned;
+use serde_saphyr::{Location, Spanned};
 use std::time::Duration;
 
-#[derive(Debug, Deserialize)]
+/// An absent setting stays as it is. With `prune` it gets the default that is named here.
+#[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a site configuration")]
 pub(super) struct SiteConfigDocument {
     /// The displayed name. Unchanged if absent.
     pub(super) title: Option<String>,
-    /// Pages that may show the widget, in addition to the gateway's own. Unchanged if absent.
+    /// Pages that may show the widget, in addition to the gateway's own.
     pub(super) origins: Option<Spanned<Vec<Spanned<String>>>>,
     /// The queue for conversations that name no queue and match no rule. The first queue if absent.
     pub(super) default_queue: Option<Spanned<QueueId>>,
+    /// The look and the texts of the widget.
+    pub(super) widget: Option<Spanned<YamlWidget>>,
     /// Opening hours that queues can refer to.
     #[serde(default)]
     pub(super) calendars: Vec<Spanned<YamlCalendar>>,
@@ -49,9 +53,8 @@ pub(super) struct SiteConfigDocument {
     /// Kinds of files that may be uploaded, such as `pdf`. Every kind if absent.
     pub(super) file_extensions: Option<Spanned<Vec<String>>>,
     /// How signed-in customers are recognised, and whether others may chat.
-    #[serde(default)]
-    pub(super) identity: YamlIdentity,
-    /// All queues of the site.
+    pub(super) identity: Option<YamlIdentity>,
+    #[serde(default = "no_queues")]
     pub(super) queues: Spanned<Vec<Spanned<YamlQueue>>>,
     /// Accounts to create or change. Accounts not listed here stay unchanged.
     #[serde(default)]
@@ -62,6 +65,9 @@ pub(super) struct SiteConfigDocument {
 #[serde(deny_unknown_fields, expecting = "a queue")]
 pub(super) struct YamlQueue {
     pub(super) name: QueueId,
+    /// The name that staff see.
+    #[serde(default)]
+    pub(super) title: Option<String>,
     /// Head start over other queues, in whole minutes of waiting time.
     #[serde(default)]
     pub(super) priority: YamlDuration,
@@ -209,6 +215,15 @@ impl Serialize for YamlDuration {
     }
 }
 
+/// A value that does not come from a text.
+pub(super) const fn without_position<T>(value: T) -> Spanned<T> {
+    Spanned::new(value, Location::UNKNOWN, Location::UNKNOWN)
+}
+
+const fn no_queues() -> Spanned<Vec<Spanned<YamlQueue>>> {
+    without_position(Vec::new())
+}
+
 const fn default_slots_per_chat() -> u32 {
     1
 }
@@ -251,6 +266,7 @@ fn to_yaml_queue(stored: &QueueConfig) -> YamlQueue {
         |is_limited: bool, policy: &UnservedPolicy| is_limited.then(|| policy.clone());
     YamlQueue {
         name: stored.id.clone(),
+        title: stored.title.clone(),
         priority: YamlDuration(Millis::from_mins(u64::from(stored.priority_minutes))),
         slots_per_chat: stored.weight,
         offer_timeout: YamlDuration(stored.offer_timeout),
@@ -300,6 +316,18 @@ pub(super) fn to_yaml_agent(stored: &AgentAccount) -> YamlAgent {
 }
 
 impl YamlAgent {
+    pub(super) fn to_new_account(&self, site: &SiteId, id: AgentId) -> AgentAccount {
+        AgentAccount {
+            id,
+            site: site.clone(),
+            email: self.email.clone(),
+            role: self.role.into(),
+            profile: self.to_agent_profile(),
+            disabled: self.disabled,
+            token_generation: 0,
+        }
+    }
+
     /// The profile that is stored in the account.
     pub(super) fn to_agent_profile(&self) -> AgentProfile {
         AgentProfile {

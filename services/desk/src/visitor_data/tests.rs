@@ -80,7 +80,12 @@ impl VisitorDataFixture {
         let text = format!("queues: [{{ name: general }}]\nretention: {retention}\n");
         let applied = self
             .desk
-            .apply_site_config(&demo_site_id(), &text, Some(operator_author()))
+            .apply_site_config(
+                &demo_site_id(),
+                &text,
+                frontdesk_rpc::ApplyOptions { prune: true, expected_version: None },
+                Some(operator_author()),
+            )
             .await
             .unwrap();
         assert_eq!(applied.problems, []);

@@ -121,7 +121,7 @@ pub(super) async fn open_connection(
     let (resumed_conversations, resume_errors) =
         resume_conversations(&client, hello.resume_cursors).await;
 
-    let (consent, file_extensions) = load_site_rules(&shared, client.principal()).await?;
+    let site_fields = load_site_fields_of_welcome(&shared, client.principal()).await?;
     let settings = &shared.settings;
     let welcome = Some(Box::new(v1::Welcome {
         session_id: connection.to_string(),
@@ -135,9 +135,8 @@ pub(super) async fn open_connection(
         token_expires_at: Some(timestamp_to_proto(expires_at)),
         resumed_conversations,
         agent_state: agent_view.as_ref().map(agent_view_to_agent_state),
-        consent,
-        file_extensions,
         max_file_bytes: u32::try_from(settings.attachment_max_bytes).unwrap_or(u32::MAX),
+        ..site_fields
     }));
     tracing::debug!(%connection, client = hello.client_program, "client connection opened");
     Ok(Box::new(AuthenticatedConnection {
@@ -216,18 +215,24 @@ async fn check_connection_origin(
     check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRefused, error))
 }
 
-/// The text that a visitor must agree to before starting a conversation, and the accepted files.
-async fn load_site_rules(
+/// The fields that depend on the configuration of the site.
+async fn load_site_fields_of_welcome(
     shared: &GatewayState,
     principal: &Principal,
-) -> Result<(Option<v1::ConsentText>, Vec<String>), HelloError> {
+) -> Result<v1::Welcome, HelloError> {
     let site =
         with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&principal.site));
     let Some(site) = site.await.map_err(overloaded_hello_error)? else {
-        return Ok((None, Vec::new()));
+        return Ok(v1::Welcome::default());
     };
     let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
-    Ok((consent.map(consent_text_to_proto), site.privacy.file_extensions.clone()))
+    let queues = site.queues.iter().filter(|_| principal.role != UserRole::Visitor);
+    Ok(v1::Welcome {
+        consent: consent.map(consent_text_to_proto),
+        file_extensions: site.privacy.file_extensions.clone(),
+        queue_titles: queues.filter_map(|q| Some((q.id.to_string(), q.title.clone()?))).collect(),
+        ..v1::Welcome::default()
+    })
 }
 
 /// A connection receives offers and events, so it needs the scope `read`.

@@ -48,12 +48,16 @@ admin_calls! {
     "EraseVisitor" => erase_visitor,
     "ExplainAssignment" => explain_assignment,
     "ExplainQueueChoice" => explain_queue_choice,
+    "GetConfiguration" => get_configuration,
+    "GetConfigurationVersion" => get_configuration_version,
     "GetConversation" => get_conversation,
+    "GetSetupStatus" => get_setup_status,
     "GetStatistics" => get_statistics,
     "LiftVisitorBlock" => lift_visitor_block,
     "ListAgents" => list_agents,
     "ListApiKeys" => list_api_keys,
     "ListAuditEntries" => list_audit_entries,
+    "ListConfigurationVersions" => list_configuration_versions,
     "ListConversations" => list_conversations,
     "ListIdentitySecrets" => list_identity_secrets,
     "ListPasswordLinks" => list_password_links,
@@ -63,6 +67,7 @@ admin_calls! {
     "RevokeApiKey" => revoke_api_key,
     "SignOutAccount" => sign_out_account,
     "UnlinkProvider" => unlink_provider,
+    "UploadImage" => upload_image,
 }
 
 struct JsonCall {

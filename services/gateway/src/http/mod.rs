@@ -10,6 +10,7 @@ mod frames_tests;
 #[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 mod headers;
+mod images;
 mod oidc;
 mod operator_routes;
 mod pages;
@@ -24,10 +25,13 @@ mod upload_body;
 #[cfg(test)]
 mod upload_tests;
 mod websocket_upgrade;
+mod widget_document;
 
 pub(crate) use error::build_refusal_response;
+pub(crate) use images::ImageCache;
 #[cfg(test)]
 pub(crate) use tests::request_transcript_status;
+pub(crate) use widget_document::WidgetDocumentCache;
 
 use crate::auth;
 use crate::call_traces;
@@ -99,6 +103,8 @@ impl RouteList {
 /// Routes that pages of other origins may call.
 fn cross_origin_routes() -> RouteList {
     RouteList::new(true)
+        .add_get_route("/v1/widget/{key}", widget_document::serve_widget_document)
+        .add_get_route("/v1/images/{image}", images::serve_image)
         .add_post_route("/v1/visitor/token", tokens::serve_visitor_token)
         .add_post_route("/v1/visitor/challenge", tokens::serve_visitor_challenge)
         .add_post_route("/v1/agent/sign-in", tokens::serve_account_sign_in)

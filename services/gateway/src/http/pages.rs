@@ -119,9 +119,7 @@ fn serve_web_file(section: EmbeddedWebApp, path: &str, headers: &HeaderMap) -> R
     let Some(page) = frontdesk_web::find_web_file(&format!("{}/{path}", section.folder())) else {
         return page_not_found();
     };
-    let known_etags = headers.get(header::IF_NONE_MATCH).and_then(|v| v.to_str().ok());
-    let unchanged =
-        known_etags.is_some_and(|k| k == "*" || k.split(',').any(|t| etag_matches(t, &page.etag)));
+    let unchanged = has_matching_etag(headers, &page.etag);
     let body = match (unchanged, page.bytes) {
         (true, _) => Body::empty(),
         (false, Cow::Borrowed(bytes)) => Body::from(bytes),
@@ -150,6 +148,12 @@ fn serve_web_file(section: EmbeddedWebApp, path: &str, headers: &HeaderMap) -> R
         set(header::HeaderName::from_static("cross-origin-resource-policy"), "cross-origin");
     }
     response
+}
+
+/// Whether the caller already has the content with this tag.
+pub(super) fn has_matching_etag(headers: &HeaderMap, etag: &str) -> bool {
+    let known_etags = headers.get(header::IF_NONE_MATCH).and_then(|v| v.to_str().ok());
+    known_etags.is_some_and(|k| k == "*" || k.split(',').any(|t| etag_matches(t, etag)))
 }
 
 fn etag_matches(known_etag: &str, etag: &str) -> bool {

@@ -359,6 +359,7 @@ async fn board_data(agents: Vec<Arc<AgentView>>, waiting: usize, assigned: usize
     let key = QueueKey { site: demo_site(), queue: "sales".parse().unwrap() };
     let view = QueueView {
         queue: key,
+        title: None,
         waiting: 3,
         offered: 1,
         longest_wait_since: Some(Timestamp::from_millis(5_000)),

@@ -1,16 +1,15 @@
 //! A fake `desk` with one site, one agent and one supervisor.
 
 use async_trait::async_trait;
-use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, SignInSettings};
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentFilter, AttachmentRecord,
-    AttachmentState, AuditPage, Desk, PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig,
-    Statistics, VisitorData,
+    AgentAccount, ApiError, AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk,
+    PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig, Statistics, VisitorData,
 };
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -64,6 +63,7 @@ impl FakeDesk {
             id: super::demo_site(),
             title: "Demo".into(),
             widget_key: SITE_KEY.into(),
+            widget: Default::default(),
             origins: vec!["https://shop.example".parse().unwrap()],
             default_queue: queue,
             routes: vec![],
@@ -166,15 +166,6 @@ impl Desk for FakeDesk {
     ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
         let last_api_key_id = ApiKeyId(self.last_revoked_api_key.load(Ordering::SeqCst));
         Ok(Arc::new(SignInSettings { last_api_key_id, ..Default::default() }.api_key_revocations()))
-    }
-
-    async fn apply_site_config(
-        &self,
-        _: &SiteId,
-        _: &str,
-        _: Option<AuditAuthor>,
-    ) -> Result<ApplySiteConfigResult, ApiError> {
-        Err(ApiError::Unimplemented("the configuration is fixed here".into()))
     }
 
     async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {

@@ -1,8 +1,9 @@
 //! Defines the command line of `frontdesk ctl`. Contains no logic.
 
 use super::{
-    AgentsCommand, BackupArgs, BlocksCommand, BotsCommand, GatewaySignInArgs, IdentityCommand,
-    OutputFormat, ReplayArgs, RestoreArgs, StaffingArgs, VisitorDataCommand,
+    AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
+    GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs, RestoreArgs, StaffingArgs,
+    VisitorDataCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -61,14 +62,10 @@ pub(crate) enum CtlCommand {
         after: u32,
     },
     /// Apply a site's configuration: queues, opening hours, rules and agents.
-    Apply {
-        /// Configuration document (YAML), or `-` for standard input.
-        #[arg(long, short = 'f', value_name = "FILE")]
-        file: PathBuf,
-        /// Only print what would change.
-        #[arg(long)]
-        dry_run: bool,
-    },
+    Apply(ApplyArgs),
+    /// Print the site's configuration or its history.
+    #[command(subcommand)]
+    Config(ConfigCommand),
     /// Explain why an agent got a conversation, and why the others did not.
     Explain {
         /// Id of the conversation.

@@ -1,5 +1,6 @@
 //! Defines the command line. Contains no logic.
 
+mod configuration;
 mod credentials;
 mod ctl;
 mod people;
@@ -7,6 +8,7 @@ mod replay;
 mod staffing;
 mod stored_data;
 
+pub(crate) use configuration::{ApplyArgs, ConfigCommand};
 pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
 pub(crate) use ctl::{
     AgentsArgs, AuditArgs, AuditCommand, AuditFilterArgs, ConversationCommand, CtlArgs,

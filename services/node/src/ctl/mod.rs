@@ -166,8 +166,11 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Follow { conversation, after } => {
             follow_conversation(admin, output, conversation, after).await
         }
-        CtlCommand::Apply { file, dry_run } => {
-            configuration::apply_configuration_file(admin, output, &file, dry_run).await
+        CtlCommand::Apply(args) => {
+            configuration::apply_configuration_file(admin, output, args).await
+        }
+        CtlCommand::Config(command) => {
+            configuration::run_config_command(admin, output, command).await
         }
         CtlCommand::Audit(args) => audit_log::run_audit_command(admin, output, args).await,
         CtlCommand::Statistics(args) => statistics::print_statistics(admin, output, args).await,

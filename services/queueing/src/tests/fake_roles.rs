@@ -3,7 +3,6 @@
 use super::fixture::{QueueingFixture, queue_id, site_id};
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::{Conversation, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, NodeId, SiteId};
 use frontdesk_core::opening_hours::OpeningHours;
@@ -174,6 +173,7 @@ impl Desk for QueueingFixture {
             id: site_id(),
             title: String::new(),
             widget_key: String::new(),
+            widget: Default::default(),
             origins: vec![],
             default_queue: queue_id("sales"),
             routes: vec![],
@@ -195,14 +195,6 @@ impl Desk for QueueingFixture {
         _: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
         Ok(None)
-    }
-    async fn apply_site_config(
-        &self,
-        _: &SiteId,
-        _: &str,
-        _: Option<AuditAuthor>,
-    ) -> Result<ApplySiteConfigResult, ApiError> {
-        unreachable!("queueing changes no configuration")
     }
     async fn add_attachment_record(&self, _: AttachmentRecord) -> Result<(), ApiError> {
         unreachable!("queueing stores no files")

@@ -4,7 +4,6 @@ use super::fixture::{RoutingFixture, site_id};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::{Bus, PublishOutcome, Subscription};
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::{Conversation, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, NodeId, QueueId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply};
@@ -171,14 +170,6 @@ impl Desk for RoutingFixture {
         _: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
         Ok(None)
-    }
-    async fn apply_site_config(
-        &self,
-        _: &SiteId,
-        _: &str,
-        _: Option<AuditAuthor>,
-    ) -> Result<ApplySiteConfigResult, ApiError> {
-        unreachable!("routing changes no configuration")
     }
     async fn add_attachment_record(&self, _: AttachmentRecord) -> Result<(), ApiError> {
         unreachable!("routing stores no files")

@@ -15,8 +15,10 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_core::rules::SiteRules;
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
+use frontdesk_core::site_images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_block::VisitorBlockRecord;
+use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,10 +34,11 @@ pub struct TokenRevocationResult {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SiteConfigProblem {
-    /// From 1.
+    /// From 1; 0 in a part that the document leaves out.
     pub line: u64,
-    /// From 1.
     pub column: u64,
+    /// A path such as `queues[1].max_wait`; may be empty.
+    pub field: String,
     /// One line of text.
     pub reason: String,
 }
@@ -53,12 +56,22 @@ impl std::fmt::Debug for CreatedAccountWithPassword {
     }
 }
 
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApplyOptions {
+    /// Deletes what the document leaves out, except accounts.
+    pub prune: bool,
+    /// `None` accepts any version.
+    pub expected_version: Option<u32>,
+}
+
 /// The result of applying a site's configuration.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplySiteConfigResult {
-    pub version: u64,
+    pub version: u32,
     /// One line for each difference: `+` added, `-` removed, `~` changed.
     pub change_lines: Vec<String>,
+    /// The parts that the document leaves out, and that only `prune` deletes.
+    pub kept_parts: Vec<String>,
     /// If this is not empty, nothing was changed.
     pub problems: Vec<SiteConfigProblem>,
     pub created_accounts: Vec<CreatedAccountWithPassword>,
@@ -136,14 +149,42 @@ role_calls! {
         async fn find_agent_account(&site: SiteId, agent: AgentId) -> Option<Arc<AgentAccount>>
             => any_desk_route();
 
-        /// Applies a site's configuration, a YAML document, after writing `by` to the audit log.
-        /// Without `by` it only returns what would change. `Unavailable` when the configuration is
-        /// being changed by another call.
+        /// Applies a site's configuration, a document, after writing `by` to the audit log.
+        /// Without `by` it only returns what would change. `InvalidState` when another version than
+        /// the expected one is in force.
         async fn apply_site_config(
             &site: SiteId,
             &document: str,
+            options: ApplyOptions,
             by: Option<AuditAuthor>,
         ) -> ApplySiteConfigResult => any_desk_route().with_deadline(APPLY_CONFIG_DEADLINE);
+
+        /// The document in force. The answer has no text if that is `known_version`.
+        async fn export_site_document(&site: SiteId, known_version: u32) -> v1::Configuration
+            => any_desk_route();
+
+        async fn export_site_document_version(&site: SiteId, version: u32) -> v1::Configuration
+            => any_desk_route();
+
+        /// Versions below `before`, newest first.
+        async fn list_site_document_versions(&site: SiteId, before: u32, limit: u32)
+            -> Vec<v1::ConfigurationVersion> => any_desk_route();
+
+        /// `InvalidArgument` unless the content is a small PNG, JPEG or WebP file.
+        async fn add_site_image(&site: SiteId, content: Vec<u8>) -> ImageId => any_desk_route();
+
+        /// Accepts the same content as `add_site_image`. `None` removes the picture.
+        async fn set_agent_picture(&site: SiteId, agent: AgentId, content: Option<Vec<u8>>) -> ()
+            => any_desk_route();
+
+        async fn find_image(key: ImageKey) -> Option<Vec<u8>> => any_desk_route();
+
+        /// Notes that a page of this origin has loaded the site's widget.
+        async fn record_seen_origin(&site: SiteId, &origin: str, seen_at: Timestamp) -> ()
+            => any_desk_route();
+
+        /// The latest first.
+        async fn list_seen_origins(&site: SiteId) -> Vec<(String, Timestamp)> => any_desk_route();
 
         /// Revokes all tokens issued to an account so far, after writing `by` to the audit log.
         /// `account` is an id or an e-mail address.

@@ -24,8 +24,8 @@ mod voter;
 
 pub use api_keys::{ApiKeySignIn, ApiKeyWithAccount, NewApiKey};
 pub use desk::{
-    ApplySiteConfigResult, AttachmentFilter, AuditPage, CreatedAccountWithPassword, Desk,
-    RulesOfSite, SiteConfigProblem, SiteRulesUpdate, TokenRevocationResult,
+    ApplyOptions, ApplySiteConfigResult, AttachmentFilter, AuditPage, CreatedAccountWithPassword,
+    Desk, RulesOfSite, SiteConfigProblem, SiteRulesUpdate, TokenRevocationResult,
 };
 pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{

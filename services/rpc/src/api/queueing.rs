@@ -38,6 +38,7 @@ pub struct QueuePosition {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueueView {
     pub queue: QueueKey,
+    pub title: Option<String>,
     /// Excludes conversations that are offered to an agent.
     pub waiting: u32,
     pub offered: u32,

@@ -195,6 +195,35 @@ CREATE TABLE sites (
     settings text NOT NULL
 );
 
+-- The history of each site's document. `size` is the length of `document` in bytes.
+CREATE TABLE config_versions (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    version bigint NOT NULL,
+    size bigint NOT NULL,
+    summary text NOT NULL,
+    document text NOT NULL,
+    PRIMARY KEY (site, version)
+);
+
+-- Logos, team pictures and the pictures of agents.
+CREATE TABLE site_images (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    name text COLLATE "C" NOT NULL,
+    used_at bigint NOT NULL,
+    content bytea NOT NULL,
+    PRIMARY KEY (site, name)
+);
+
+CREATE INDEX images_by_name ON site_images (name);
+
+-- The origins whose pages have loaded a site's widget.
+CREATE TABLE seen_origins (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    origin text COLLATE "C" NOT NULL,
+    seen_at bigint NOT NULL,
+    PRIMARY KEY (site, origin)
+);
+
 CREATE TABLE accounts (
     id uuid PRIMARY KEY,
     site text COLLATE "C" NOT NULL REFERENCES sites (id),

@@ -120,8 +120,10 @@ async fn key_survives_its_own_configuration_and_other_sites_cannot_reach_it() {
         let document =
             "title: New\nqueues: [{ name: general, wrap_up: 0s }, { name: sales, wrap_up: 0s }]"
                 .to_owned();
-        let request =
-            request_with_token(&token, ApplyConfigurationRequest { document, dry_run: false });
+        let request = request_with_token(
+            &token,
+            ApplyConfigurationRequest { document, ..Default::default() },
+        );
         let applied = admin.apply_configuration(request).await.expect("the key was refused");
         assert_eq!(applied.get_ref().changes.len().min(1), expected_changes, "{applied:?}");
     }

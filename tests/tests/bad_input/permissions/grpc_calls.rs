@@ -33,7 +33,7 @@ enum CallPermission {
     SupervisorOfSite,
     /// Supervisors, for a conversation of their site.
     SupervisorOfConversation,
-    /// Supervisors, for an account, visitor or credential. This test uses one that does not exist.
+    /// Supervisors, for an account, visitor, credential or version. This test uses a missing one.
     SupervisorOfPerson,
 }
 
@@ -48,6 +48,11 @@ const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AdminService/GetConversation", CallPermission::SupervisorOfConversation),
     ("AdminService/FollowConversation", CallPermission::SupervisorOfConversation),
     ("AdminService/ApplyConfiguration", CallPermission::SupervisorOfSite),
+    ("AdminService/GetConfiguration", CallPermission::SupervisorOfSite),
+    ("AdminService/GetConfigurationVersion", CallPermission::SupervisorOfPerson),
+    ("AdminService/ListConfigurationVersions", CallPermission::SupervisorOfSite),
+    ("AdminService/UploadImage", CallPermission::SupervisorOfSite),
+    ("AdminService/GetSetupStatus", CallPermission::SupervisorOfSite),
     ("AdminService/ExplainAssignment", CallPermission::SupervisorOfConversation),
     ("AdminService/ExplainQueueChoice", CallPermission::SupervisorOfSite),
     ("AdminService/GetStatistics", CallPermission::SupervisorOfSite),
@@ -207,9 +212,18 @@ pub(super) async fn call_by_name(
             drop(admin_client.follow_conversation(request_with_token(token, message)).await?);
         }
         "ApplyConfiguration" => {
-            let message = ApplyConfigurationRequest { document: String::new(), dry_run: true };
+            let message = ApplyConfigurationRequest { dry_run: true, ..Default::default() };
             drop(admin_client.apply_configuration(request_with_token(token, message)).await?);
         }
+        "GetConfiguration" => drop(admin_client.get_configuration(empty_request(token)).await?),
+        "GetConfigurationVersion" => {
+            drop(admin_client.get_configuration_version(empty_request(token)).await?)
+        }
+        "ListConfigurationVersions" => {
+            drop(admin_client.list_configuration_versions(empty_request(token)).await?)
+        }
+        "UploadImage" => drop(admin_client.upload_image(empty_request(token)).await?),
+        "GetSetupStatus" => drop(admin_client.get_setup_status(empty_request(token)).await?),
         "ExplainAssignment" => {
             let message = ExplainAssignmentRequest { conversation_id: id() };
             drop(admin_client.explain_assignment(request_with_token(token, message)).await?);
@@ -320,6 +334,10 @@ async fn call_about_credentials(
         other => panic!("this function must call {other}"),
     }
     Ok(())
+}
+
+fn empty_request<T: Default>(token: &str) -> Request<T> {
+    request_with_token(token, T::default())
 }
 
 pub(super) fn request_with_token<T>(token: &str, message: T) -> Request<T> {

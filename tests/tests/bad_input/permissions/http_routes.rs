@@ -44,6 +44,8 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("GET /v1/agent/waiting", RoutePermission::AnyStaff),
     ("GET /v1/attachments/{id}", RoutePermission::AttachmentReaders),
     ("GET /v1/conversations/{id}/transcript", RoutePermission::ConversationReaders),
+    ("GET /v1/images/{image}", RoutePermission::Anybody),
+    ("GET /v1/widget/{key}", RoutePermission::Anybody),
     // The other table lists the permissions for requests on the WebSocket.
     ("GET /v1/ws", RoutePermission::Anybody),
     ("GET /widget/{path}", RoutePermission::Anybody),

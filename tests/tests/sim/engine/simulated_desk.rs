@@ -1,14 +1,13 @@
 //! A simulated desk: one site with its agents, shared by all simulated processes.
 
 use async_trait::async_trait;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApplySiteConfigResult, AttachmentRecord, Desk, PasswordSignIn,
-    QueueConfig, SiteConfig, Statistics, VisitorData,
+    AgentAccount, ApiError, AttachmentRecord, Desk, PasswordSignIn, QueueConfig, SiteConfig,
+    Statistics, VisitorData,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,6 +35,7 @@ impl SimulatedDesk {
             id: id.clone(),
             title: "Shop".into(),
             widget_key: SITE_KEY.into(),
+            widget: Default::default(),
             origins: vec!["*".parse().expect("invalid origin rule")],
             default_queue: queue.id.clone(),
             routes: vec![],
@@ -99,15 +99,6 @@ impl Desk for SimulatedDesk {
         agent: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
         Ok(self.agents.iter().find(|a| a.id == agent).cloned())
-    }
-
-    async fn apply_site_config(
-        &self,
-        _: &SiteId,
-        _: &str,
-        _: Option<AuditAuthor>,
-    ) -> Result<ApplySiteConfigResult, ApiError> {
-        Err(ApiError::Unimplemented("the simulated desk has a fixed configuration".into()))
     }
 
     async fn add_attachment_record(&self, _: AttachmentRecord) -> Result<(), ApiError> {

@@ -162,6 +162,7 @@ mod tests {
                 site: "demo".parse().unwrap(),
                 queue: "sales".parse().unwrap(),
             },
+            title: None,
             waiting: 2,
             offered: 0,
             longest_wait_since: Some(Timestamp::from_millis(10_000)),

@@ -9,6 +9,7 @@ mod audit;
 mod identity_bindings;
 mod people;
 mod reference_model;
+mod site_setup;
 mod sites;
 
 pub use accounts::*;
@@ -17,6 +18,7 @@ pub use audit::*;
 pub use identity_bindings::*;
 pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
+pub use site_setup::*;
 pub use sites::*;
 
 use crate::desk::{DeskStore, DeskStoreError};
@@ -58,6 +60,10 @@ macro_rules! desk_conformance {
             widget_key_belongs_to_one_site,
             sites_are_sorted_by_id,
             all_site_fields_survive_crash,
+            config_change_is_stored_whole_or_not_at_all,
+            config_history_is_limited_by_count_and_bytes,
+            image_is_kept_while_any_site_has_it,
+            only_latest_seen_origins_are_kept,
             accounts_are_visible_only_in_their_site,
             email_is_unique_within_site,
             one_of_concurrent_accounts_gets_email,
@@ -135,6 +141,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
         id: self::site_id(name),
         title: "Möbel & mehr".into(),
         widget_key: key.into(),
+        widget: Default::default(),
         origins: vec!["https://shop.example".parse().expect("an origin")],
         default_queue: "general".parse().expect("a queue"),
         routes: vec![],

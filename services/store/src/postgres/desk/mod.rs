@@ -5,6 +5,7 @@ mod audit;
 mod identity_bindings;
 mod own_accounts;
 mod row_decoding;
+mod site_setup;
 #[cfg(test)]
 mod tests;
 mod visitor_blocks;

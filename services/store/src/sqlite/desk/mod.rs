@@ -7,6 +7,7 @@ mod audit;
 mod identity_bindings;
 mod own_accounts;
 mod schema;
+mod site_setup;
 mod sites;
 #[cfg(test)]
 mod tests;

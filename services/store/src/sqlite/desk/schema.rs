@@ -27,6 +27,32 @@ CREATE TABLE sites (
     settings TEXT NOT NULL
 ) WITHOUT ROWID;
 
+CREATE TABLE config_versions (
+    site TEXT NOT NULL REFERENCES sites (id),
+    version INTEGER NOT NULL,
+    size INTEGER NOT NULL,
+    summary TEXT NOT NULL,
+    document TEXT NOT NULL,
+    PRIMARY KEY (site, version)
+);
+
+CREATE TABLE site_images (
+    site TEXT NOT NULL REFERENCES sites (id),
+    name TEXT NOT NULL,
+    used_at INTEGER NOT NULL,
+    content BLOB NOT NULL,
+    PRIMARY KEY (site, name)
+);
+
+CREATE INDEX images_by_name ON site_images (name);
+
+CREATE TABLE seen_origins (
+    site TEXT NOT NULL REFERENCES sites (id),
+    origin TEXT NOT NULL,
+    seen_at INTEGER NOT NULL,
+    PRIMARY KEY (site, origin)
+) WITHOUT ROWID;
+
 CREATE TABLE accounts (
     id BLOB PRIMARY KEY,
     site TEXT NOT NULL REFERENCES sites (id),

@@ -39,6 +39,19 @@ pub(super) fn put_site_if_unchanged(
     expected_version: u64,
 ) -> StatementResult<u64> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    let written = write_site_if_unchanged(&transaction, site, expected_version)?;
+    if written.is_ok() {
+        transaction.commit()?;
+    }
+    Ok(written)
+}
+
+/// Must run in a transaction.
+pub(super) fn write_site_if_unchanged(
+    transaction: &Connection,
+    site: &SiteConfig,
+    expected_version: u64,
+) -> StatementResult<u64> {
     let stored: Option<i64> = transaction
         .prepare_cached(SELECT_SITE_VERSION)?
         .query_row([site.id.as_str()], |row| row.get(0))
@@ -59,11 +72,7 @@ pub(super) fn put_site_if_unchanged(
         site.widget_key,
         settings
     ]);
-    if let Err(refusal) = map_constraint_violation(put, "site key", "site")? {
-        return Ok(Err(refusal));
-    }
-    transaction.commit()?;
-    Ok(Ok(next))
+    map_constraint_violation(put.map(|_| next), "site key", "site")
 }
 
 fn site_from_row(row: &Row<'_>) -> rusqlite::Result<Versioned<SiteConfig>> {

@@ -1,0 +1,209 @@
+//! A document as a tree that keeps the order and the positions of its values. It is written as
+//! YAML or JSON, and it finds the path of the field at a position.
+
+use serde::de::{Error, MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+use serde_saphyr::Spanned;
+use std::fmt;
+
+/// A list of plain values stays on one line up to this length.
+const MAX_ONE_LINE_LIST_BYTES: usize = 80;
+/// YAML parsers read these words as something other than text, unless they are quoted.
+const RESERVED_WORDS: [&str; 12] =
+    ["y", "n", "yes", "no", "on", "off", "true", "false", "null", "nan", "inf", "infinity"];
+
+#[derive(Debug, Clone)]
+pub(super) enum DocumentTree {
+    Scalar(Value),
+    List(Vec<Spanned<DocumentTree>>),
+    Map(Vec<(String, Spanned<DocumentTree>)>),
+}
+
+impl DocumentTree {
+    pub(super) fn to_json(&self) -> String {
+        match self {
+            Self::Scalar(Value::String(text)) => quote_text(text),
+            Self::Scalar(other) => other.to_string(),
+            Self::List(items) => {
+                let items: Vec<_> = items.iter().map(|item| item.value.to_json()).collect();
+                format!("[{}]", items.join(","))
+            }
+            Self::Map(fields) => {
+                let fields = fields.iter().map(|(key, field)| (key, field.value.to_json()));
+                let fields: Vec<_> =
+                    fields.map(|(key, json)| format!("{}:{json}", quote_text(key))).collect();
+                format!("{{{}}}", fields.join(","))
+            }
+        }
+    }
+
+    pub(super) fn to_yaml(&self) -> String {
+        self.to_yaml_lines().join("\n") + "\n"
+    }
+
+    fn to_yaml_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        match (self.to_one_line_yaml(), self) {
+            (Some(line), _) => lines.push(line),
+            (None, Self::Scalar(_)) => {}
+            (None, Self::List(items)) => {
+                for item in items {
+                    let numbered = item.value.to_yaml_lines().into_iter().enumerate();
+                    lines.extend(numbered.map(|(n, line)| match n {
+                        0 => format!("- {line}"),
+                        _ => format!("  {line}"),
+                    }));
+                }
+            }
+            (None, Self::Map(fields)) => {
+                for (key, Spanned { value, .. }) in fields {
+                    // People write the key `on` of rules and alarms without quotes.
+                    let key = if key == "on" { key.clone() } else { text_to_yaml(key) };
+                    if let Some(line) = value.to_one_line_yaml() {
+                        lines.push(format!("{key}: {line}"));
+                    } else {
+                        lines.push(format!("{key}:"));
+                        lines.extend(value.to_yaml_lines().iter().map(|line| format!("  {line}")));
+                    }
+                }
+            }
+        }
+        lines
+    }
+
+    /// `None` if the value needs several lines.
+    fn to_one_line_yaml(&self) -> Option<String> {
+        match self {
+            Self::Scalar(Value::String(text)) => Some(text_to_yaml(text)),
+            Self::Scalar(other) => Some(other.to_string()),
+            Self::Map(fields) => fields.is_empty().then(|| "{}".into()),
+            Self::List(items) => {
+                let items = items.iter().map(|item| item.value.to_one_line_yaml());
+                let line = format!("[{}]", items.collect::<Option<Vec<_>>>()?.join(", "));
+                (line.len() <= MAX_ONE_LINE_LIST_BYTES).then_some(line)
+            }
+        }
+    }
+
+    /// Each child with the part that it adds to a path.
+    fn children(&self) -> Vec<(String, &Spanned<Self>)> {
+        match self {
+            Self::Scalar(_) => Vec::new(),
+            Self::List(items) => {
+                items.iter().enumerate().map(|(n, item)| (format!("[{n}]"), item)).collect()
+            }
+            Self::Map(fields) => fields.iter().map(|(key, v)| (format!(".{key}"), v)).collect(),
+        }
+    }
+
+    /// The line, column and path of every value below this one, in the order of the text. Skips
+    /// values with longer paths.
+    pub(super) fn visit_paths(
+        &self,
+        path: &str,
+        max_bytes: usize,
+        visit: &mut impl FnMut((u64, u64), &str),
+    ) {
+        for (part, child) in self.children() {
+            let path = format!("{path}{part}");
+            if path.len() > max_bytes {
+                continue;
+            }
+            let position = (child.referenced.line(), child.referenced.column());
+            visit(position, path.trim_start_matches('.'));
+            child.value.visit_paths(&path, max_bytes, visit);
+        }
+    }
+}
+
+fn text_to_yaml(text: &str) -> String {
+    let has_plain_characters =
+        !text.ends_with(' ') && text.chars().all(|c| c.is_alphanumeric() || " _./@-".contains(c));
+    let is_word = text.starts_with(char::is_alphabetic)
+        && !RESERVED_WORDS.iter().any(|word| word.eq_ignore_ascii_case(text));
+    let is_duration = text.starts_with(|c: char| c.is_ascii_digit())
+        && text.ends_with(char::is_alphabetic)
+        && humantime::parse_duration(text).is_ok();
+    if has_plain_characters && (is_word || is_duration) { text.into() } else { quote_text(text) }
+}
+
+/// Valid as JSON and as YAML, which allows fewer characters without an escape.
+fn quote_text(text: &str) -> String {
+    let mut quoted = String::from('"');
+    for c in text.chars() {
+        match c {
+            '"' | '\\' => quoted.extend(['\\', c]),
+            '\n' => quoted.push_str("\\n"),
+            '\0'..='\u{1f}'
+            | '\u{7f}'..='\u{9f}'
+            | '\u{2028}'
+            | '\u{2029}'
+            | '\u{feff}'
+            | '\u{fffe}'
+            | '\u{ffff}' => quoted.push_str(&format!("\\u{:04x}", u32::from(c))),
+            _ => quoted.push(c),
+        }
+    }
+    quoted + "\""
+}
+
+impl<'de> Deserialize<'de> for DocumentTree {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(DocumentTreeVisitor)
+    }
+}
+
+struct DocumentTreeVisitor;
+
+impl<'de> Visitor<'de> for DocumentTreeVisitor {
+    type Value = DocumentTree;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("any value")
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<DocumentTree, E> {
+        Ok(DocumentTree::Scalar(Value::Null))
+    }
+
+    fn visit_none<E: Error>(self) -> Result<DocumentTree, E> {
+        self.visit_unit()
+    }
+
+    fn visit_bool<E: Error>(self, value: bool) -> Result<DocumentTree, E> {
+        Ok(DocumentTree::Scalar(value.into()))
+    }
+
+    fn visit_i64<E: Error>(self, value: i64) -> Result<DocumentTree, E> {
+        Ok(DocumentTree::Scalar(value.into()))
+    }
+
+    fn visit_u64<E: Error>(self, value: u64) -> Result<DocumentTree, E> {
+        Ok(DocumentTree::Scalar(value.into()))
+    }
+
+    fn visit_f64<E: Error>(self, value: f64) -> Result<DocumentTree, E> {
+        Ok(DocumentTree::Scalar(value.into()))
+    }
+
+    fn visit_str<E: Error>(self, value: &str) -> Result<DocumentTree, E> {
+        Ok(DocumentTree::Scalar(value.into()))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<DocumentTree, A::Error> {
+        let mut items = Vec::new();
+        while let Some(item) = list.next_element()? {
+            items.push(item);
+        }
+        Ok(DocumentTree::List(items))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<DocumentTree, A::Error> {
+        let mut fields = Vec::new();
+        while let Some(field) = map.next_entry()? {
+            fields.push(field);
+        }
+        Ok(DocumentTree::Map(fields))
+    }
+}

@@ -1,0 +1,111 @@
+//! Tests versions, the history, and what stays when a document leaves it out.
+
+use super::tests::{VALID_DOCUMENT, apply_document, supervisor_author};
+use crate::DeskService;
+use crate::tests::{demo_site_id, start_desk};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, ApplyOptions, ApplySiteConfigResult, Desk};
+use tempfile::TempDir;
+
+async fn start_demo_desk() -> (DeskService, TempDir) {
+    let temp = tempfile::tempdir().unwrap();
+    let desk = start_desk(temp.path()).await;
+    desk.ensure_dev_site().await.unwrap();
+    (desk, temp)
+}
+
+async fn apply_without_prune(
+    desk: &DeskService,
+    text: &str,
+    expected_version: Option<u32>,
+) -> Result<ApplySiteConfigResult, ApiError> {
+    let options = ApplyOptions { prune: false, expected_version };
+    desk.apply_site_config(&demo_site_id(), text, options, Some(supervisor_author())).await
+}
+
+async fn export(desk: &DeskService, known_version: u32) -> v1::Configuration {
+    desk.export_site_document(&demo_site_id(), known_version).await.unwrap()
+}
+
+#[tokio::test]
+async fn omitted_parts_stay_in_their_order_without_prune() {
+    let (desk, _temp) = start_demo_desk().await;
+    apply_document(&desk, &format!("{VALID_DOCUMENT}retention: {{ closed: 9d }}"), false).await;
+    let text =
+        "queues: [{ name: new }]\nroutes: [{ name: german, when: { text: [x] }, queue: tax }]";
+    let applied = apply_without_prune(&desk, text, None).await.unwrap();
+    assert_eq!(applied.problems, []);
+    let kept = ["queue general", "queue tax", "calendar office", "route vip", "retention"];
+    assert_eq!(applied.kept_parts, kept);
+    assert_eq!(applied.change_lines.len(), 2, "{:?}", applied.change_lines);
+    let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
+    let queues: Vec<_> = site.queues.iter().map(|queue| queue.id.as_str()).collect();
+    assert_eq!(queues, ["general", "tax", "new"]);
+    assert_eq!((&*site.routes[0].name, &*site.routes[1].name), ("german", "vip"));
+
+    let refused = apply_document(&desk, "queues: [{ name: general }]", false).await.problems;
+    assert_eq!(refused[0].reason, "queue tax cannot be deleted while agent@demo.example serves it");
+}
+
+#[tokio::test]
+async fn one_of_concurrent_editors_succeeds() {
+    let (desk, _temp) = start_demo_desk().await;
+    let version = export(&desk, 0).await.version;
+    let texts: Vec<_> = (0..4).map(|n| format!("agents: [{{ email: a{n}@b, name: A }}]")).collect();
+    let edits = texts.iter().map(|text| apply_without_prune(&desk, text, Some(version)));
+    let results = futures::future::join_all(edits).await;
+    let is_stale = |result: &&Result<_, _>| matches!(result, Err(ApiError::InvalidState(_)));
+    assert_eq!(results.iter().filter(is_stale).count(), 3, "{results:?}");
+    assert_eq!(desk.list_accounts(&demo_site_id()).await.unwrap().len(), 3);
+
+    let changed = export(&desk, version).await;
+    assert_eq!((changed.version, &*changed.change.unwrap().author_name), (version + 1, "Sue"));
+    assert!(!changed.json.is_empty() && export(&desk, version + 1).await.json.is_empty());
+}
+
+#[tokio::test]
+async fn account_change_without_a_document_is_a_version() {
+    let (desk, _temp) = start_demo_desk().await;
+    let mut alex = desk.list_accounts(&demo_site_id()).await.unwrap().remove(0);
+    let first = export(&desk, 0).await;
+    alex.profile.name = "Alexa".into();
+    desk.store.change_account(alex.clone()).await.unwrap();
+    desk.record_config_version(&demo_site_id(), (&alex).into()).await;
+    let change = export(&desk, first.version).await.change.unwrap();
+    assert_eq!(change.author_name, "Alexa");
+    assert_eq!(change.changes, ["~ agent agent@demo.example: name Alex -> Alexa"]);
+
+    // Even a change that nobody has recorded is not overwritten.
+    alex.profile.capacity = 9;
+    desk.store.change_account(alex).await.unwrap();
+    let stale = apply_without_prune(&desk, &first.json, Some(change.version)).await;
+    assert!(matches!(stale, Err(ApiError::InvalidState(_))), "{stale:?}");
+}
+
+#[tokio::test]
+async fn earlier_version_is_restored() {
+    let (desk, _temp) = start_demo_desk().await;
+    let text = "queues: [{ name: sales }, { name: general }]\ndefault_queue: general";
+    assert_eq!(apply_document(&desk, text, false).await.change_lines, ["~ order of the entries"]);
+    apply_without_prune(&desk, "widget: { theme: dark }\norigins: ['*']", None).await.unwrap();
+    let first = desk.export_site_document_version(&demo_site_id(), 1).await.unwrap();
+    assert_eq!(apply_document(&desk, &first.yaml, false).await.version, 4);
+    assert_eq!(export(&desk, 0).await.json, first.json);
+    let history = desk.list_site_document_versions(&demo_site_id(), 5, 1).await.unwrap();
+    assert_eq!(history[0].changes, ["~ origins: [\"*\"] -> []", "~ widget: theme dark -> null"]);
+}
+
+#[tokio::test]
+async fn last_supervisor_stays() {
+    let (desk, _temp) = start_demo_desk().await;
+    let sam = "email: supervisor@demo.example, name: Sam";
+    for (change, field) in
+        [("role: agent", "role"), ("role: supervisor, disabled: true", "disabled")]
+    {
+        let text = format!("agents: [{{ {sam}, {change} }}]");
+        let problems = apply_without_prune(&desk, &text, None).await.unwrap().problems;
+        assert_eq!(problems[0].field, format!("agents[0].{field}"));
+    }
+    let handover = format!("agents: [{{ {sam} }}, {{ email: a@b, name: A, role: supervisor }}]");
+    assert_eq!(apply_without_prune(&desk, &handover, None).await.unwrap().problems, []);
+}
