@@ -30,4 +30,11 @@ export type {
   Token,
   TypingPush,
 } from "./wire/frame-decoders.js";
-export type { AgentState, BoardAgent, BoardPush, BoardQueue, Team } from "./wire/staff-decoders.js";
+export type {
+  AgentState,
+  BoardAgent,
+  BoardPush,
+  BoardQueue,
+  Macro,
+  Team,
+} from "./wire/staff-decoders.js";

@@ -116,6 +116,7 @@ export type Team = Decoded<typeof decodeTeam>;
 const decodeBoardQueue = messageDecoder({
   state: messageDecoder({
     queue: decodeString,
+    title: decodeString,
     waiting: decodeUint32,
     offered: decodeUint32,
     longestWaitSince: decodeTimestamp,
@@ -164,6 +165,7 @@ export const decodeServerFrame = messageDecoder({
   ...visitorFrameMembers,
   welcome: messageDecoder({
     ...visitorWelcomeMembers,
+    queueTitles: mapDecoder(decodeString),
     agentState: decodeAgentState,
   } satisfies MemberDecoders<schema.WelcomeJson>),
   history: messageDecoder({
