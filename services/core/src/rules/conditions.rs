@@ -171,6 +171,10 @@ impl RuleConditions {
         self.queue.is_empty() || self.queue.contains(queue)
     }
 
+    pub fn allows_question(&self, question: &QuestionId) -> bool {
+        self.question.is_empty() || self.question.contains(question)
+    }
+
     /// Checks `during` and `outside`.
     pub(super) fn hours_hold(
         &self,
@@ -192,7 +196,7 @@ impl RuleConditions {
     fn answer_holds(&self, answer: &GivenAnswer) -> bool {
         let is_chosen = |name: &String| answer.choice() == Some(name.as_str());
         let number = answer.survey_number().map(u32::from);
-        (self.question.is_empty() || self.question.contains(&answer.question))
+        self.allows_question(&answer.question)
             && (self.answer.is_empty() || self.answer.iter().any(is_chosen))
             && self.score.is_none_or(|range| number.is_some_and(|number| range.contains(number)))
     }

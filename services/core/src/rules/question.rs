@@ -57,6 +57,11 @@ pub struct QuestionChoice {
 }
 
 impl Question {
+    /// The actions of the question and of all its choices.
+    pub fn all_actions(&self) -> impl Iterator<Item = &RuleAction> {
+        self.actions.iter().chain(self.choices.iter().flat_map(|choice| &choice.actions))
+    }
+
     pub fn actions_for_answer(&self, value: &str) -> &[RuleAction] {
         let choice = self.choices.iter().find(|choice| &*choice.name == value);
         choice.map_or(&self.actions, |choice| &choice.actions)

@@ -2,9 +2,10 @@
 //! that can never take effect.
 
 use super::document_check::DocumentChecker;
+use super::rules::{YamlAction, check_action_values, to_localized_text};
 use super::waiting_limits::default_ask_for_contact_after;
 use super::yaml_format::{YamlDuration, YamlQueue};
-use frontdesk_core::conversation::{AlarmKind, LocalizedText};
+use frontdesk_core::conversation::AlarmKind;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::queue::{AlarmRule, UnservedPolicy};
 use frontdesk_core::rules::RuleAction;
@@ -12,7 +13,6 @@ use frontdesk_core::site::QueueConfig;
 use frontdesk_core::time::Millis;
 use serde::{Deserialize, Serialize};
 use serde_saphyr::{Location, Spanned};
-use std::collections::BTreeMap;
 
 /// Maximum number of rules per queue.
 const MAX_ALARMS_PER_QUEUE: usize = 16;
@@ -23,11 +23,6 @@ const MIN_ALARM_DELAY: Millis = Millis::from_secs(1);
 const MIN_LOST_VISITOR_DELAY: Millis = Millis::from_secs(5);
 /// Longest time in a rule: a week.
 const MAX_ALARM_DELAY: Millis = Millis::from_mins(7 * 24 * 60);
-/// The highest priority that one rule may add.
-const MAX_ADDED_PRIORITY: Millis = Millis::from_mins(24 * 60);
-/// Limits for the languages of a message, and for its bytes in each language.
-const MAX_MESSAGE_LANGUAGES: usize = 32;
-const MAX_MESSAGE_BYTES: usize = 1_000;
 /// Shortest time before a transfer returns. An agent must have time to get an offer.
 const MIN_TRANSFER_RETURN: Millis = Millis::from_secs(5);
 /// Longest time before a transfer returns: a day.
@@ -53,7 +48,7 @@ pub(super) struct YamlAlarm {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     after: Option<YamlDuration>,
     #[serde(rename = "do")]
-    actions: Vec<YamlAlarmAction>,
+    actions: Vec<YamlAction>,
 }
 
 /// Like `AlarmKind`, with the names used in the document.
@@ -65,17 +60,6 @@ enum YamlAlarmKind {
     Unanswered,
     Abandoned,
     VisitorLost,
-}
-
-/// Like `RuleAction`, with the names used in the document.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", expecting = "an action of an alarm")]
-enum YamlAlarmAction {
-    Priority(YamlDuration),
-    Queue(QueueId),
-    Notify,
-    Message(BTreeMap<String, String>),
-    Close,
 }
 
 impl YamlAlarmKind {
@@ -110,73 +94,22 @@ impl YamlAlarmKind {
     }
 }
 
-impl YamlAlarmAction {
-    const fn yaml_name(&self) -> &'static str {
-        match self {
-            Self::Priority(_) => "priority",
-            Self::Queue(_) => "queue",
-            Self::Notify => "notify",
-            Self::Message(_) => "message",
-            Self::Close => "close",
-        }
+/// Returns the reason if this action can never take effect in such an alarm.
+const fn ineffectiveness_reason(action: &YamlAction, on: YamlAlarmKind) -> Option<&'static str> {
+    use YamlAction::{Ask, Close, Invite, Message, Notify, Priority, Queue, Tag};
+    use YamlAlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
+    match (on, action) {
+        (_, Notify)
+        | (AnswerOverdue | LongWait, Priority(_) | Queue(_) | Message(_))
+        | (Unanswered, Message(_))
+        | (VisitorLost, Message(_) | Close) => None,
+        (_, Ask(_) | Tag(_) | Invite(_)) => Some("only a rule can do this"),
+        (AnswerOverdue | LongWait, Close) => Some("waiting chats cannot be closed, use max_wait"),
+        (AnswerOverdue | LongWait, _) => Some("an alarm cannot do this"),
+        (Unanswered, _) => Some("an agent already has the chat"),
+        (Abandoned, _) => Some("the chat has ended"),
+        (VisitorLost, _) => Some("the visitor is no longer connected"),
     }
-
-    /// Returns the reason if this action can never take effect in such a rule.
-    const fn ineffectiveness_reason(&self, on: YamlAlarmKind) -> Option<&'static str> {
-        match (on, self) {
-            (_, Self::Notify)
-            | (
-                YamlAlarmKind::AnswerOverdue | YamlAlarmKind::LongWait,
-                Self::Priority(_) | Self::Queue(_) | Self::Message(_),
-            )
-            | (YamlAlarmKind::Unanswered, Self::Message(_))
-            | (YamlAlarmKind::VisitorLost, Self::Message(_) | Self::Close) => None,
-            (YamlAlarmKind::AnswerOverdue | YamlAlarmKind::LongWait, Self::Close) => {
-                Some("waiting chats cannot be closed, use max_wait")
-            }
-            (YamlAlarmKind::Unanswered, _) => Some("an agent already has the chat"),
-            (YamlAlarmKind::Abandoned, _) => Some("the chat has ended"),
-            (YamlAlarmKind::VisitorLost, _) => Some("the visitor is no longer connected"),
-        }
-    }
-
-    fn to_alarm_action(&self) -> Option<RuleAction> {
-        Some(match self {
-            Self::Priority(span) => {
-                RuleAction::RaisePriority(u32::try_from(span.0.get() / 60_000).unwrap_or(u32::MAX))
-            }
-            Self::Queue(queue) => RuleAction::MoveToQueue(queue.clone()),
-            Self::Notify => RuleAction::Notify,
-            Self::Message(texts) => {
-                let texts = texts.iter().map(|(tag, text)| (&**tag, &**text));
-                RuleAction::Message(to_localized_text(texts)?)
-            }
-            Self::Close => RuleAction::Close,
-        })
-    }
-
-    fn from_alarm_action(stored: &RuleAction) -> Self {
-        match stored {
-            RuleAction::RaisePriority(minutes) => {
-                Self::Priority(YamlDuration(Millis::from_mins(u64::from(*minutes))))
-            }
-            RuleAction::MoveToQueue(queue) => Self::Queue(queue.clone()),
-            RuleAction::Notify => Self::Notify,
-            RuleAction::Message(texts) => {
-                let texts =
-                    texts.iter_translations().map(|(tag, text)| (tag.to_owned(), text.to_owned()));
-                Self::Message(texts.collect())
-            }
-            RuleAction::Close => Self::Close,
-            RuleAction::Ask(_) | RuleAction::Tag(_) => Self::Notify,
-        }
-    }
-}
-
-fn to_localized_text<'t>(
-    texts: impl IntoIterator<Item = (&'t str, &'t str)>,
-) -> Option<LocalizedText> {
-    LocalizedText::new(texts.into_iter().map(|(tag, text)| (tag.into(), text.into())).collect())
 }
 
 /// The default rule for lost visitors: after five minutes the conversation ends with a message.
@@ -234,7 +167,7 @@ pub(super) fn check_and_convert_alarms(
         if rules.iter().any(|before| before.kind == kind && before.after == after) {
             refuse("is listed twice".into());
         }
-        let actions = alarm.actions.iter().filter_map(YamlAlarmAction::to_alarm_action).collect();
+        let actions = alarm.actions.iter().filter_map(YamlAction::to_rule_action).collect();
         rules.push(AlarmRule { kind, after, actions });
     }
     if rules.iter().all(|rule| rule.kind != AlarmKind::VisitorLost) {
@@ -284,49 +217,16 @@ fn check_alarm_actions(alarm: &YamlAlarm, refuse: &mut impl FnMut(String)) {
     }
     for (nth, action) in alarm.actions.iter().enumerate() {
         let action_name = action.yaml_name();
-        if let Some(reason) = action.ineffectiveness_reason(alarm.on) {
+        if let Err(reason) = check_action_values(action) {
+            refuse(reason);
+        } else if let Some(reason) = ineffectiveness_reason(action, alarm.on) {
             refuse(format!("{action_name} is not possible: {reason}"));
         }
         if alarm.actions[..nth].iter().any(|before| before.yaml_name() == action_name) {
             refuse(format!("{action_name} is listed twice"));
         }
-        if alarm.actions[..nth].contains(&YamlAlarmAction::Close) {
+        if alarm.actions[..nth].contains(&YamlAction::Close) {
             refuse(format!("{action_name} is not possible after close"));
-        }
-        match action {
-            YamlAlarmAction::Priority(span) => {
-                let whole = Millis::from_mins(span.0.get() / 60_000) == span.0;
-                if !whole || span.0 == Millis::ZERO || span.0 > MAX_ADDED_PRIORITY {
-                    let most = YamlDuration(MAX_ADDED_PRIORITY);
-                    refuse(format!("priority {span} must be in whole minutes, 1m to {most}"));
-                }
-            }
-            YamlAlarmAction::Message(texts) => check_alarm_message(texts, refuse),
-            YamlAlarmAction::Queue(_) | YamlAlarmAction::Notify | YamlAlarmAction::Close => {}
-        }
-    }
-}
-
-fn check_alarm_message(texts: &BTreeMap<String, String>, refuse: &mut impl FnMut(String)) {
-    if texts.is_empty() || texts.len() > MAX_MESSAGE_LANGUAGES {
-        refuse(format!("message must have 1 to {MAX_MESSAGE_LANGUAGES} languages"));
-    }
-    let is_tag = |tag: &str| {
-        let mut parts = tag.split('-');
-        let is_word = |part: &str| {
-            (1..=8).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_alphanumeric())
-        };
-        let is_language = |part: &str| {
-            (2..=3).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_alphabetic())
-        };
-        parts.next().is_some_and(is_language) && parts.all(is_word)
-    };
-    for (tag, text) in texts {
-        if !is_tag(tag) {
-            refuse(format!("message: {tag:?} is not a language tag such as en or de-AT"));
-        }
-        if text.trim().is_empty() || text.len() > MAX_MESSAGE_BYTES {
-            refuse(format!("message: the text in {tag} must have 1 to {MAX_MESSAGE_BYTES} bytes"));
         }
     }
 }
@@ -360,7 +260,7 @@ pub(super) fn check_alarm_target_queues(
 ) {
     for Spanned { value: alarm, referenced, .. } in &queue.alarms {
         for action in &alarm.actions {
-            if let YamlAlarmAction::Queue(to) = action
+            if let YamlAction::Queue(to) = action
                 && !is_queue(to)
             {
                 let (name, kind_name) = (&queue.name, alarm.on.yaml_name());
@@ -378,7 +278,7 @@ pub(super) fn to_yaml_alarms(stored: &[AlarmRule]) -> Vec<Spanned<YamlAlarm>> {
     let to_yaml_alarm = |rule: &AlarmRule| YamlAlarm {
         on: YamlAlarmKind::from_alarm_kind(rule.kind),
         after: rule.after.map(YamlDuration),
-        actions: rule.actions.iter().map(YamlAlarmAction::from_alarm_action).collect(),
+        actions: rule.actions.iter().map(YamlAction::from_rule_action).collect(),
     };
     let no_location = Location::UNKNOWN;
     stored.iter().map(|rule| Spanned::new(to_yaml_alarm(rule), no_location, no_location)).collect()

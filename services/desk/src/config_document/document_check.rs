@@ -3,8 +3,8 @@
 
 use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue};
 use super::{
-    agent_check, agent_queue_rules, alarms, calendars, identity, privacy, routes, waiting_limits,
-    widget,
+    agent_check, agent_queue_rules, alarms, calendars, identity, privacy, routes, rules,
+    waiting_limits, widget,
 };
 use crate::validate;
 use frontdesk_core::ids::{CalendarId, QueueId};
@@ -72,6 +72,7 @@ pub(super) fn check_document(
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);
     let routes =
         routes::check_and_convert_routes(&mut checker, &document.routes, is_queue, is_calendar);
+    let rules = rules::check_and_convert_rules(&mut checker, &document, &queues, &calendars);
     let away_after_missed = checker.check_number(
         "away_after_missed",
         document.away_after_missed.as_ref(),
@@ -111,6 +112,7 @@ pub(super) fn check_document(
         default_queue: default_queue.unwrap_or_else(|| site.default_queue.clone()),
         queues,
         routes,
+        rules: rules.into(),
         calendars,
         away_after_missed,
         proof_of_work_bits,

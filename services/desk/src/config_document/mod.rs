@@ -25,6 +25,7 @@ mod merge;
 mod preview_config;
 mod privacy;
 mod routes;
+mod rules;
 #[cfg(test)]
 pub(crate) mod tests;
 mod waiting_limits;
@@ -118,6 +119,7 @@ fn describe_config_changes(
     changes.extend(privacy::describe_privacy_changes(&site.privacy, &checked.site.privacy));
     changes.extend(calendars::describe_calendar_changes(&site.calendars, &checked.site.calendars));
     changes.extend(routes::describe_route_changes(&site.routes, &checked.site.routes));
+    changes.extend(rules::describe_rule_changes(&site.rules, &checked.site.rules));
     for agent in &checked.agents {
         let old = accounts.iter().find(|account| account.email == agent.email);
         let old = old.map(yaml_format::to_yaml_agent);

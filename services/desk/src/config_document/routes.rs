@@ -140,11 +140,11 @@ fn priority_to_whole_minutes(priority: YamlDuration) -> Result<u32, String> {
 }
 
 /// Parses a language tag, which must start with an existing language.
-fn parse_language_tag(tag: &str) -> Result<Language, InvalidLanguage> {
+pub(super) fn parse_language_tag(tag: &str) -> Result<Language, InvalidLanguage> {
     tag.split('-').next().unwrap_or(tag).to_lowercase().parse()
 }
 
-fn check_condition_alternatives(condition: &str, list: &[String]) -> Result<(), String> {
+pub(super) fn check_condition_alternatives(condition: &str, list: &[String]) -> Result<(), String> {
     if list.is_empty() || list.len() > MAX_ALTERNATIVES {
         return Err(format!("{condition} must have 1 to {MAX_ALTERNATIVES} alternatives"));
     }

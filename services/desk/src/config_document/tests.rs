@@ -255,7 +255,7 @@ async fn invalid_documents_are_refused_with_line() {
         (1, "whole minutes", document_with_alarm("on: long-wait, after: 1m, do: [{ priority: 2days }]")),
         (1, "1 to 32 languages", document_with_alarm("on: long-wait, after: 1m, do: [{ message: {} }]")),
         (1, "language tag", document_with_alarm("on: long-wait, after: 1m, do: [{ message: { english!: x } }]")),
-        (1, "1 to 1000 bytes", document_with_alarm("on: long-wait, after: 1m, do: [{ message: { en: ' ' } }]")),
+        (1, "1 to 2000 bytes", document_with_alarm("on: long-wait, after: 1m, do: [{ message: { en: ' ' } }]")),
         (1, "unknown variant", document_with_alarm("on: long-wait, after: 1m, do: [explode]")),
         (
             1,

@@ -7,6 +7,7 @@ use super::calendars::YamlCalendar;
 use super::identity::YamlIdentity;
 use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
+use super::rules::{YamlQuestion, YamlRule};
 use super::waiting_limits;
 use super::widget::YamlWidget;
 use frontdesk_core::ids::{AgentId, CalendarId, QueueId, SiteId};
@@ -40,6 +41,12 @@ pub(super) struct SiteConfigDocument {
     /// Rules that choose the queue if a conversation names none. The first matching rule applies.
     #[serde(default)]
     pub(super) routes: Vec<Spanned<YamlQueueRoute>>,
+    /// Invitations, automatic actions, macros and canned replies.
+    #[serde(default)]
+    pub(super) rules: Vec<Spanned<YamlRule>>,
+    /// Questions that rules can ask.
+    #[serde(default)]
+    pub(super) questions: Vec<Spanned<YamlQuestion>>,
     /// An agent who misses this number of offers in a row is set to Away. No limit if absent.
     pub(super) away_after_missed: Option<Spanned<u32>>,
     /// The difficulty of the proof of work for new anonymous visitors. No proof if absent.

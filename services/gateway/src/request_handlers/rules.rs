@@ -12,7 +12,7 @@ use frontdesk_telemetry::traces;
 use std::sync::Arc;
 
 /// Keeps a list of 256 macros within one reply.
-const MAX_LISTED_TEXT_BYTES: usize = 2_400;
+const MAX_LISTED_TEXT_BYTES: usize = 3_000;
 
 pub(super) fn send_answer(
     client: &ConnectedClient,
