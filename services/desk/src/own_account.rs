@@ -24,6 +24,18 @@ impl DeskService {
         self.load_own_account(site, &author).await
     }
 
+    pub(crate) async fn store_own_name(
+        &self,
+        site: &SiteId,
+        name: &str,
+        author: AuditAuthor,
+    ) -> Result<AgentAccount, DeskError> {
+        let mut account = self.load_own_account(site, &author).await?;
+        account.profile.name = validate::normalize_name(name)?.into();
+        self.audit_and_store_own_profile(&account, author).await?;
+        Ok(account)
+    }
+
     pub(crate) async fn audit_and_hash_new_password(
         &self,
         account: &AgentAccount,

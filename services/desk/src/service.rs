@@ -307,6 +307,15 @@ impl Desk for DeskService {
         Ok(self.store_own_password(site, password, author).await?)
     }
 
+    async fn change_own_name(
+        &self,
+        site: &SiteId,
+        name: &str,
+        author: AuditAuthor,
+    ) -> Result<AgentAccount, ApiError> {
+        Ok(self.store_own_name(site, name, author).await?)
+    }
+
     async fn block_visitor(
         &self,
         block: VisitorBlockRecord,

@@ -1,4 +1,4 @@
-//! Tests invitations, new passwords and signing in without a site.
+//! Tests invitations, new passwords, own profiles and signing in without a site.
 
 use crate::is_in_data_folder;
 use crate::terminal_commands::{run_ctl, run_ctl_json};
@@ -71,4 +71,25 @@ async fn invited_person_chooses_and_changes_the_password() {
         let entries = run_ctl_json(&server, &["audit", "--action", action]);
         assert_eq!(entries.as_array().map(Vec::len), Some(2), "{entries}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn agent_changes_name_and_picture() {
+    let server = TestServer::start().await;
+    let signed_in = server.sign_in(&server.agent_account(0)).await;
+    let id = signed_in.subject.expect("the token has no subject").id;
+    let load_picture = async |site: &str| {
+        let answer =
+            server.http_client().get(&format!("/v1/sites/{site}/agents/{id}/picture")).await;
+        (answer.status.as_u16(), answer.header("content-type").to_owned())
+    };
+    let change = async |body| post(&server, &signed_in.token, "/v1/agent/profile", body).await.0;
+    assert_eq!(change(json!({ "name": "Kim", "picture": "PHN2Zy8+" })).await, 400, "an SVG");
+    assert_eq!(change(json!({ "name": "Kim", "picture": "iVBORw==" })).await, 200);
+    assert_eq!(change(json!({ "name": "Kim Novak" })).await, 200);
+    assert!(run_ctl(&server, &["config", "get"]).contains("Kim Novak"));
+    assert_eq!(load_picture(&signed_in.site).await, (200, "image/png".into()));
+    assert_eq!(load_picture("another-site").await.0, 204);
+    assert_eq!(change(json!({ "name": "Kim Novak", "picture": "" })).await, 200);
+    assert_eq!(load_picture(&signed_in.site).await.0, 204);
 }

@@ -1,9 +1,12 @@
 //! Tests what the staff learns about visitors besides their messages.
 
+use crate::is_in_data_folder;
+use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
+use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentStatus, StartConversation, WaitingCount};
+use frontdesk_proto::v1::{AgentStatus, StartConversation, Typing, WaitingCount};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -51,4 +54,42 @@ async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
     let transcript = http.get_with_token(&token, &path("Asia/Kolkata")).await.body_text();
     assert!(transcript.contains("\nTime zone: Asia/Kolkata\n["), "{transcript}");
     assert_eq!(http.get_with_token(&token, &path("Mars/Olympus")).await.status, 400);
+}
+
+/// Returns the text that the reader receives.
+async fn type_text(
+    writer: &mut TestConnection,
+    reader: &mut TestConnection,
+    id: &str,
+    text: &str,
+) -> String {
+    let typing = Typing { conversation_id: id.into(), typing: true, text: text.into() };
+    writer.request_reply(Request::Typing(typing)).await.expect("the hint was refused");
+    let typed_text = |frame: &Frame| match frame {
+        Frame::Typing(push) => Some(push.text.clone()),
+        _ => None,
+    };
+    reader.wait_for_push("a typing hint", typed_text).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_sees_unsent_text_only_if_the_site_allows_it() {
+    let server = TestServer::start().await;
+    let token = server.sign_in(&server.agent_account(0)).await.token;
+    let (mut agent, _) = TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    agent.set_status(AgentStatus::Online).await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
+    agent.wait_for_offer_and_accept(&id).await;
+    assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "");
+
+    let file = server.data_folder().join("desk.yaml");
+    std::fs::write(&file, "widget: { show_typing_text: true }").expect("cannot write the file");
+    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "my draft");
+    assert_eq!(type_text(&mut visitor, &mut agent, &id, &"€".repeat(900)).await, "€".repeat(166));
+    assert_eq!(type_text(&mut agent, &mut visitor, &id, "my draft").await, "");
+    agent.close_conversation(&id).await;
+    assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "");
+    assert!(!is_in_data_folder(&server, "my draft"));
 }

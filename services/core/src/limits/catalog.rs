@@ -49,6 +49,8 @@ pub enum Resource {
 
     /// Statistics, searches and exports.
     ExpensiveQueries,
+    /// Changes of one's own name or picture. A new name adds a version to the site's history.
+    ProfileChanges,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,6 +96,7 @@ impl Resource {
             Self::UploadBytes | Self::DownloadBytes => rate(3_600, 1),
 
             Self::ExpensiveQueries => Counting::Held,
+            Self::ProfileChanges => rate(86_400, 1),
         }
     }
 }
@@ -173,6 +176,7 @@ pub const LIMITS: &[Limit] = &[
     // Queries.
     limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),
     limit("site_expensive_queries", Resource::ExpensiveQueries, Site, 4),
+    limit("person_profile_changes_per_day", Resource::ProfileChanges, Person, 20),
 ];
 
 pub const LIMIT_NAMES: [&str; LIMITS.len()] = {

@@ -123,10 +123,12 @@ fn admin_routes() -> RouteList {
     RouteList::new(true).add_post_route("/v1/admin/{method}", admin_calls::serve_admin_call)
 }
 
-/// Routes for the staff's own pages. Pages of other origins cannot read their answers.
+/// Routes about the staff. Scripts of other origins cannot read their answers.
 fn people_routes() -> RouteList {
     RouteList::new(true)
         .add_get_route("/v1/agent/waiting", people::serve_waiting_count)
+        .add_get_route("/v1/sites/{site}/agents/{agent}/picture", images::serve_agent_picture)
+        .add_post_route("/v1/agent/profile", people::serve_profile_change)
         .add_post_route("/v1/agent/password", people::serve_password_change)
         .add_post_route("/v1/password-link", people::serve_password_link)
         .add_post_route("/v1/password-link/use", people::serve_password_link_use)

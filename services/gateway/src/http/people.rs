@@ -3,7 +3,7 @@
 
 use super::authenticate_request;
 use super::error::{HttpError, json_response};
-use super::tokens::read_json_body;
+use super::tokens::{read_json_body, read_limited_body};
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::page_origins::{CallingPage, page_refused_error};
 use crate::peer_address::PeerAddress;
@@ -14,12 +14,17 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::limits::Resource;
+use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::sign_in_settings::ApiKeyScope;
-use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_core::site_images::ImageKey;
+use frontdesk_proto::convert::{participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError};
 use std::sync::Arc;
+
+/// The largest picture in Base64, and a name.
+const MAX_PROFILE_BODY_BYTES: usize = 384 * 1024;
 
 pub(super) async fn serve_waiting_count(
     State(shared): State<Arc<GatewayState>>,
@@ -40,13 +45,38 @@ pub(super) async fn serve_waiting_count(
     Ok(json_response(StatusCode::OK, &count))
 }
 
+pub(super) async fn serve_profile_change(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    let (principal, author) = authenticate_person(&shared, peer, &headers).await?;
+    shared.limiter.spend(Resource::ProfileChanges, &peer.signed_in_requester(&principal), 1)?;
+    let body = read_limited_body(body, MAX_PROFILE_BODY_BYTES).await?;
+    let request: v1::ChangeOwnProfileRequest = serde_json::from_slice(&body)
+        .map_err(|e| ApiError::InvalidArgument(format!("the body is not valid JSON: {e}")))?;
+    // This call also writes the audit entry for the picture, so it comes first.
+    let call = shared.deps.desk.change_own_name(&principal.site, &request.name, author);
+    let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    if let Some(picture) = request.picture {
+        let picture = Some(picture).filter(|content| !content.is_empty());
+        let call = shared.deps.desk.set_agent_picture(&account.site, account.id, picture);
+        with_deadline(CALL_DEADLINE, "desk", call).await?;
+        shared.images.remove_image(ImageKey::AgentPicture(account.id));
+    }
+    let caller = Participant::from_agent_profile(account.id, &account.profile);
+    Ok(json_response(StatusCode::OK, &participant_to_proto(&caller)))
+}
+
 pub(super) async fn serve_password_change(
     State(shared): State<Arc<GatewayState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
-    let (account, author) = authenticate_person(&shared, peer, &headers).await?;
+    let (principal, author) = authenticate_person(&shared, peer, &headers).await?;
+    let account = load_own_account(&shared, &principal).await?;
     let request = read_json_body(body).await?;
     let token =
         passwords::change_own_password(&shared, peer.0, (&account, author), request).await?;
@@ -102,12 +132,12 @@ async fn authenticate_person(
     shared: &GatewayState,
     peer: PeerAddress,
     headers: &HeaderMap,
-) -> Result<(Arc<AgentAccount>, AuditAuthor), HttpError> {
+) -> Result<(Principal, AuditAuthor), HttpError> {
     let principal = authenticate_request(shared, peer, headers, ApiKeyScope::Read).await?;
     let author = AuditAuthor::from_principal(&principal, shared.now(), peer.0.to_string())
         .filter(|_| !principal.is_bot)
         .ok_or_else(|| ApiError::Forbidden("only a person of the staff may do this".into()))?;
-    Ok((load_own_account(shared, &principal).await?, author))
+    Ok((principal, author))
 }
 
 async fn load_own_account(

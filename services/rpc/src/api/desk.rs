@@ -232,6 +232,10 @@ role_calls! {
         async fn change_own_password(&site: SiteId, &password: str, by: AuditAuthor)
             -> AgentAccount => any_desk_route();
 
+        /// Sets the name of `by`, after writing it to the audit log.
+        async fn change_own_name(&site: SiteId, &name: str, by: AuditAuthor) -> AgentAccount
+            => any_desk_route();
+
         /// Replaces the visitor's block, after writing `by` to the audit log.
         async fn block_visitor(block: VisitorBlockRecord, by: AuditAuthor) -> ()
             => any_desk_route();

@@ -45,6 +45,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("GET /v1/attachments/{id}", RoutePermission::AttachmentReaders),
     ("GET /v1/conversations/{id}/transcript", RoutePermission::ConversationReaders),
     ("GET /v1/images/{image}", RoutePermission::Anybody),
+    ("GET /v1/sites/{site}/agents/{agent}/picture", RoutePermission::Anybody),
     ("GET /v1/widget/{key}", RoutePermission::Anybody),
     // The other table lists the permissions for requests on the WebSocket.
     ("GET /v1/ws", RoutePermission::Anybody),
@@ -53,6 +54,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     // The table of the gRPC calls lists the permission of each method.
     ("POST /v1/admin/{method}", RoutePermission::Anybody),
     ("POST /v1/agent/password", RoutePermission::AnyStaff),
+    ("POST /v1/agent/profile", RoutePermission::AnyStaff),
     ("POST /v1/agent/sign-in", RoutePermission::Anybody),
     ("POST /v1/conversations/{id}/attachments", RoutePermission::ConversationReaders),
     ("POST /v1/conversations/{id}/block", RoutePermission::ConversationStaff),
