@@ -13,7 +13,8 @@ const MAX_TIMESTAMP_SECONDS: i64 = 253_402_300_799;
 const MAX_NAME_BYTES: usize = 100;
 
 pub(crate) fn check_statistics_request(request: &v1::GetStatisticsRequest) -> Result<(), Status> {
-    if request.group_by.iter().chain([&request.time_zone]).any(|name| name.len() > MAX_NAME_BYTES) {
+    let dimensions = request.group_by.iter().chain(&request.breakdowns);
+    if dimensions.chain([&request.time_zone]).any(|name| name.len() > MAX_NAME_BYTES) {
         return Err(invalid_argument("a dimension or a time zone has at most 100 bytes"));
     }
     check_period(request.from, request.to)

@@ -16,6 +16,7 @@ pub(super) async fn flood_with_statistics(attacker: &Attacker) -> Result<(), Ref
     let query = GetStatisticsRequest {
         from: Some(ProtoTimestamp { seconds: now.as_secs() as i64 - 24 * 3_600, nanos: 0 }),
         group_by: ["queue", "agent", "tag", "hour"].map(str::to_owned).into(),
+        breakdowns: ["queue", "agent", "tag", "hour", "day"].map(str::to_owned).into(),
         business_hours: true,
         ..GetStatisticsRequest::default()
     };

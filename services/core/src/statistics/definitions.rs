@@ -25,6 +25,11 @@ pub enum CountStatistic {
     Resolved,
     BotOnlyEpisodes,
     Rated,
+    NpsAnswers,
+    /// Answers of 9 or 10.
+    Promoters,
+    /// Answers of 0 to 6.
+    Detractors,
     /// The sum of the ratings.
     RatingSum,
 }
@@ -34,7 +39,7 @@ impl CountStatistic {
     pub const VARIANT_COUNT: usize = Self::RatingSum as usize + 1;
 
     /// The counts that users see, with the names from the table in the module `statistics`.
-    pub const WITH_NAMES: [(&str, Self); 17] = [
+    pub const WITH_NAMES: [(&str, Self); 20] = [
         ("arrivals", Self::Arrivals),
         ("served", Self::Served),
         ("abandoned", Self::Abandoned),
@@ -52,6 +57,9 @@ impl CountStatistic {
         ("resolved", Self::Resolved),
         ("bot_only", Self::BotOnlyEpisodes),
         ("rated", Self::Rated),
+        ("nps_answers", Self::NpsAnswers),
+        ("promoters", Self::Promoters),
+        ("detractors", Self::Detractors),
     ];
 }
 
@@ -141,6 +149,7 @@ pub(super) fn emit_episode_statistics<'r>(
     emit_handling_statistics(episode, statistics_config, emit);
     emit_transfer_statistics(episode, statistics_config, emit);
     emit_offer_statistics(episode, statistics_config, emit);
+    emit_nps_statistics(episode, statistics_config, emit);
 }
 
 /// The wait of an episode for its first human agent.
@@ -378,6 +387,24 @@ fn emit_offer_statistics<'r>(
             }
         };
         emit(StatisticContribution { queue, agent, value: ContributionValue::Count(refused, 1) });
+    }
+}
+
+/// Adds the answer from 0 to 10.
+fn emit_nps_statistics<'r>(
+    episode: &'r Episode,
+    statistics_config: &dyn StatisticsConfig,
+    emit: &mut dyn FnMut(StatisticContribution<'r>),
+) {
+    let Some(score) = episode.nps else { return };
+    let agent = episode.surveyed_agent().filter(|agent| !statistics_config.is_bot(*agent));
+    for (count, applies) in [
+        (CountStatistic::NpsAnswers, true),
+        (CountStatistic::Promoters, score >= 9),
+        (CountStatistic::Detractors, score <= 6),
+    ] {
+        let value = ContributionValue::Count(count, u64::from(applies));
+        emit(StatisticContribution { queue: &episode.queue, agent, value });
     }
 }
 

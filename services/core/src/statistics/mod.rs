@@ -28,6 +28,8 @@
 //! | `offers`, `declined`, `missed` | offers to agents; refused ones; unanswered ones |
 //! | `visitor_messages`, `staff_messages` | messages of either side, without notes |
 //! | `rated`, `rating` | the number of ratings, and their mean |
+//! | `nps_answers`, `promoters`, `detractors` | answers from 0 to 10; those of 9 or 10; those up to 6 |
+//! | `nps` | the percentage of promoters minus that of detractors, from -100 to 100 |
 //! | `concurrency` | handling time divided by the time with at least one conversation |
 //! | `handling_by_concurrency` | handling time by the number of conversations that the agent had at once |
 //! | `occupancy` | share of the agents' slots that conversations took, without wrap-up |
@@ -54,6 +56,8 @@
 //! hour, tag or language of an episode.
 
 mod agent_presence;
+#[cfg(test)]
+mod breakdown_tests;
 mod definitions;
 mod record;
 mod record_builder;
@@ -69,6 +73,6 @@ pub use record::{
 };
 pub use record_builder::RecordBuilder;
 pub use table::{
-    Dimension, DurationDistribution, HandlingTimeByConcurrency, RowKey, StatisticsRow,
-    StatisticsTable, UnknownDimensionError,
+    Dimension, DurationDistribution, HandlingTimeByConcurrency, RowKey, StatisticsGrouping,
+    StatisticsRow, StatisticsTable, UnknownDimensionError,
 };

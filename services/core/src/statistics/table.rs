@@ -27,12 +27,14 @@ pub enum Dimension {
     Channel,
     /// The hour in which the episode began.
     Hour,
+    /// The same without its day, from `00` to `23`.
+    HourOfDay,
     /// The day on which the episode began.
     Day,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not one of queue, agent, tag, language, channel, hour, day")]
+#[error("{0:?} is not one of queue, agent, tag, language, channel, hour, hour_of_day, day")]
 pub struct UnknownDimensionError(String);
 
 impl FromStr for Dimension {
@@ -46,6 +48,7 @@ impl FromStr for Dimension {
             "language" => Self::Language,
             "channel" => Self::Channel,
             "hour" => Self::Hour,
+            "hour_of_day" => Self::HourOfDay,
             "day" => Self::Day,
             _ => return Err(UnknownDimensionError(name.to_owned())),
         })
@@ -78,14 +81,37 @@ pub struct DurationDistribution {
     pub max: Millis,
 }
 
+/// The rows for one choice of dimensions.
+pub struct StatisticsGrouping {
+    dimensions: Vec<Dimension>,
+    rows: BTreeMap<RowKey, StatisticsRow>,
+}
+
+impl StatisticsGrouping {
+    fn new(dimensions: Vec<Dimension>) -> Self {
+        Self { dimensions, rows: BTreeMap::new() }
+    }
+
+    pub fn rows(&self) -> impl Iterator<Item = (&RowKey, &StatisticsRow)> {
+        self.rows.iter()
+    }
+
+    /// Whether the time during which agents were present can be divided by these dimensions.
+    pub fn supports_occupancy(&self) -> bool {
+        let is_of_agents =
+            |dimension: &Dimension| matches!(dimension, Dimension::Agent | Dimension::Queue);
+        self.dimensions.iter().all(is_of_agents)
+    }
+}
+
 /// A table that is being filled.
 pub struct StatisticsTable {
     from: Timestamp,
     to: Timestamp,
-    dimensions: Vec<Dimension>,
     time_zone: TimeZone,
     added_conversations: HashSet<crate::ids::ConversationId>,
-    rows: BTreeMap<RowKey, StatisticsRow>,
+    main_grouping: StatisticsGrouping,
+    breakdowns: Vec<StatisticsGrouping>,
     agent_names: BTreeMap<AgentId, String>,
     activity: AgentActivity,
     /// The times during which agents had conversations, in all rows together.
@@ -114,22 +140,29 @@ impl StatisticsTable {
         time_zone: &str,
     ) -> Option<Self> {
         let time_zone = TIME_ZONES.get(time_zone).ok()?;
-        let (added_conversations, rows, agent_names) =
-            (HashSet::new(), BTreeMap::new(), BTreeMap::new());
+        let (added_conversations, agent_names) = (HashSet::new(), BTreeMap::new());
         let (activity, busy_ranges, agent_capacities) =
             (AgentActivity::default(), Vec::new(), BTreeMap::new());
         Some(Self {
             from,
             to,
-            dimensions,
             time_zone,
             added_conversations,
-            rows,
+            main_grouping: StatisticsGrouping::new(dimensions),
+            breakdowns: Vec::new(),
             agent_names,
             activity,
             busy_ranges,
             agent_capacities,
         })
+    }
+
+    /// Also groups the episodes by each of these dimensions alone. Call it before `add_record`.
+    #[must_use]
+    pub fn with_breakdowns(mut self, dimensions: &[Dimension]) -> Self {
+        self.breakdowns =
+            dimensions.iter().map(|one| StatisticsGrouping::new(vec![*one])).collect();
+        self
     }
 
     /// Adds a conversation. Adding it again changes nothing.
@@ -149,7 +182,8 @@ impl StatisticsTable {
         let episodes = record.episodes.iter().zip(1..);
         for (episode, number) in episodes.filter(|(episode, _)| is_in_range(episode.began_at)) {
             self.activity.add_episode(episode);
-            let (dimensions, time_zone, rows) = (&self.dimensions, &self.time_zone, &mut self.rows);
+            let (main_grouping, breakdowns) = (&mut self.main_grouping, &mut self.breakdowns);
+            let time_zone = &self.time_zone;
             let (busy_ranges, agent_capacities) =
                 (&mut self.busy_ranges, &mut self.agent_capacities);
             definitions::emit_episode_statistics(
@@ -165,10 +199,14 @@ impl StatisticsTable {
                                 .map(|slots| (busy.agent, slots)),
                         );
                     }
-                    for key in
-                        row_keys(dimensions, time_zone, record, episode.began_at, &contribution)
+                    for StatisticsGrouping { dimensions, rows } in
+                        std::iter::once(&mut *main_grouping).chain(breakdowns.iter_mut())
                     {
-                        rows.entry(key).or_default().add_value(contribution.value);
+                        for key in
+                            row_keys(dimensions, time_zone, record, episode.began_at, &contribution)
+                        {
+                            rows.entry(key).or_default().add_value(contribution.value);
+                        }
                     }
                 },
             );
@@ -181,7 +219,16 @@ impl StatisticsTable {
     }
 
     pub fn rows(&self) -> impl Iterator<Item = (&RowKey, &StatisticsRow)> {
-        self.rows.iter()
+        self.main_grouping.rows()
+    }
+
+    pub fn main_grouping(&self) -> &StatisticsGrouping {
+        &self.main_grouping
+    }
+
+    /// In the order given to `with_breakdowns`.
+    pub fn breakdowns(&self) -> &[StatisticsGrouping] {
+        &self.breakdowns
     }
 
     /// How many conversations each agent had at once, in all rows together.
@@ -198,13 +245,6 @@ impl StatisticsTable {
             Some((agent, shifts.iter().map(length).sum::<u64>() * slots))
         };
         self.activity.presence_periods().into_iter().filter_map(slot_millis).collect()
-    }
-
-    /// Whether the time during which agents were present can be divided by the table's dimensions.
-    pub fn supports_occupancy(&self) -> bool {
-        let is_of_agents =
-            |dimension: &Dimension| matches!(dimension, Dimension::Agent | Dimension::Queue);
-        self.dimensions.iter().all(is_of_agents)
     }
 
     /// The latest name of each agent.
@@ -228,6 +268,7 @@ fn row_keys(
             Dimension::Language => vec![record.language.to_string()],
             Dimension::Channel => vec![record.channel.to_string()],
             Dimension::Hour => vec![format_local_time(time_zone, began_at, "%Y-%m-%dT%H:00%:z")],
+            Dimension::HourOfDay => vec![format_local_time(time_zone, began_at, "%H")],
             Dimension::Day => vec![format_local_time(time_zone, began_at, "%Y-%m-%d")],
             Dimension::Tag if record.tags.is_empty() => vec![String::new()],
             Dimension::Tag => record.tags.iter().map(ToString::to_string).collect(),
@@ -289,6 +330,14 @@ impl StatisticsRow {
     /// The mean of the ratings.
     pub fn mean_rating(&self) -> Option<f64> {
         ratio(self.count_of(CountStatistic::RatingSum), self.count_of(CountStatistic::Rated))
+    }
+
+    /// The percentage of promoters minus that of detractors.
+    pub fn net_promoter_score(&self) -> Option<f64> {
+        let answers = self.count_of(CountStatistic::NpsAnswers);
+        let lead = self.count_of(CountStatistic::Promoters) as f64
+            - self.count_of(CountStatistic::Detractors) as f64;
+        (answers > 0).then(|| 100.0 * lead / answers as f64)
     }
 
     /// `in_target` divided by `counted_for_target`.

@@ -10,7 +10,7 @@ use crate::time::{Millis, Timestamp};
 use std::sync::Arc;
 use uuid::Uuid;
 
-fn at_secs(secs: u64) -> Timestamp {
+pub(super) fn at_secs(secs: u64) -> Timestamp {
     Timestamp::from_millis(secs * 1_000)
 }
 
@@ -35,7 +35,7 @@ fn visitor_participant() -> Participant {
 }
 
 /// A target of 60 seconds by the clock. The queue `night` has no target.
-struct SixtySecondTarget;
+pub(super) struct SixtySecondTarget;
 
 impl StatisticsConfig for SixtySecondTarget {
     fn counted_time_between(&self, _: &QueueId, from: Timestamp, to: Timestamp) -> Millis {
@@ -102,7 +102,7 @@ fn build_record(id: u128, events: Vec<(u64, Participant, EventBody)>) -> Convers
 
 /// Ann misses the offer. Bob takes the conversation and transfers it to Ann, who is lost. Bob
 /// closes it. The visitor reopens it and gives up.
-fn eventful_record() -> ConversationRecord {
+pub(super) fn eventful_record() -> ConversationRecord {
     let (visitor, system) = (visitor_participant, Participant::system_participant);
     build_record(
         1,

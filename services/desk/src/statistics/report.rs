@@ -4,7 +4,8 @@ use super::{RECORDS_PER_PAGE, StatisticsService};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::statistics::{
     AgentConcurrency, CountStatistic, Dimension, DurationDistribution, DurationStatistic,
-    HandlingTimeByConcurrency, StatisticsRow, StatisticsTable, UnknownDimensionError,
+    HandlingTimeByConcurrency, StatisticsGrouping, StatisticsRow, StatisticsTable,
+    UnknownDimensionError,
 };
 use frontdesk_proto::convert::millis_to_proto;
 use frontdesk_proto::v1;
@@ -13,6 +14,7 @@ use std::collections::BTreeMap;
 
 /// Maximum number of dimensions to group by.
 const MAX_REPORT_DIMENSIONS: usize = 4;
+const MAX_BREAKDOWNS: usize = 5;
 /// Maximum number of conversations in a report.
 const MAX_REPORT_CONVERSATIONS: usize = 200_000;
 
@@ -24,19 +26,11 @@ impl StatisticsService {
     ) -> Result<v1::GetStatisticsResponse, ApiError> {
         let (from, to) =
             self.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
-        let dimensions: Result<Vec<Dimension>, _> =
-            request.group_by.iter().map(|name| name.parse()).collect();
-        let dimensions = dimensions
-            .map_err(|e: UnknownDimensionError| ApiError::InvalidArgument(e.to_string()))?;
-        if dimensions.len() > MAX_REPORT_DIMENSIONS
-            || (1..dimensions.len()).any(|i| dimensions[..i].contains(&dimensions[i]))
-        {
-            return Err(ApiError::InvalidArgument(
-                "group by at most 4 different dimensions".into(),
-            ));
-        }
+        let dimensions = parse_dimensions("group_by", &request.group_by, MAX_REPORT_DIMENSIONS)?;
+        let breakdowns = parse_dimensions("breakdowns", &request.breakdowns, MAX_BREAKDOWNS)?;
         let zone = if request.time_zone.is_empty() { "UTC" } else { &request.time_zone };
-        let table = StatisticsTable::new(from, to, dimensions, zone);
+        let table = StatisticsTable::new(from, to, dimensions, zone)
+            .map(|table| table.with_breakdowns(&breakdowns));
         let mut table = table.ok_or_else(|| {
             ApiError::InvalidArgument(format!(
                 "unknown time zone {zone:?}: use a name of the IANA database, such as Europe/Berlin"
@@ -56,22 +50,45 @@ impl StatisticsService {
             page.records.iter().for_each(|record| table.add_record(record, &statistics_config));
             next = page.next_page;
         }
-        Ok(report_to_proto(&table))
+        Ok(report_to_proto(&table, &request.breakdowns))
     }
 }
 
-fn report_to_proto(table: &StatisticsTable) -> v1::GetStatisticsResponse {
+fn parse_dimensions(
+    field: &str,
+    names: &[String],
+    max_count: usize,
+) -> Result<Vec<Dimension>, ApiError> {
+    if names.len() > max_count || (1..names.len()).any(|i| names[..i].contains(&names[i])) {
+        let reason = format!("{field} takes at most {max_count} different dimensions");
+        return Err(ApiError::InvalidArgument(reason));
+    }
+    let dimensions: Result<Vec<Dimension>, _> = names.iter().map(|name| name.parse()).collect();
+    dimensions.map_err(|e: UnknownDimensionError| ApiError::InvalidArgument(e.to_string()))
+}
+
+fn report_to_proto(
+    table: &StatisticsTable,
+    breakdown_names: &[String],
+) -> v1::GetStatisticsResponse {
     let names = table.agent_names().iter().map(|(agent, name)| (agent.to_string(), name.clone()));
     let agent_concurrency = table.agent_concurrency();
-    let present_slot_millis =
-        if table.supports_occupancy() { table.present_slot_millis() } else { BTreeMap::new() };
-    v1::GetStatisticsResponse {
-        rows: table
+    let (present_slot_millis, no_slots) = (table.present_slot_millis(), BTreeMap::new());
+    let rows_to_proto = |grouping: &StatisticsGrouping| -> Vec<v1::StatisticsRow> {
+        let slots = if grouping.supports_occupancy() { &present_slot_millis } else { &no_slots };
+        grouping
             .rows()
-            .map(|(key, row)| row_to_proto(key, row, &agent_concurrency, &present_slot_millis))
-            .collect(),
+            .map(|(key, row)| row_to_proto(key, row, &agent_concurrency, slots))
+            .collect()
+    };
+    let breakdowns = breakdown_names.iter().zip(table.breakdowns()).map(|(name, grouping)| {
+        v1::StatisticsBreakdown { dimension: name.clone(), rows: rows_to_proto(grouping) }
+    });
+    v1::GetStatisticsResponse {
+        rows: rows_to_proto(table.main_grouping()),
         conversation_count: saturate_to_u32(table.conversation_count() as u64),
         agent_names: names.collect(),
+        breakdowns: breakdowns.collect(),
     }
 }
 
@@ -95,6 +112,7 @@ fn row_to_proto(
         durations: durations.map(|(name, d)| (name.into(), durations_to_proto(&d))).collect(),
         service_level: row.service_level(),
         rating: row.mean_rating(),
+        nps: row.net_promoter_score(),
         concurrency: row.mean_concurrency(),
         occupancy: row.occupancy(present_slot_millis),
         handling_by_concurrency: row

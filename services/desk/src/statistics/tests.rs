@@ -34,10 +34,13 @@ async fn report_and_arrivals_cover_the_same_conversations() {
     let request = v1::GetStatisticsRequest {
         from: minute_to_proto(2),
         to: minute_to_proto(5),
+        breakdowns: vec!["day".into()],
         ..Default::default()
     };
     let report = statistics.compute_statistics_report(&demo_site_id(), request).await.unwrap();
     assert_eq!(report.rows[0].counts["arrivals"], 3);
+    let day = &report.breakdowns[0].rows[0];
+    assert_eq!((day.key[0].as_str(), day.counts["arrivals"]), ("1970-01-01", 3));
     let without_period =
         statistics.compute_statistics_report(&demo_site_id(), Default::default()).await;
     assert!(matches!(without_period, Err(ApiError::InvalidArgument(_))));

@@ -15,7 +15,7 @@ use tonic::Request;
 const STATISTICS_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The columns of the CSV file with counts, in their order.
-const COUNT_COLUMNS: [&str; 17] = [
+const COUNT_COLUMNS: [&str; 20] = [
     "arrivals",
     "served",
     "abandoned",
@@ -33,6 +33,9 @@ const COUNT_COLUMNS: [&str; 17] = [
     "resolved",
     "bot_only",
     "rated",
+    "nps_answers",
+    "promoters",
+    "detractors",
 ];
 /// The durations in the CSV file. Each has several columns.
 const DURATION_COLUMNS: [&str; 7] = [
@@ -144,6 +147,7 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
         "CONCURRENCY",
         "OCCUPANCY",
         "RATING",
+        "NPS",
     ];
     heading.extend(columns.map(str::to_owned));
     let rows = answer.rows.iter().map(|row| {
@@ -170,6 +174,7 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
             ratio(row.concurrency, 2),
             row.occupancy.map_or_else(|| "-".to_owned(), |s| format!("{:.0}%", s * 100.0)),
             ratio(row.rating, 1),
+            ratio(row.nps, 0),
         ]);
         cells
     });
@@ -187,7 +192,8 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
         let parts = ["count", "mean_s", "p50_s", "p90_s", "p95_s", "max_s"];
         heading.extend(parts.map(|part| format!("{name}_{part}")));
     }
-    heading.extend(["service_level", "rating", "concurrency", "occupancy"].map(str::to_owned));
+    heading
+        .extend(["service_level", "rating", "concurrency", "occupancy", "nps"].map(str::to_owned));
     let mut lines = vec![format_csv_line(&heading)];
     for row in &answer.rows {
         let mut cells = row.key.clone();
@@ -207,7 +213,7 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
                 spans.map(|s| s.map_or_else(String::new, |s| duration_in_seconds(&s).to_string())),
             );
         }
-        let ratios = [row.service_level, row.rating, row.concurrency, row.occupancy];
+        let ratios = [row.service_level, row.rating, row.concurrency, row.occupancy, row.nps];
         cells.extend(ratios.map(|ratio| ratio.map_or_else(String::new, |r| format!("{r:.4}"))));
         lines.push(format_csv_line(&cells));
     }
@@ -217,7 +223,8 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
 fn format_csv_line(cells: &[String]) -> String {
     let quoted = |cell: &String| {
         // The quote stops spreadsheets from running the text as a formula.
-        let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']);
+        let is_formula =
+            cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && !is_negative_number(cell);
         let cell = if is_formula { format!("'{cell}") } else { cell.clone() };
         if cell.contains([',', '"', '\n', '\r']) {
             format!("\"{}\"", cell.replace('"', "\"\""))
@@ -227,6 +234,12 @@ fn format_csv_line(cells: &[String]) -> String {
     };
     let cells: Vec<String> = cells.iter().map(quoted).collect();
     cells.join(",") + "\r\n"
+}
+
+fn is_negative_number(cell: &str) -> bool {
+    let is_digit_or_point = |byte: u8| byte.is_ascii_digit() || byte == b'.';
+    cell.strip_prefix('-')
+        .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(is_digit_or_point))
 }
 
 pub(super) fn duration_in_seconds(duration: &ProtoDuration) -> f64 {
@@ -241,6 +254,7 @@ mod tests {
     fn csv_cells_are_quoted_and_formulas_disarmed() {
         let cells = ["a,b", "say \"hi\"", "=1+1", "plain", ""].map(str::to_owned);
         assert_eq!(format_csv_line(&cells), "\"a,b\",\"say \"\"hi\"\"\",'=1+1,plain,\r\n");
+        assert_eq!(format_csv_line(&["-12.5".to_owned()]), "-12.5\r\n");
         let formulas = ["+1", "-2+3", "@SUM(A1)", "\t=1", "\r=1"].map(str::to_owned);
         assert_eq!(format_csv_line(&formulas), "'+1,'-2+3,'@SUM(A1),'\t=1,\"'\r=1\"\r\n");
     }
