@@ -1,9 +1,10 @@
 // The state of the agent console: the chats assigned to the agent and those that the agent has
 // joined.
 
-import { decodeId, listDecoder } from "@frontdesk/client/decode";
+import { decodeDouble, decodeId, listDecoder, messageDecoder } from "@frontdesk/client/decode";
 import { createRandomId, type TransferTarget } from "@frontdesk/client/staff";
 import type { StaffChat } from "../staff/staff-chat";
+import { fetchAsStaff } from "../staff/staff-http";
 import type { StaffSession } from "../staff/staff-session";
 import { StaffStore } from "../staff/staff-store";
 import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
@@ -12,6 +13,8 @@ const CLIENT_VERSION = "frontdesk-console/0.1.0";
 const STORAGE_PREFIX = "frontdesk:console:";
 /** The server lists only an agent's own chats. The page remembers those that the agent joined. */
 const OBSERVED_CHATS_KEY = "frontdesk:console:observed-chats";
+
+const decodeWaitingCount = messageDecoder({ waiting: decodeDouble });
 
 export class ConsoleStore extends StaffStore {
   #observedChatIds =
@@ -80,6 +83,14 @@ export class ConsoleStore extends StaffStore {
     if (succeeded) chat.markAsLeft(warm);
     this.notifyChange();
     return succeeded;
+  }
+
+  /** Offers tell an agent who is online; all others ask the server. */
+  async loadWaitingCount(): Promise<void> {
+    if (this.client.state.connection !== "online") return;
+    const answer = await fetchAsStaff(this.session, "/v1/agent/waiting", decodeWaitingCount);
+    this.waitingCount = this.isOnline ? 0 : (answer?.waiting ?? 0);
+    this.notifyChange();
   }
 
   // ---- Messages from the server -------------------------------------------

@@ -14,12 +14,13 @@ import { findShortcutCommand, SHORTCUT_DESCRIPTIONS } from "./shortcuts";
 import { Sidebar } from "./sidebar";
 import { t } from "./texts";
 import { TransferDialog } from "./transfer-dialog";
-import { GoOnlineButton, waitingText } from "./waiting-notice";
+import { GoOnlineButton, useWaitingCount, waitingText } from "./waiting-notice";
 
 type ConsoleDialogName = "help" | ChatDialogName | undefined;
 
 export function ConsoleView({ store }: { store: ConsoleStore }) {
   useStore(store);
+  useWaitingCount(store);
   const [dialog, setDialog] = useState<ConsoleDialogName>();
   // The function must stay the same. Otherwise an open dialog would load its data again after every
   // change of the store.
@@ -150,7 +151,7 @@ function ShortcutsDialog({ close }: { close(): void }) {
     <Dialog title={t("shortcuts")} close={close}>
       <dl class="shortcuts">
         {SHORTCUT_DESCRIPTIONS.map(([keys, meaning]) => (
-          <div key={keys}>
+          <div key={meaning}>
             <dt>
               <kbd>{keys}</kbd>
             </dt>

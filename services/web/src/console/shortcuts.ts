@@ -39,6 +39,7 @@ export const SHORTCUT_DESCRIPTIONS: readonly (readonly [string, string])[] = [
   [`${SHORTCUT_MODIFIER} + E`, t("endTheChat")],
   ["Enter", t("send")],
   ["Shift + Enter", t("newLine")],
+  ["/", t("pickCannedReply")],
   ["/", t("search")],
   ["Esc", t("closeOrClear")],
   ["?", t("showShortcuts")],

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, RefObject } from "preact";
 import { useState } from "preact/hooks";
+import { AgentAvatar } from "../staff/agent-avatar";
 import { agentName } from "../staff/agent-name";
 import { AgentStatusMenu } from "../staff/agent-status-menu";
 import { LanguageChooser } from "../staff/language-chooser";
@@ -9,7 +10,6 @@ import { MissedOffersNotice } from "../staff/missed-offers-notice";
 import { OfferCards } from "../staff/offer-cards";
 import { SoundHint } from "../staff/sound-hint";
 import type { StaffChat } from "../staff/staff-chat";
-import { Avatar } from "../ui/avatar";
 import { BellIcon, BoardIcon, HelpIcon, SearchIcon, SettingsIcon } from "../ui/icons";
 import { ChatRow, MissedChatRow } from "./chat-row";
 import type { ConsoleStore } from "./console-store";
@@ -143,7 +143,7 @@ function AgentProfile({ store }: { store: ConsoleStore }) {
   const { capacity = 0, usedSlots = 0 } = store.agentState;
   return (
     <header class="agent-profile">
-      <Avatar name={store.me.name} />
+      <AgentAvatar store={store} agent={store.me} />
       <div class="agent-identity">
         <strong>{agentName(store.me)}</strong>
         <AgentStatusMenu store={store} />

@@ -7,12 +7,7 @@ import fc from "fast-check";
 import type { VNode } from "preact";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { formatElapsedTime } from "../staff/durations";
-import {
-  findMentionedColleagueIds,
-  findMentionQuery,
-  insertColleagueName,
-  searchColleagues,
-} from "../staff/mentions";
+import { findMentionedColleagueIds, findMentionQuery, searchColleagues } from "../staff/mentions";
 import {
   consumeSignInOutcome,
   providerSignInUrl,
@@ -98,18 +93,15 @@ describe("links", () => {
 });
 
 describe("mentions", () => {
-  it("insert a name before the caret and keep the rest", () => {
+  it("find the text between an @ and the caret", () => {
     fc.assert(
-      fc.property(anyLinkText, fc.nat(200), anyText, (text, caret, name) => {
+      fc.property(anyLinkText, fc.nat(200), (text, caret) => {
         const at = Math.min(caret, text.length);
         const query = findMentionQuery(text, at);
         if (!query) return;
         expect(text.slice(query.atSignIndex, at)).toBe(`@${query.text}`);
-        const [completed, end] = insertColleagueName(text, query, name);
-        expect(completed.slice(0, end)).toBe(`${text.slice(0, query.atSignIndex)}@${name} `);
-        expect(text.endsWith(completed.slice(end))).toBe(true);
       }),
-      { numRuns: 3 * FUZZ_RUNS, examples: [["@", 0, "Alex"]] },
+      { numRuns: 3 * FUZZ_RUNS, examples: [["@", 0]] },
     );
   });
 

@@ -2,6 +2,17 @@
 
 import type { AlarmKind } from "@frontdesk/client/staff";
 import { alarmName, alarmText } from "./staff-notices";
+import { t } from "./texts";
+
+/** A rule with the action `notify` has asked for a supervisor. */
+export function RuleFlagBadge({ rule }: { rule: string | undefined }) {
+  if (!rule) return null;
+  return (
+    <span class="alarm-badge" title={t("flaggedByRule", { rule })}>
+      {rule}
+    </span>
+  );
+}
 
 export function AlarmBadges({ alarms }: { alarms: readonly AlarmKind[] }) {
   return (

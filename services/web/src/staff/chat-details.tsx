@@ -11,6 +11,7 @@ import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CloseIcon, InfoIcon, TagIcon } from "../ui/icons";
 import { parseWebAddress } from "../ui/links";
 import { useCurrentTime } from "../ui/observable-store";
+import { AgentAvatar } from "./agent-avatar";
 import { Dialog } from "./dialog";
 import { PAGE_LANGUAGE } from "./page-language";
 import type { StaffChat } from "./staff-chat";
@@ -184,12 +185,14 @@ function ChatStaffList({ store, chat }: ChatDetailsProps) {
       <ul class="chat-staff">
         {agent && (
           <li>
+            <AgentAvatar store={store} agent={agent} />
             <span>{nameOf(agent)}</span>
             <span class="muted">{t("assignedAgent")}</span>
           </li>
         )}
         {guests.map((guest) => (
           <li key={guest.id}>
+            <AgentAvatar store={store} agent={guest} />
             <span>{nameOf(guest)}</span>
             <span class="muted">{t("guest")}</span>
             {canRemoveGuests && guest.id !== store.me.id && (

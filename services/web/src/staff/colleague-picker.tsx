@@ -1,11 +1,16 @@
 // A list of colleagues for dialogs, with their status and workload.
 
 import type { AgentState, AgentStatus, Team } from "@frontdesk/client/staff";
+import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { AgentAvatar } from "./agent-avatar";
 import { agentName } from "./agent-name";
 import { AGENT_STATUSES, agentStatusName } from "./agent-status-menu";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+
+/** The most available colleagues are enough to choose from. */
+const MAX_LISTED_COLLEAGUES = 50;
 
 /** Loads the current team. Calls `onFailed` when that is not possible. */
 export function useAvailableTeam(store: StaffStore, onFailed: () => void): Team | undefined {
@@ -37,10 +42,11 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
     <fieldset class="option-group">
       <legend>{legend}</legend>
       {team && selectableColleagues.length === 0 && <p class="muted">{t("nobodyElse")}</p>}
-      {selectableColleagues.map((state) => (
+      {selectableColleagues.slice(0, MAX_LISTED_COLLEAGUES).map((state) => (
         <DialogRadioOption
           key={state.agent?.id}
           name={agentName(state.agent)}
+          picture={<AgentAvatar store={store} agent={state.agent} />}
           status={state.status}
           detail={availabilityText(state)}
           selected={selectedId !== undefined && state.agent?.id === selectedId}
@@ -52,7 +58,7 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
 }
 
 /** Online colleagues come first, and among them those with the most free slots. */
-function compareAvailability(a: AgentState, b: AgentState): number {
+export function compareAvailability(a: AgentState, b: AgentState): number {
   const rank = ({ status }: AgentState) => AGENT_STATUSES.indexOf(status ?? "AGENT_STATUS_OFFLINE");
   const freeSlots = ({ capacity = 0, usedSlots = 0 }: AgentState) => capacity - usedSlots;
   return rank(a) - rank(b) || freeSlots(b) - freeSlots(a);
@@ -67,6 +73,7 @@ function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): 
 
 interface DialogRadioOptionProps {
   name: string;
+  picture?: ComponentChild;
   status: AgentStatus | undefined;
   detail: string;
   selected: boolean;
@@ -75,6 +82,7 @@ interface DialogRadioOptionProps {
 
 export function DialogRadioOption({
   name,
+  picture,
   status,
   detail,
   selected,
@@ -83,8 +91,9 @@ export function DialogRadioOption({
   return (
     <label class="radio-option">
       <input type="radio" name="target" checked={selected} onChange={onSelect} />
-      {status && <span class="status-dot" data-status={status} title={agentStatusName(status)} />}
+      {picture}
       <span>{name}</span>
+      {status && <span class="status-dot" data-status={status} title={agentStatusName(status)} />}
       <span class="muted">{detail}</span>
     </label>
   );

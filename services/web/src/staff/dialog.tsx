@@ -37,6 +37,8 @@ export function Dialog({ title, layout, close, children }: DialogProps) {
 interface FormDialogProps extends DialogProps {
   /** Label of the submit button. */
   submitLabel: string;
+  /** For a form without fields, so that Enter submits it. */
+  focusesSubmit?: boolean;
   /** Whether the form is complete. */
   canSubmit?: boolean;
   /** Submits the form. The dialog closes if this returns true. */
@@ -57,7 +59,12 @@ export function FormDialog(props: FormDialogProps) {
           <button type="button" class="secondary" onClick={close}>
             {t("cancel")}
           </button>
-          <button type="submit" class="primary" disabled={!canSubmit}>
+          <button
+            type="submit"
+            autofocus={props.focusesSubmit}
+            class="primary"
+            disabled={!canSubmit}
+          >
             {submitLabel}
           </button>
         </div>

@@ -1,10 +1,5 @@
 import { describe, expect, it } from "vitest";
-import {
-  findMentionedColleagueIds,
-  findMentionQuery,
-  insertColleagueName,
-  searchColleagues,
-} from "./mentions";
+import { findMentionedColleagueIds, findMentionQuery, searchColleagues } from "./mentions";
 
 const team = [
   { id: "1", name: "Alex Kim" },
@@ -34,16 +29,6 @@ describe("searchColleagues", () => {
     expect(searchColleagues(team, "alex k").map((one) => one.id)).toEqual(["1"]);
     expect(searchColleagues(team, "zo")).toEqual([]);
     expect(searchColleagues(team, "")).toHaveLength(3);
-  });
-});
-
-describe("insertColleagueName", () => {
-  it("inserts the whole name and puts the caret behind it", () => {
-    const query = { atSignIndex: 4, text: "al" };
-    expect(insertColleagueName("ask @al please", query, "Alex Kim")).toEqual([
-      "ask @Alex Kim please",
-      14,
-    ]);
   });
 });
 

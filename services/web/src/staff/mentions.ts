@@ -1,5 +1,5 @@
-// Mentions of colleagues in a note: finds the text after an @, inserts the chosen name, and checks
-// who is still mentioned when the note is sent. Pure.
+// Mentions of colleagues in a note: finds the text after an @, and checks who is still mentioned
+// when the note is sent. Pure.
 
 /** A colleague chosen from the list. */
 export interface Colleague {
@@ -45,17 +45,6 @@ export function searchColleagues(team: readonly Colleague[], query: string): Col
       );
     })
     .slice(0, MAX_COLLEAGUE_SUGGESTIONS);
-}
-
-/** The text with the inserted name, and the new caret position. */
-export function insertColleagueName(
-  text: string,
-  query: MentionQuery,
-  name: string,
-): [string, number] {
-  const textBeforeCaret = `${text.slice(0, query.atSignIndex)}@${name} `;
-  const textAfterCaret = text.slice(query.atSignIndex + 1 + query.text.length).replace(/^ /u, "");
-  return [textBeforeCaret + textAfterCaret, textBeforeCaret.length];
 }
 
 /** Ids of the chosen colleagues whose names are still in the text, without duplicates. */

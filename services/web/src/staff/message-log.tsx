@@ -24,7 +24,7 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
     peerReadSeq: chat.visitorReadSeq,
     // Frontdesk's own messages count as messages of the staff.
     isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
-    isShownAsNotice,
+    isShownAsNotice: (event) => isShownAsNotice(event, chat.findEvent(event.seq - 1)),
   });
   const { typingParticipant } = chat;
   const writerName =

@@ -192,6 +192,10 @@ export class StaffChat {
     return parseTimestampMs(this.events.at(-1)?.at, this.startedAt);
   }
 
+  findEvent(seq: number): ConversationEvent | undefined {
+    return this.events.findLast((event) => event.seq === seq);
+  }
+
   hasVisitorLeft(serverTimeMs: number): boolean {
     return this.isOpen && serverTimeMs - (this.visitorLeftAt ?? serverTimeMs) >= MIN_ABSENCE_MS;
   }

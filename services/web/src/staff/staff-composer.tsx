@@ -1,16 +1,19 @@
 // The text field of the staff for replies, private notes and a supervisor's whispers. Each mode
 // looks different, so that nobody writes to the wrong people.
 
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
-import { LockIcon, SendIcon, WhisperIcon } from "../ui/icons";
+import { LockIcon, SendIcon, SlashIcon, WhisperIcon } from "../ui/icons";
 import type { UploadList } from "../ui/uploads";
+import { type ComposerField, useComposerField } from "./composer-field";
 import { ExcessNotice } from "./excess-notice";
-import { MentionList, useMentionPicker } from "./mention-list";
+import { MacroDialog, MacroList, useMacroPicker } from "./macro-picker";
+import { useMentionPicker } from "./mention-picker";
 import { shortcutLabel } from "./shortcut-keys";
 import type { ComposerMode, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
+import { SuggestionList } from "./suggestion-list";
 import { t } from "./texts";
 import { VisitorLeftNotice } from "./visitor-left-notice";
 
@@ -47,6 +50,9 @@ const COMPOSER_MODE_TEXTS: Record<ComposerMode, ComposerModeTexts> = {
   },
 };
 
+/** These keys move the caret away from the word that a list completes. */
+const CARET_KEYS = /^(Arrow|Home|End|Page|Escape)/;
+
 function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
   const accepted = acceptedExtensions.join(", ").toUpperCase();
   return {
@@ -62,87 +68,125 @@ function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
 }
 
 export function StaffComposer({ store, chat }: StaffComposerProps) {
-  const field = useRef<HTMLTextAreaElement>(null);
-  const { allowedModes, uploads, activeMode } = chat;
+  const { uploads, activeMode } = chat;
   const texts = COMPOSER_MODE_TEXTS[activeMode];
-  const mentionPicker = useMentionPicker(store, chat, field);
-  useLayoutEffect(() => field.current?.focus(), [activeMode]);
-  const acceptsFiles = activeMode === "reply";
-  const insertAtCaret = (text: string) => {
-    const input = field.current;
-    if (!input) return;
-    input.focus();
-    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
-    store.handleDraftInput(chat, input.value);
-  };
+  const field = useComposerField(store, chat);
+  const mentions = useMentionPicker(store, chat, field);
+  const macros = useMacroPicker(store, chat, field);
+  const suggestions = activeMode === "note" ? mentions : macros;
+  useLayoutEffect(() => field.element.current?.focus(), [activeMode]);
+  const isReply = activeMode === "reply";
   const addFiles = (list: FileList | undefined | null) => {
-    if (acceptsFiles) uploads.addFiles(list ?? []);
+    if (isReply) uploads.addFiles(list ?? []);
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    // Enter also selects a word in an input method. That key press must not send the message.
+    if (event.isComposing || suggestions.onKeyDown(event)) return;
+    if (CARET_KEYS.test(event.key)) field.closeLists();
+    if (event.key !== "Enter" || event.shiftKey) return;
+    event.preventDefault();
+    store.sendDraft(chat);
   };
   return (
-    <form
-      class="composer"
-      data-mode={activeMode}
-      onSubmit={(event) => {
-        event.preventDefault();
-        store.sendDraft(chat);
-      }}
-      onDragOver={(event) => event.preventDefault()}
-      onDrop={(event) => {
-        event.preventDefault();
-        addFiles(event.dataTransfer?.files);
-      }}
-    >
-      {activeMode === "reply" && <VisitorLeftNotice store={store} chat={chat} />}
-      <fieldset class="composer-modes" aria-label={t("messageType")}>
-        {allowedModes.map((mode) => (
-          <button
-            key={mode}
-            type="button"
-            aria-pressed={mode === activeMode}
-            title={mode === "whisper" ? undefined : shortcutLabel("N")}
-            onClick={() => store.chooseComposerMode(chat, mode)}
-          >
-            {mode === "note" && <LockIcon />}
-            {mode === "whisper" && <WhisperIcon />}
-            {COMPOSER_MODE_TEXTS[mode].label}
-          </button>
-        ))}
-        {texts.hint && <span class="muted">{texts.hint}</span>}
-      </fieldset>
-      {acceptsFiles && <UploadListView uploads={uploads} texts={createUploadTexts(uploads)} />}
-      <MentionList picker={mentionPicker} />
-      <textarea
-        ref={field}
-        rows={2}
-        dir="auto"
-        aria-label={texts.label}
-        placeholder={texts.placeholder(chat.visitorName)}
-        value={chat.draft}
-        {...mentionPicker.ariaAttributes}
-        onInput={(event) => {
-          store.handleDraftInput(chat, event.currentTarget.value);
-          mentionPicker.updateQuery();
-        }}
-        onKeyUp={() => mentionPicker.updateQuery()}
-        onBlur={() => mentionPicker.closeList()}
-        onKeyDown={(event) => {
-          // Enter also selects a word in an input method. That key press must not send the message.
-          if (event.isComposing || mentionPicker.onKeyDown(event)) return;
-          if (event.key !== "Enter" || event.shiftKey) return;
+    <>
+      <form
+        class="composer"
+        data-mode={activeMode}
+        onSubmit={(event) => {
           event.preventDefault();
           store.sendDraft(chat);
         }}
-        onPaste={(event) => addFiles(event.clipboardData?.files)}
-      />
-      <div class="composer-buttons">
-        <ExcessNotice excess={chat.draftExcess} />
-        {acceptsFiles && <FilePicker label={t("attachFile")} addFiles={addFiles} />}
-        <EmojiPicker label={t("emoji")} insert={insertAtCaret} />
-        <span class="muted keyboard-hint">{t("keyboardHint")}</span>
-        <button type="submit" class="primary" disabled={!chat.canSendDraft}>
-          {texts.send} <SendIcon />
+        onDragOver={(event) => event.preventDefault()}
+        onDrop={(event) => {
+          event.preventDefault();
+          addFiles(event.dataTransfer?.files);
+        }}
+      >
+        {isReply && <VisitorLeftNotice store={store} chat={chat} />}
+        <ComposerModes store={store} chat={chat} />
+        {isReply && <UploadListView uploads={uploads} texts={createUploadTexts(uploads)} />}
+        <SuggestionList
+          label={t("colleagues")}
+          suggestions={mentions}
+          renderItem={({ name }) => name}
+        />
+        <MacroList picker={macros} />
+        <textarea
+          ref={field.element}
+          rows={2}
+          dir="auto"
+          aria-label={texts.label}
+          aria-autocomplete="list"
+          placeholder={texts.placeholder(chat.visitorName)}
+          value={chat.draft}
+          {...suggestions.ariaAttributes}
+          onInput={field.handleInput}
+          onPointerDown={field.closeLists}
+          onBlur={field.closeLists}
+          onKeyDown={onKeyDown}
+          onPaste={(event) => addFiles(event.clipboardData?.files)}
+        />
+        <div class="composer-buttons">
+          <ExcessNotice excess={chat.draftExcess} />
+          {isReply && <FilePicker label={t("attachFile")} addFiles={addFiles} />}
+          <EmojiPicker label={t("emoji")} insert={field.replaceText} />
+          {isReply && <CannedRepliesButton field={field} />}
+          <span class="muted keyboard-hint">{t("keyboardHint")}</span>
+          <button type="submit" class="primary" disabled={!chat.canSendDraft}>
+            {texts.send} <SendIcon />
+          </button>
+        </div>
+      </form>
+      {macros.macroToConfirm && (
+        <MacroDialog
+          store={store}
+          chat={chat}
+          macro={macros.macroToConfirm}
+          close={macros.closeDialog}
+        />
+      )}
+    </>
+  );
+}
+
+function ComposerModes({ store, chat }: StaffComposerProps) {
+  const { hint } = COMPOSER_MODE_TEXTS[chat.activeMode];
+  return (
+    <fieldset class="composer-modes" aria-label={t("messageType")}>
+      {chat.allowedModes.map((mode) => (
+        <button
+          key={mode}
+          type="button"
+          aria-pressed={mode === chat.activeMode}
+          title={mode === "whisper" ? undefined : shortcutLabel("N")}
+          onClick={() => store.chooseComposerMode(chat, mode)}
+        >
+          {mode === "note" && <LockIcon />}
+          {mode === "whisper" && <WhisperIcon />}
+          {COMPOSER_MODE_TEXTS[mode].label}
         </button>
-      </div>
-    </form>
+      ))}
+      {hint && <span class="muted">{hint}</span>}
+    </fieldset>
+  );
+}
+
+/** Types the slash that opens the list. */
+function CannedRepliesButton({ field }: { field: ComposerField }) {
+  const openList = () => {
+    const { value = "", selectionStart = 0 } = field.element.current ?? {};
+    field.replaceText(value.charAt(selectionStart - 1).trim() ? " /" : "/");
+    field.handleInput();
+  };
+  return (
+    <button
+      type="button"
+      class="icon-button"
+      aria-label={t("cannedReplies")}
+      title={`${t("cannedReplies")} (/)`}
+      onClick={openList}
+    >
+      <SlashIcon />
+    </button>
   );
 }

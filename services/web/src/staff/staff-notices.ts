@@ -39,9 +39,18 @@ export function languageName(tag: string | undefined): string {
   }
 }
 
-/** False for events that only repeat another one: a transfer consists of three. */
-export function isShownAsNotice({ offered, released, queued }: ConversationEvent): boolean {
+/** "sends a message, adds a tag". */
+export function ruleActionsText(actions: readonly string[] = []): string {
+  return [...new Set(actions)].map((action) => t.optional(`action.${action}`) ?? action).join(", ");
+}
+
+/** False for events that only repeat another one. A transfer, for example, consists of three. */
+export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
+  const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
   return !(
+    ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
+    // The timer of a rule.
+    (alarmRaised && !alarmRaised.actions?.length) ||
     offered ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||
     queued?.reason === "QUEUED_REASON_TRANSFERRED" ||
@@ -59,6 +68,7 @@ export function staffNoticeText(
     assignmentEventText(event, queueTitle) ??
     collaborationEventText(event) ??
     tagsOrContactEventText(event) ??
+    ruleEventText(event) ??
     t("unknownEvent")
   );
 }
@@ -145,6 +155,13 @@ function collaborationEventText(event: ConversationEvent): string | undefined {
   }
   if (event.alarmRaised?.kind) return alarmText(event.alarmRaised.kind);
   return undefined;
+}
+
+function ruleEventText({ ruleFired, by }: ConversationEvent): string | undefined {
+  if (!ruleFired) return undefined;
+  const { rule = "", trigger } = ruleFired;
+  if (trigger === "hand") return t("macroRan", { rule, name: by?.name || t("anAgent") });
+  return t(trigger === "visit" || trigger === "event" ? "invitedByRule" : "ruleFired", { rule });
 }
 
 /** Tags and contact details. */

@@ -57,6 +57,7 @@ export abstract class StaffStore extends ObservableStore {
     serverTimeMs: () => this.serverTimeMs(),
     onChange: () => this.notifyChange(),
   });
+  readonly session: StaffSession;
   readonly fileTransfer: FileTransfer;
   #welcome: Welcome | undefined;
   #drafts: StoredDrafts | undefined;
@@ -66,7 +67,7 @@ export abstract class StaffStore extends ObservableStore {
   readonly #connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
     this.notifyChange(),
   );
-  readonly #options: StaffStoreOptions;
+  readonly #onSignedOut: StaffStoreOptions["onSignedOut"];
   readonly #staffRequestList = new StaffRequestList();
   readonly #ownStatus = new OwnAgentStatus();
   #toastTimer: ReturnType<typeof setTimeout> | undefined;
@@ -81,7 +82,8 @@ export abstract class StaffStore extends ObservableStore {
 
   constructor(options: StaffStoreOptions) {
     super();
-    this.#options = options;
+    this.session = options.session;
+    this.#onSignedOut = options.onSignedOut;
     this.fileTransfer = new FileTransfer(options.session.baseUrl, options.session);
     this.client = new ChatClient({
       baseUrl: options.session.baseUrl,
@@ -323,8 +325,8 @@ export abstract class StaffStore extends ObservableStore {
     this.client.disconnect();
     this.offerList.clear();
     this.#ownStatus.clearStatusChoice();
-    this.#options.session.signOut();
-    this.#options.onSignedOut(reason);
+    this.session.signOut();
+    this.#onSignedOut(reason);
   }
 
   // ---- Messages from the server -------------------------------------------

@@ -1,6 +1,7 @@
 // The lines of a conversation: messages, private notes and notices.
 
-import { formatDay, formatTimeOfDay } from "../ui/format";
+import type { Answer } from "@frontdesk/client";
+import { emptyStars, filledStars, formatDay, formatTimeOfDay } from "../ui/format";
 import {
   AlertIcon,
   CheckIcon,
@@ -11,9 +12,11 @@ import {
 } from "../ui/icons";
 import { LinkedText } from "../ui/linked-text";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
+import { AgentAvatar } from "./agent-avatar";
 import { agentName } from "./agent-name";
 import { PAGE_LANGUAGE } from "./page-language";
 import { StaffAttachment } from "./staff-attachment";
+import { isStaffMember } from "./staff-chat";
 import { staffNoticeText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
@@ -60,7 +63,7 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
           </span>
         )}
         <span class="visually-hidden">{name}: </span>
-        {line.text && <LinkedText text={line.text} />}
+        <MessageContent line={line} />
         {line.erased && <em>{t("erased")}</em>}
         {line.attachments.map((attachment) => (
           <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
@@ -74,6 +77,7 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
             <StaffFailedMessageActions outboxEntryId={line.outboxEntryId} store={store} />
           ) : (
             <>
+              {!isOwn && isStaffMember(line.by) && <AgentAvatar store={store} agent={line.by} />}
               {line.ours && !isOwn && <span>{name}</span>}
               <time dateTime={new Date(line.timeMs).toISOString()}>
                 {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
@@ -88,6 +92,44 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
       )}
     </div>
   );
+}
+
+function MessageContent({ line: { text, ask, answer } }: { line: MessageLine }) {
+  if (ask?.prompt) {
+    return (
+      <>
+        <span class="message-kind-label">{t("question")}</span>
+        <LinkedText text={ask.prompt} />
+        {ask.choices && (
+          <ul class="question-choices">
+            {ask.choices.map(({ value, label }) => (
+              <li key={value} dir="auto">
+                {label}
+              </li>
+            ))}
+          </ul>
+        )}
+      </>
+    );
+  }
+  const result = answer && surveyResultText(answer);
+  return (
+    <>
+      {answer && <span class="message-kind-label">{t("answer")}</span>}
+      {result && <b class="survey-result">{result}</b>}
+      {result
+        ? answer.comment && <LinkedText text={answer.comment} />
+        : text && <LinkedText text={text} />}
+    </>
+  );
+}
+
+/** Undefined for other kinds of answers, and for erased ones. */
+function surveyResultText({ kind, value = "" }: Answer): string | undefined {
+  if (!/^\d{1,2}$/.test(value)) return undefined;
+  const score = Number(value);
+  if (kind === "QUESTION_KIND_STARS") return filledStars(score) + emptyStars(score);
+  return kind === "QUESTION_KIND_SCORE" ? t("scoreOfTen", { score }) : undefined;
 }
 
 function messageWriterName({ by, ours }: MessageLine): string {

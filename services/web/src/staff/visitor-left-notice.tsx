@@ -19,7 +19,7 @@ export function VisitorLeftNotice({ store, chat }: { store: StaffStore; chat: St
   );
 }
 
-function ContactLink({ chat }: { chat: StaffChat }) {
+export function ContactLink({ chat }: { chat: StaffChat }) {
   const address = chat.customer?.email || chat.contactDetails?.email;
   const number = chat.contactDetails?.phone;
   // The visitor chose the address. Escaping keeps it from adding recipients or a text.

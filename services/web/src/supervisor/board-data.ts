@@ -108,7 +108,9 @@ function matchesStateFilter(
   const assigned = conversation.phase === "CONVERSATION_PHASE_ASSIGNED";
   if (stateFilter === "assigned") return assigned;
   if (stateFilter === "waiting") return !assigned;
-  return stateFilter === "any" || (conversation.alarms?.length ?? 0) > 0;
+  return (
+    stateFilter === "any" || Boolean(conversation.alarms?.length || conversation.flaggedByRule)
+  );
 }
 
 function getSearchableTexts(conversation: ConversationState): string[] {

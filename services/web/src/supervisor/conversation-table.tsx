@@ -4,7 +4,7 @@
 import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
 import { agentName } from "../staff/agent-name";
-import { AlarmBadges } from "../staff/alarm-badges";
+import { AlarmBadges, RuleFlagBadge } from "../staff/alarm-badges";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { visitorDisplayName } from "../staff/staff-chat";
@@ -132,6 +132,7 @@ function ConversationRow({ store, state }: { store: BoardStore; state: Conversat
       <td>{startedAtMs > 0 ? formatTimeOfDay(startedAtMs, PAGE_LANGUAGE) : "–"}</td>
       <td class="badge-cell">
         <AlarmBadges alarms={alarms} />
+        <RuleFlagBadge rule={state.flaggedByRule} />
         {extraPriorityMinutes !== 0 && (
           <span class="badge" title={t("extraPriority")}>
             {signedMinutesText(extraPriorityMinutes)}
@@ -148,6 +149,7 @@ function ConversationRow({ store, state }: { store: BoardStore; state: Conversat
 }
 
 function conversationStateText(state: ConversationState): string {
+  if (state.inQuickReplies) return t("stateQuickReplies");
   const position = state.queuePosition?.position ?? 0;
   if (state.phase === "CONVERSATION_PHASE_WAITING")
     return position > 0 ? t("stateWaitingAt", { position }) : t("stateWaiting");

@@ -1,7 +1,7 @@
 // Converts the events of a conversation and the entries of the outbox to the lines of a page: days,
 // messages grouped by writer, and notices. Pure.
 
-import type { Attachment, ConversationEvent, Participant } from "@frontdesk/client";
+import type { Answer, Ask, Attachment, ConversationEvent, Participant } from "@frontdesk/client";
 import type { OutboxEntry } from "@frontdesk/client/staff";
 
 /** Delivery state of an own message. */
@@ -21,6 +21,8 @@ export interface MessageLine {
   messageKind: MessageKind;
   text: string;
   attachments: Attachment[];
+  ask?: Ask | undefined;
+  answer?: Answer | undefined;
   /** The text was erased. This differs from an empty text. */
   erased: boolean;
   /** Only present on own messages. */
@@ -108,6 +110,8 @@ function createEventLine(event: ConversationEvent, content: ThreadContent): Thre
     messageKind: event.note ? "note" : event.whisper ? "whisper" : "message",
     text: body.text ?? "",
     attachments: event.message?.attachments ?? [],
+    ask: event.message?.ask,
+    answer: event.message?.answer,
     erased: !body.text && !event.message?.attachments?.length,
     deliveryStatus: isOwn ? (event.seq <= content.peerReadSeq ? "read" : "sent") : undefined,
     firstInGroup: true,

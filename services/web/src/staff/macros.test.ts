@@ -1,0 +1,22 @@
+import { expect, it } from "vitest";
+import { findMacroQuery, searchMacros } from "./macros";
+
+it("finds a query only after a slash that begins a word", () => {
+  const queryOf = (text: string) => findMacroQuery(text, text.length);
+  expect(["/", "/ref", "Hello. /late parcel"].map(queryOf)).toEqual(["", "ref", "late parcel"]);
+  for (const text of ["https://shop.example/cart", "yes/no", "yes / no", "/a\nb", "/usr/bin"])
+    expect(queryOf(text), text).toBeUndefined();
+});
+
+it("lists matching names first, and then the most used", () => {
+  const macros = [
+    { name: "bye", text: "Your refund is done" },
+    { name: "refund late" },
+    { name: "Refund" },
+    { name: "constructor" },
+  ];
+  const search = (query: string) =>
+    searchMacros(macros, { bye: 9, Refund: 2 }, query).map(({ name }) => name);
+  expect(search("")).toEqual(["bye", "Refund", "refund late", "constructor"]);
+  expect(search("REF")).toEqual(["Refund", "refund late", "bye"]);
+});

@@ -1,0 +1,34 @@
+// Finds the canned replies and macros that fit the text after a slash. Pure.
+
+import type { Macro } from "@frontdesk/client/staff";
+
+const MAX_SUGGESTIONS = 50;
+
+/** The text between a slash that begins a word and the caret. */
+export function findMacroQuery(text: string, caret: number): string | undefined {
+  return /(?:^|\s)\/((?:[^\s/][^\n/]{0,39})?)$/u.exec(
+    text.slice(Math.max(0, caret - 43), caret),
+  )?.[1];
+}
+
+/** A canned reply only sends a text, so the agent can edit it first. */
+export function isCannedReply({ actions = [] }: Macro): boolean {
+  return actions.length > 0 && actions.every((action) => action === "message");
+}
+
+/** Matches in the name come before matches in the text. Among those, the most used come first. */
+export function searchMacros(
+  macros: readonly Macro[],
+  uses: Record<string, number>,
+  query: string,
+): Macro[] {
+  const lowerCaseQuery = query.toLocaleLowerCase();
+  const matches = (text = "") => text.toLocaleLowerCase().includes(lowerCaseQuery);
+  const countUses = ({ name }: Macro) => (Object.hasOwn(uses, name) && uses[name]) || 0;
+  return macros
+    .filter(({ name, text }) => matches(name) || matches(text))
+    .sort(
+      (a, b) => Number(matches(b.name)) - Number(matches(a.name)) || countUses(b) - countUses(a),
+    )
+    .slice(0, MAX_SUGGESTIONS);
+}

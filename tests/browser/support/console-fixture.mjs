@@ -1,0 +1,71 @@
+// Shared setup for the console's tests. The visitors are clients in this process, which cost far
+// less than a browser page each.
+
+import { Frontdesk } from "@frontdesk/client";
+import { openPage } from "./browser.mjs";
+import { setUpFixture } from "./fixture.mjs";
+import { acceptOffer, signIn } from "./user-actions.mjs";
+
+/** Lets a test move the page's clock, and count the tones that the page has played. */
+function instrumentPage(clockErrorMs) {
+  const now = Date.now;
+  Object.assign(window, { clockErrorMs, toneCount: 0 });
+  Date.now = () => now() + window.clockErrorMs;
+  const { createOscillator } = AudioContext.prototype;
+  AudioContext.prototype.createOscillator = function countTone() {
+    window.toneCount += 1;
+    return createOscillator.call(this);
+  };
+}
+
+/** Returns an object that has `frontdesk`, `browser` and the signed-in `agent` once the tests run. */
+export function setUpConsoleFixture(desk) {
+  const fixture = {
+    /** Opens a page that closes with the test. */
+    async openPage(t, { clockErrorMs = 0, initScript, ...options } = {}) {
+      const user = await openPage(fixture.browser, { reducedMotion: "reduce", ...options });
+      t.after(() => user.context.close());
+      await user.context.addInitScript(instrumentPage, clockErrorMs);
+      if (initScript) await user.context.addInitScript(initScript);
+      return user;
+    },
+    async openConsole(t, role, options) {
+      const user = await fixture.openPage(t, options);
+      await signIn(user, fixture.frontdesk, role);
+      await user.page.locator(".no-chat-selected p, .chat-pane").first().waitFor({ state: "attached" });
+      return user;
+    },
+    /** Starts a chat that ends with the test. */
+    async startChat(t, name, text, options = {}) {
+      const { listen, siteKey } = fixture.frontdesk;
+      const visitor = new Frontdesk(listen, { siteKey, storage: "none" });
+      const chat = await visitor.start({ name, text, ...options });
+      t.after(async () => {
+        // The test may have ended the chat.
+        await chat.close().catch(() => {});
+        visitor.close();
+      });
+      return chat;
+    },
+    async startAcceptedChat(t, name, text, options) {
+      const { agent } = fixture;
+      const chat = await fixture.startChat(t, name, text, options);
+      await acceptOffer(agent, text);
+      await agent.page.getByRole("heading", { name, level: 1 }).waitFor();
+      return chat;
+    },
+  };
+  setUpFixture(async ({ frontdesk, browser, openUsers }) => {
+    const [[agent]] = await Promise.all([
+      openUsers(1, { reducedMotion: "reduce", timezoneId: "Europe/Berlin" }),
+      frontdesk.apply(desk),
+    ]);
+    Object.assign(fixture, { frontdesk, browser, agent });
+    await agent.context.addInitScript(instrumentPage, 0);
+    await signIn(agent, frontdesk, "agent");
+  });
+  return fixture;
+}
+
+export const findComposer = (page) => page.locator(".composer textarea");
+export const findChatRow = (page, name) => page.locator(".chat-row", { hasText: name });
