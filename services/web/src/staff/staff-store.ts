@@ -157,7 +157,10 @@ export abstract class StaffStore extends ObservableStore {
   }
 
   /** The name that people gave to a queue, or else its id. */
-  readonly queueTitle = (queue = ""): string => queue;
+  readonly queueTitle = (queue = ""): string => {
+    const titles = this.#welcome?.queueTitles ?? {};
+    return (Object.hasOwn(titles, queue) && titles[queue]) || queue;
+  };
 
   readonly downloadFile = (id: string): Promise<Blob> => this.fileTransfer.downloadAttachment(id);
 
