@@ -1,6 +1,7 @@
 // Builds everything that the binary embeds into `dist`:
 //   widget/loader.js                  a classic script for the tag
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
+//   widget/invitations.js             a module for sites that have invitations
 //   console/, supervisor/, demo/      pages with hashed assets
 // The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
@@ -62,6 +63,7 @@ function buildPage(name) {
 await rm(`${root}/dist`, { recursive: true, force: true });
 await buildScript("loader", "src/widget/loader/main.ts", "iife");
 await buildScript("app", "src/widget/app.tsx", "es");
+await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildTexts();
 await buildPage("console");
 await buildPage("supervisor");

@@ -7,6 +7,7 @@ import { gzipSync } from "node:zlib";
 const MAX_GZIPPED_BYTES = {
   "widget/loader.js": 10_000,
   "widget/app.js": 60_000,
+  "widget/invitations.js": 5_000,
   "console/assets/": 80 * 1024,
   "supervisor/assets/": 80 * 1024,
 };

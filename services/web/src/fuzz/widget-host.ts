@@ -13,6 +13,7 @@ export const WIDGET_HOST: WidgetHost = {
   texts: {},
   siteDocument: {},
   preview: undefined,
+  invitation: undefined,
   addStyles: () => {},
   close: () => {},
   showUnreadCount: () => {},

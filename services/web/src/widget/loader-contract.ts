@@ -43,6 +43,13 @@ export interface PreviewContent {
     | undefined;
 }
 
+/** An invitation that the visitor has clicked. */
+export interface AcceptedInvitation {
+  rule: string;
+  variant: string;
+  text: string;
+}
+
 /** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */
 export interface WidgetHost {
   /** The address of Frontdesk with its path, without a slash at the end. */
@@ -61,6 +68,8 @@ export interface WidgetHost {
   readonly siteDocument: WidgetDocument;
   /** Set in the preview of an admin page. A preview never connects. */
   readonly preview: PreviewContent | undefined;
+  /** The first line of the next chat. */
+  readonly invitation: AcceptedInvitation | undefined;
   addStyles(css: string): void;
   close(): void;
   showUnreadCount(count: number): void;
@@ -84,4 +93,36 @@ export interface WidgetApp {
 /** The exports of `app.js`. */
 export interface WidgetAppModule {
   mountApp(host: WidgetHost): WidgetApp;
+}
+
+/** The loader, as the code for invitations sees it. */
+export interface InviterHost
+  extends Pick<
+    WidgetHost,
+    "baseUrl" | "siteKey" | "isOpen" | "siteDocument" | "preview" | "addStyles"
+  > {
+  readonly launcher: HTMLElement;
+  /** Whether the panel or a chat is open, or a message is unread. */
+  readonly isInUse: boolean;
+  /** The language tags of the page and the browser, the most wanted one first. */
+  readonly wantedLanguages: string[];
+  /** When the page last tracked each name. The inviter removes the events that it has used. */
+  readonly eventTimesMs: Map<string, number>;
+  invitation: AcceptedInvitation | undefined;
+  open(): void;
+  /** Resolves with whether the server has sent the site's document. */
+  loadDocument(cache: RequestCache): Promise<boolean>;
+}
+
+export interface Inviter {
+  /** Called when a value of the host has changed. */
+  update(): void;
+  countStartedChat(): void;
+  /** Called at a logout. */
+  forgetPerson(): void;
+}
+
+/** The exports of `invitations.js`. */
+export interface InviterModule {
+  startInviter(host: InviterHost): Inviter;
 }

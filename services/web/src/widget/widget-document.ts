@@ -29,6 +29,8 @@ export const decodeWidgetDocument = messageDecoder({
   /** By language, and then by the key in `texts/en.json`. */
   texts: mapDecoder(mapDecoder(decodeString)),
   showTypingText: decodeBool,
+  /** Whether a chat may start without a message, because the site then offers choices. */
+  quick_replies: decodeBool,
   /** The code for invitations decodes them. Only sites that have some load it. */
   invitations: (value) => (Array.isArray(value) && value[0] ? (value as unknown[]) : undefined),
 });

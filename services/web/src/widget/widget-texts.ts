@@ -24,6 +24,15 @@ export function chooseLanguage(wanted: readonly string[], available: readonly st
   return "en";
 }
 
+/** The best of a site's texts by language tag; otherwise the English one, or else the first. */
+export function chooseTranslation(
+  translations: Record<string, string>,
+  wanted: readonly string[],
+): string | undefined {
+  const tags = Object.keys(translations).map((tag) => tag.toLowerCase());
+  return Object.values(translations)[Math.max(0, tags.indexOf(chooseLanguage(wanted, tags)))];
+}
+
 /** Replaces the `{placeholders}` in a text. */
 export function fillPlaceholders(text: string, values: Record<string, string | number>): string {
   return text.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));

@@ -1,6 +1,7 @@
-// Loads the app and the texts of a language. `import()` passes Trusted Types; `script.src` does not.
+// Loads the app, the code for invitations and the texts of a language. `import()` passes Trusted
+// Types; `script.src` does not.
 
-import type { WidgetAppModule } from "../loader-contract";
+import type { InviterModule, WidgetAppModule } from "../loader-contract";
 import type { WidgetTexts } from "../widget-texts";
 
 export class AppFiles {
@@ -13,6 +14,10 @@ export class AppFiles {
 
   loadApp(): Promise<WidgetAppModule> {
     return this.#importFile("app.js");
+  }
+
+  loadInviter(): Promise<InviterModule> {
+    return this.#importFile("invitations.js");
   }
 
   async loadTexts(textsLanguage: string): Promise<Partial<WidgetTexts>> {

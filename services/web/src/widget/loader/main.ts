@@ -28,6 +28,7 @@ function install(script: HTMLScriptElement): void {
   const baseUrl = new URL("..", script.src).href.replace(/\/$/, "");
   const widget = new WidgetController(baseUrl, siteKey, script.nonce);
   if ("preview" in script.dataset) widget.preview = {};
+  else widget.loadFirstDocument();
   const api = createPageApi(widget);
   // A page may have kept its queueing function, which goes on pushing to `q`.
   const q = { push: (call: ArrayLike<unknown>) => api(...Array.from(call)) };

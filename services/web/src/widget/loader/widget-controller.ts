@@ -3,7 +3,10 @@
 
 import { forgetVisitor, hasOpenChat } from "@frontdesk/client";
 import type {
+  AcceptedInvitation,
   CustomerJwtSource,
+  Inviter,
+  InviterHost,
   PageEvents,
   PreviewContent,
   StartDetails,
@@ -19,10 +22,14 @@ import { choosePageLanguage, chooseSiteTexts, listWantedLanguages } from "./page
 import { changeAttributes, changeSettings, DEFAULT_PAGE_SETTINGS } from "./page-settings";
 import { type ElementState, WidgetElement } from "./widget-element";
 
-export class WidgetController implements WidgetHost {
+/** After this time the launcher appears in its default colour. */
+const MAX_DOCUMENT_WAIT_MS = 1_500;
+
+export class WidgetController implements WidgetHost, InviterHost {
   readonly baseUrl: string;
   readonly siteKey: string;
   readonly events = new PageEventEmitter();
+  readonly eventTimesMs = new Map<string, number>();
   readonly #element: WidgetElement;
   readonly #files: AppFiles;
   readonly #storage: SiteStorage;
@@ -43,11 +50,15 @@ export class WidgetController implements WidgetHost {
   #requestedTextsLanguage = "";
   #unreadCount = 0;
   #isStarted = false;
+  #awaitsDocument = true;
+  #inviter: Inviter | undefined;
+  #hasRequestedInviter = false;
   #focusBeforeOpen: Element | null = null;
   isOpen = false;
   language = "en";
   siteDocument: WidgetDocument = {};
   preview: PreviewContent | undefined;
+  invitation: AcceptedInvitation | undefined;
 
   constructor(baseUrl: string, siteKey: string, nonce: string | undefined) {
     this.baseUrl = baseUrl;
@@ -64,6 +75,16 @@ export class WidgetController implements WidgetHost {
     this.isOpen = this.#storage.read("panel-open") !== "";
     const tracked = new URLSearchParams(this.#storage.read("tracked"));
     this.#tracked = Object.fromEntries(tracked);
+  }
+
+  /** Asks for the site's document. The widget stays invisible for a moment, until it has its look. */
+  loadFirstDocument(): void {
+    const stopWaiting = () => {
+      this.#awaitsDocument = false;
+      this.#refresh();
+    };
+    setTimeout(stopWaiting, MAX_DOCUMENT_WAIT_MS);
+    void this.loadDocument("default").then(stopWaiting);
   }
 
   /** Shows the widget. The page's queued calls have been applied by now. */
@@ -88,6 +109,8 @@ export class WidgetController implements WidgetHost {
   track(name: string, value: unknown): void {
     this.#tracked = changeAttributes(this.#tracked, { [name]: value }, this.#reportMistake);
     this.#storage.write("tracked", `${new URLSearchParams(this.#tracked)}`);
+    if (value !== null) this.eventTimesMs.set(name, Date.now());
+    this.#inviter?.update();
   }
 
   identify(source: CustomerJwtSource): void {
@@ -127,6 +150,7 @@ export class WidgetController implements WidgetHost {
 
   showPreview(draft: unknown, content: PreviewContent): void {
     this.preview = content;
+    this.#awaitsDocument = false;
     this.#applyDocument(draft);
   }
 
@@ -173,7 +197,10 @@ export class WidgetController implements WidgetHost {
   }
 
   emit<Name extends keyof PageEvents>(name: Name, detail: PageEvents[Name]): void {
-    if (name === "start") this.#queueOfOpenCall = undefined;
+    if (name === "start") {
+      this.#queueOfOpenCall = this.invitation = undefined;
+      this.#inviter?.countStartedChat();
+    }
     this.events.emit(name, detail);
   }
 
@@ -181,11 +208,46 @@ export class WidgetController implements WidgetHost {
     this.events.reportProblem(code, message);
   }
 
+  // ---- Calls of the inviter ------------------------------------------------
+
+  get launcher(): HTMLElement {
+    return this.#element.launcher;
+  }
+
+  get isInUse(): boolean {
+    return this.#needsApp || this.#unreadCount > 0;
+  }
+
+  async loadDocument(cache: RequestCache): Promise<boolean> {
+    try {
+      const url = `${this.baseUrl}/v1/widget/${this.siteKey}`;
+      const response = await fetch(url, { cache, credentials: "omit", referrerPolicy: "origin" });
+      if (response.ok) this.#applyDocument(await response.json());
+      return response.ok;
+    } catch {
+      // The chat works without the document.
+      return false;
+    }
+  }
+
   // ---- Internals -----------------------------------------------------------
 
   #applyDocument(json: unknown): void {
     this.siteDocument = decodeWidgetDocument(json) ?? {};
     this.#refresh();
+  }
+
+  #loadInviterIfNeeded(): void {
+    if (this.#hasRequestedInviter || !(this.siteDocument.invitations ?? this.preview)) return;
+    this.#hasRequestedInviter = true;
+    this.#files.loadInviter().then(
+      ({ startInviter }) => {
+        this.#inviter = startInviter(this);
+        this.#refresh();
+      },
+      // The chat works without invitations.
+      () => {},
+    );
   }
 
   #setOpen(isOpen: boolean): void {
@@ -203,6 +265,9 @@ export class WidgetController implements WidgetHost {
     if (this.#appState === "mounted") this.#appState = "absent";
     this.#settings = { ...this.#settings, name: undefined, attributes: {} };
     this.#tracked = {};
+    this.invitation = undefined;
+    this.eventTimesMs.clear();
+    this.#inviter?.forgetPerson();
     // This tab may have written something after another tab logged out.
     this.#storage.clear();
     this.#refresh();
@@ -255,6 +320,8 @@ export class WidgetController implements WidgetHost {
     this.language = language;
     this.#textsLanguage = textsLanguage;
     this.#showElement();
+    this.#loadInviterIfNeeded();
+    this.#inviter?.update();
     if (!this.#app) return;
     void this.#loadTexts();
     if (this.#prefillText) this.#app.prefill(this.#prefillText);
@@ -266,6 +333,7 @@ export class WidgetController implements WidgetHost {
     this.#element.show({
       settings: this.#settings,
       appearance: this.siteDocument.appearance,
+      awaitsDocument: this.#awaitsDocument,
       openLabel: this.#siteTexts?.openChat,
       textsLanguage: this.#textsLanguage,
       isOpen: this.isOpen,

@@ -16,6 +16,7 @@ export interface ElementState {
   settings: PageSettings;
   /** The page's settings win over it. */
   appearance: WidgetDocument["appearance"];
+  awaitsDocument: boolean;
   /** The site's own label of the launcher. */
   openLabel: string | undefined;
   /** The name of the file of texts, such as "de". */
@@ -93,6 +94,7 @@ export class WidgetElement {
     const isPageRightToLeft =
       getComputedStyle(document.body ?? document.documentElement).direction === "rtl";
     const { dataset } = this.#frame;
+    this.#frame.toggleAttribute("data-pending", state.awaitsDocument);
     this.#frame.lang = textsLanguage;
     this.#frame.dir =
       isPageRightToLeft || RIGHT_TO_LEFT_LANGUAGES.test(textsLanguage) ? "rtl" : "ltr";
