@@ -10,12 +10,15 @@ import formStyles from "./forms.css?inline";
 import type { WidgetApp, WidgetHost } from "./loader-contract";
 import messageStyles from "./messages.css?inline";
 import { PanelStore } from "./panel-store";
+import questionStyles from "./questions.css?inline";
 
 export function mountApp(host: WidgetHost): WidgetApp {
-  host.addStyles([baseStyles, styles, formStyles, threadStyles, messageStyles].join("\n"));
+  const sheets = [baseStyles, styles, formStyles, threadStyles, messageStyles, questionStyles];
+  host.addStyles(sheets.join("\n"));
   const store = new PanelStore(host);
   const announcer = new ChatAnnouncer(store);
   const update = () => {
+    store.followInvitation();
     store.markSeenEventsRead();
     render(host.isOpen && <ChatPanel key={store.personNumber} store={store} />, host.container);
     announcer.announceChanges();

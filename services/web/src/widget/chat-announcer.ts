@@ -62,7 +62,12 @@ export class ChatAnnouncer {
     if (!message) return;
     const isOwn = by?.kind === "PARTICIPANT_KIND_VISITOR";
     const from = isOwn ? "visitor" : by?.kind === "PARTICIPANT_KIND_SYSTEM" ? "system" : "agent";
-    host.emit("message", { conversationId, from, name: by?.name ?? "", text: message.text ?? "" });
+    host.emit("message", {
+      conversationId,
+      from,
+      name: by?.name ?? "",
+      text: message.ask?.prompt ?? message.text ?? "",
+    });
     if (!isOwn && !(host.isOpen && document.hasFocus())) this.#chime(`${conversationId} ${seq}`);
   }
 

@@ -6,6 +6,7 @@ import { ChatEndedView } from "./chat-ended";
 import { ContactForm } from "./contact-form";
 import { type ChatViewProps, ConversationView } from "./conversation-view";
 import { useFullScreenLayout } from "./full-screen-layout";
+import { SampleQuestion } from "./open-question";
 import { PanelHeader } from "./panel-header";
 import type { PanelStore } from "./panel-store";
 import { StartForm } from "./start-form";
@@ -69,6 +70,8 @@ export function ChatPanel({ store }: { store: PanelStore }) {
         <ConnectionStoppedNotice store={store} />
       ) : chat ? (
         <ChatView key={chat.id} store={store} chat={chat} />
+      ) : store.host.preview?.question ? (
+        <SampleQuestion store={store} />
       ) : store.awaitsStoredChat ? (
         <span class="spinner panel-spinner" />
       ) : (

@@ -6,8 +6,8 @@ import { useState } from "preact/hooks";
 import { formatFutureTime } from "../ui/format";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ChatViewProps } from "./conversation-view";
-import { excessText, FieldError, FormField } from "./form-field";
-import { useDelivery } from "./use-delivery";
+import { EMAIL_PATTERN, excessText, FieldError, FormField } from "./form-field";
+import { refusalText, useDelivery } from "./use-delivery";
 import type { ContactReason } from "./visitor-lines";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
@@ -17,9 +17,6 @@ const CONTACT_REASON_TEXT_KEYS = {
   UNSERVED_REASON_QUEUE_FULL: "contactQueueFull",
   UNSERVED_REASON_WAITED_TOO_LONG: "contactWaitedTooLong",
 } as const satisfies Record<ContactReason, keyof WidgetTexts>;
-
-/** The server decides in the end. This only catches slips before they are sent. */
-const EMAIL_PATTERN = /^[^\s@]{1,64}@[^\s@]{1,253}$/;
 
 export function ContactForm({ store, chat, reason }: ChatViewProps & { reason: ContactReason }) {
   const { texts } = store;
@@ -33,7 +30,7 @@ export function ContactForm({ store, chat, reason }: ChatViewProps & { reason: C
   const phoneError = excessText(store, countExcessCharacters(phone, MAX_TEXT_BYTES.phone));
   const textError = excessText(store, countExcessCharacters(text, MAX_TEXT_BYTES.contactText));
   const canSend =
-    (details.email || details.phone) && !phoneError && !textError && delivery !== "sending";
+    (details.email || details.phone) && !phoneError && !textError && !delivery.isSending;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     setWasSubmitted(true);
@@ -70,7 +67,7 @@ export function ContactForm({ store, chat, reason }: ChatViewProps & { reason: C
           onInput={setText}
         />
       )}
-      <FieldError text={delivery === "refused" ? texts.contactRefused : ""} />
+      <FieldError text={refusalText(delivery.refusal, texts, texts.contactRefused)} />
       <button type="submit" class="primary" part="button" disabled={!canSend}>
         {texts.sendContactDetails}
       </button>

@@ -7,6 +7,7 @@ import { AlertIcon, CheckIcon, ClockIcon, DoubleCheckIcon } from "../ui/icons";
 import { LinkedText } from "../ui/linked-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
+import { OpenQuestion } from "./open-question";
 import type { PanelStore } from "./panel-store";
 import { createVisitorLines, findContactReason } from "./visitor-lines";
 import { expectedWaitText, staffName, visitorNoticeText } from "./visitor-notices";
@@ -20,16 +21,17 @@ export interface ChatViewProps {
 export function ConversationView({ store, chat }: ChatViewProps) {
   const { texts } = store;
   const { scrollContainer, onScroll } = useScrollToEnd();
-  const { phase, typing } = chat.state;
+  const { phase, typing, inQuickReplies } = chat.state;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
       <div class="message-log" role="log" aria-live="polite" aria-label={texts.messageListLabel}>
-        {createVisitorLines(chat).map((line) => (
+        {createVisitorLines(chat, texts).map((line) => (
           <VisitorThreadLine key={line.key} line={line} store={store} />
         ))}
       </div>
-      {phase === "waiting" && <QueuePositionNotice store={store} chat={chat} />}
+      <OpenQuestion store={store} chat={chat} />
+      {phase === "waiting" && !inQuickReplies && <QueuePositionNotice store={store} chat={chat} />}
       {typing && (
         <p class="typing" role="status">
           <span class="typing-dots" aria-hidden="true">

@@ -3,9 +3,12 @@
 import type { PanelStore } from "./panel-store";
 import { fillCount } from "./widget-texts";
 
+/** The server decides in the end. This only catches slips before they are sent. */
+export const EMAIL_PATTERN = /^[^\s@]{1,64}@[^\s@]{1,253}$/;
+
 interface FormFieldProps {
   /** "text" has several lines. The others are values of `autocomplete`. */
-  kind: "text" | "name" | "email" | "tel";
+  kind: "text" | "name" | "email" | "tel" | "one-time-code";
   label: string;
   hint?: string;
   /** Empty when the value is fine. */
@@ -45,7 +48,8 @@ export function FormField({
           <input
             type="text"
             autocomplete={kind}
-            {...(kind !== "name" && { inputMode: kind, autocapitalize: "none" })}
+            {...(kind !== "name" && { autocapitalize: "none" })}
+            {...((kind === "email" || kind === "tel") && { inputMode: kind })}
             {...attributes}
           />
         )}

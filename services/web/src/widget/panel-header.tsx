@@ -16,7 +16,9 @@ export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): 
   return (
     <div class="panel-header" part="header">
       {agent?.name ? (
-        <Avatar name={agent.name} />
+        <Picture class="avatar" url={store.findAgentPictureUrl(agent)}>
+          <Avatar name={agent.name} />
+        </Picture>
       ) : (
         <Picture class="logo" url={store.findImageUrl("logo")}>
           <span class="avatar">

@@ -6,15 +6,18 @@ import {
   type Chat,
   Frontdesk,
   hasOpenChat,
+  type Participant,
+  Refused,
   type UploadOptions,
 } from "@frontdesk/client";
 import { ConnectionWarning } from "../ui/connection-warning";
 import { ObservableStore } from "../ui/observable-store";
 import type { MessageLine } from "../ui/thread-lines";
 import { UploadList } from "../ui/uploads";
-import type { WidgetHost } from "./loader-contract";
+import type { AcceptedInvitation, WidgetHost } from "./loader-contract";
 import { SiteStorage } from "./site-storage";
 import en from "./texts/en.json";
+import { isVisitorBlocked } from "./use-delivery";
 import { imageUrl } from "./widget-document";
 import type { WidgetTexts } from "./widget-texts";
 
@@ -35,7 +38,10 @@ export class PanelStore extends ObservableStore {
   #unsubscribeFromChat: (() => void) | undefined;
   #knowsPerson = false;
   #draftOwner: string | undefined;
+  #followedInvitation: AcceptedInvitation | undefined;
   chat: Chat | undefined;
+  /** The server's answer to the last start, if it has sent the visitor back to the form. */
+  startRefusal: Refused | undefined;
   draft = "";
   isMuted: boolean;
   /** Counts the changes of the person. Forms forget their content when it changes. */
@@ -97,6 +103,19 @@ export class PanelStore extends ObservableStore {
     return imageUrl(this.host.baseUrl, this.host.siteDocument.appearance?.[name]);
   }
 
+  findAgentPictureUrl({ id = "" }: Participant): string | undefined {
+    const path = `sites/${this.desk.state.welcome?.site ?? ""}/agents/${id}/picture`;
+    return /^[\w-]+(\/[\w-]+){4}$/.test(path) ? `${this.host.baseUrl}/v1/${path}` : undefined;
+  }
+
+  /** An accepted invitation leads to a new chat, and not to the end of the previous one. */
+  followInvitation(): void {
+    const { invitation, siteKey } = this.host;
+    if (!invitation || invitation === this.#followedInvitation || !this.desk.state.ready) return;
+    this.#followedInvitation = invitation;
+    if (!hasOpenChat(siteKey)) this.desk.forgetChat();
+  }
+
   connect(): void {
     if (!this.host.preview) this.desk.connect();
   }
@@ -111,7 +130,9 @@ export class PanelStore extends ObservableStore {
   async startChat(name: string): Promise<void> {
     if (this.host.preview) return;
     const { queue, attributes } = this.host.startDetails;
+    const { invitation } = this.host;
     const text = this.draft.trim();
+    this.startRefusal = undefined;
     const consentVersion = this.desk.state.consent?.version;
     this.setDraft("");
     try {
@@ -123,6 +144,8 @@ export class PanelStore extends ObservableStore {
         channel: "web",
         page: (location.href.split("#")[0] ?? "").slice(0, MAX_PAGE_URL_LENGTH),
         language: this.language,
+        timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+        invitation: invitation && { rule: invitation.rule, variant: invitation.variant },
         consentVersion,
       });
       this.host.emit("start", { conversationId: chat.id });
@@ -131,8 +154,12 @@ export class PanelStore extends ObservableStore {
       // The visitor has given the chat up, or has logged out.
       if (chat?.state.phase !== "starting") return;
       // A quick visitor can be ahead of the connection that brings the consent text.
-      if (consent?.version !== consentVersion) this.#returnToForm(text);
-      else this.host.reportProblem("start-refused", `The chat did not start (${error}).`);
+      if (consent?.version !== consentVersion) return this.#returnToForm(text);
+      this.host.reportProblem("start-refused", `The chat did not start (${error}).`);
+      // Otherwise the failed first message offers another attempt.
+      if (!(error instanceof Refused) || (text && !isVisitorBlocked(error))) return;
+      this.startRefusal = error;
+      this.#returnToForm(text);
     }
   }
 

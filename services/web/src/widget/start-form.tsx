@@ -6,9 +6,11 @@ import { useEffect, useState } from "preact/hooks";
 import { parseWebAddress } from "../ui/links";
 import { countExcessCharacters } from "../ui/text-limit";
 import { excessText, FieldError, FormField } from "./form-field";
+import { SiteMessage } from "./open-question";
 import type { PanelStore } from "./panel-store";
 import { Picture } from "./picture";
-import { chooseLanguage, fillPlaceholders } from "./widget-texts";
+import { refusalText } from "./use-delivery";
+import { chooseTranslation, fillPlaceholders } from "./widget-texts";
 
 const MAX_NAME_CHARACTERS = 80;
 
@@ -26,22 +28,17 @@ export function StartForm({ store }: { store: PanelStore }) {
   const textError = excessText(store, countExcessCharacters(draft, maxTextBytes));
   const lacksConsent = consent !== undefined && consent.version !== agreedVersion;
   const canStart = draft.trim() !== "" && !nameError && !textError;
+  const start = (isAllowed: boolean) => {
+    setWasSubmitted(true);
+    if (isAllowed && !lacksConsent) void store.startChat(name);
+  };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    setWasSubmitted(true);
-    if (canStart && !lacksConsent) void store.startChat(name);
+    start(canStart);
   };
   return (
     <form class="start-form" noValidate onSubmit={submit}>
-      <div class="greeting">
-        <Picture class="team-picture" url={store.findImageUrl("teamPicture")} />
-        <h3>
-          {customerName
-            ? fillPlaceholders(texts.greetingByName, { name: customerName })
-            : texts.greetingTitle}
-        </h3>
-        <p>{texts.greetingText}</p>
-      </div>
+      <Greeting store={store} />
       {!customerName && (
         <FormField
           kind="name"
@@ -73,21 +70,42 @@ export function StartForm({ store }: { store: PanelStore }) {
           <FieldError text={wasSubmitted && lacksConsent ? texts.consentMissing : ""} />
         </div>
       )}
+      <FieldError text={refusalText(store.startRefusal, texts)} />
       <button type="submit" class="primary" part="button" disabled={!canStart}>
         {texts.startChat}
       </button>
+      {store.host.siteDocument.quick_replies && (
+        <button type="button" class="secondary" onClick={() => start(!nameError && !textError)}>
+          {texts.commonQuestions}
+        </button>
+      )}
     </form>
   );
 }
 
+function Greeting({ store }: { store: PanelStore }) {
+  const { texts, customerName: name } = store;
+  const { invitation } = store.host;
+  return (
+    <div class="greeting">
+      <Picture class="team-picture" url={store.findImageUrl("teamPicture")} />
+      {invitation ? (
+        <SiteMessage text={invitation.text} />
+      ) : (
+        <>
+          <h3>{name ? fillPlaceholders(texts.greetingByName, { name }) : texts.greetingTitle}</h3>
+          <p>{texts.greetingText}</p>
+        </>
+      )}
+    </div>
+  );
+}
+
 function ConsentLabel({ consent, store }: { consent: ConsentText; store: PanelStore }) {
-  const translations = Object.entries(consent.text ?? {});
-  const tags = translations.map(([tag]) => tag.toLowerCase());
-  const index = tags.indexOf(chooseLanguage([store.language], tags));
   const link = parseWebAddress(consent.link ?? "");
   return (
     <span dir="auto">
-      {translations[Math.max(0, index)]?.[1]}{" "}
+      {chooseTranslation(consent.text ?? {}, [store.language])}{" "}
       {link && (
         <a href={link} target="_blank" rel="noopener noreferrer">
           {store.texts.consentReadMore}

@@ -14,6 +14,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
   const [dropping, setDropping] = useState(false);
   const { uploads, texts, draft } = store;
   const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
+  const sharesTyping = store.host.siteDocument.showTypingText === true;
   const hasContent = draft.trim() !== "" || uploads.uploadedAttachments.length > 0;
   const canSend = hasContent && !uploads.isUploading && !error;
 
@@ -49,12 +50,13 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           dir={directionOfField(draft)}
           data-autofocus
           aria-label={texts.writeMessage}
+          aria-describedby={sharesTyping ? "typing-notice" : undefined}
           aria-invalid={error !== ""}
           placeholder={dropping ? texts.dropFiles : texts.writeMessage}
           value={draft}
           onInput={({ currentTarget: { value } }) => {
             store.setDraft(value);
-            chat.setTyping(value.trim() !== "");
+            chat.setTyping(value.trim() !== "", sharesTyping ? value : "");
           }}
           onKeyDown={(event) => {
             // Enter also selects a word in an input method. That must not send the message.
@@ -74,6 +76,11 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
         </button>
       </div>
       <FieldError text={error} />
+      {sharesTyping && (
+        <p id="typing-notice" class="typing-notice">
+          {texts.typingIsVisible}
+        </p>
+      )}
     </form>
   );
 }

@@ -3,6 +3,7 @@
 
 import type { Chat, ChatState, Message, UnservedReason } from "@frontdesk/client";
 import { arrangeThreadLines, type MessageLine, type ThreadLine } from "../ui/thread-lines";
+import { answerText } from "./answer-texts";
 import en from "./texts/en.json";
 import { staffName, visitorNoticeText } from "./visitor-notices";
 import type { WidgetTexts } from "./widget-texts";
@@ -17,12 +18,22 @@ const DELIVERY_STATUSES = {
 } as const;
 
 /** The key of a message's line is the message's id. */
-export function createVisitorLines({ messages, state }: ChatSnapshot): ThreadLine[] {
+export function createVisitorLines(
+  { messages, state }: ChatSnapshot,
+  texts: WidgetTexts = en,
+): ThreadLine[] {
+  const findText = ({ ask, answer, text }: Message) => {
+    const asked = answer && messages.find(({ seq }) => seq === answer.askSeq)?.ask;
+    return ask?.prompt || (asked && answerText(asked, answer, texts)) || text;
+  };
   const lines = messages.map((message): [number, ThreadLine] => [
     message.seq ?? Number.MAX_SAFE_INTEGER,
-    createMessageLine(message),
+    createMessageLine({ ...message, text: findText(message) }),
   ]);
-  for (const event of state.events) {
+  for (const [index, event] of state.events.entries()) {
+    // The answer before this event shows the same stars or the same address.
+    if ((event.rated || event.contactProvided) && state.events[index - 1]?.message?.answer)
+      continue;
     // The same events have a notice in every language.
     if (visitorNoticeText(event, en) === undefined) continue;
     const timeMs = Date.parse(event.at);
@@ -61,7 +72,7 @@ export function writeTranscript(chat: ChatSnapshot, texts: WidgetTexts, language
     const name = line.ours ? texts.you : staffName(line.by, texts);
     return `${name}${line.outboxEntryId ? ` (${texts.statusWaiting})` : ""}: ${content}`;
   };
-  const entries = createVisitorLines(chat).flatMap((line) => {
+  const entries = createVisitorLines(chat, texts).flatMap((line) => {
     if (line.kind === "day") return [];
     const text =
       line.kind === "notice" ? visitorNoticeText(line.event, texts) : describeMessage(line);
@@ -71,11 +82,27 @@ export function writeTranscript(chat: ChatSnapshot, texts: WidgetTexts, language
   return entries.join("");
 }
 
+/** Whether an agent had the chat, and the visitor may rate and continue it. */
+export function wasServed({ events, closedReason }: ChatState): boolean {
+  return closedReason !== "CLOSED_REASON_BLOCKED" && events.some((event) => event.assigned);
+}
+
+/** Whether the chat has ended without a rating, and the site has asked nothing since. */
+export function needsDefaultSurvey(state: ChatState): boolean {
+  const last = state.events.filter(({ closed, message }) => closed || message?.ask).at(-1);
+  return state.phase === "closed" && !!last?.closed && !state.rating && wasServed(state);
+}
+
 export type ContactReason = UnservedReason | "nobody-online";
 
 /** Why the visitor is asked for an address; undefined when there is no reason or an address. */
 export function findContactReason(state: ChatState): ContactReason | undefined {
-  const { contactRequest, contact, phase, queuePosition } = state;
+  const { contactRequest, contact, phase, queuePosition, question } = state;
+  const asksForAddress = ["QUESTION_KIND_EMAIL", "QUESTION_KIND_PHONE"].includes(
+    `${question?.kind}`,
+  );
+  if (asksForAddress || state.inQuickReplies || state.closedReason === "CLOSED_REASON_BLOCKED")
+    return undefined;
   const isUnstaffed = phase === "waiting" && queuePosition && !queuePosition.hasAgentsOnline;
   if (isUnstaffed && !contact && contactRequest?.reason !== "UNSERVED_REASON_OUT_OF_HOURS")
     return "nobody-online";

@@ -65,6 +65,7 @@ export function visitorNoticeText(
 function chatEndedText(event: ConversationEvent, texts: WidgetTexts): string | undefined {
   const reason = event.closed?.reason;
   if (reason === "CLOSED_REASON_BY_VISITOR") return texts.endedByYou;
+  if (reason === "CLOSED_REASON_BLOCKED") return texts.visitorBlocked;
   if (reason === "CLOSED_REASON_VISITOR_LOST") return texts.endedWhileAway;
   if (reason === "CLOSED_REASON_BY_AGENT") {
     return fillPlaceholders(texts.endedByAgent, { name: staffName(event.by, texts) });
