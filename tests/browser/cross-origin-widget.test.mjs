@@ -49,7 +49,7 @@ before(async () => {
     const chat = frontdesk.listen;
     const tag = scriptTag.replace("https://chat.example", chat).replace("pk_…", frontdesk.siteKey);
     // The content security policy that the README of the pages recommends.
-    const policy = `default-src 'none'; script-src ${chat}; img-src blob: data:; style-src 'self';
+    const policy = `default-src 'none'; script-src ${chat}; img-src blob: data: ${chat}; style-src 'self';
       connect-src ${chat} ${chat.replace("http", "ws")}`;
     response.writeHead(200, {
       "Content-Type": "text/html; charset=utf-8",

@@ -2,6 +2,7 @@
 
 import { render } from "preact";
 import baseStyles from "../ui/base.css?inline";
+import emojiStyles from "../ui/emoji-picker.css?inline";
 import threadStyles from "../ui/messages.css?inline";
 import { ChatAnnouncer } from "./chat-announcer";
 import { ChatPanel } from "./chat-panel";
@@ -12,9 +13,18 @@ import messageStyles from "./messages.css?inline";
 import { PanelStore } from "./panel-store";
 import questionStyles from "./questions.css?inline";
 
+const STYLE_SHEETS = [
+  baseStyles,
+  emojiStyles,
+  styles,
+  formStyles,
+  threadStyles,
+  messageStyles,
+  questionStyles,
+];
+
 export function mountApp(host: WidgetHost): WidgetApp {
-  const sheets = [baseStyles, styles, formStyles, threadStyles, messageStyles, questionStyles];
-  host.addStyles(sheets.join("\n"));
+  host.addStyles(STYLE_SHEETS.join("\n"));
   const store = new PanelStore(host);
   const announcer = new ChatAnnouncer(store);
   const update = () => {

@@ -1,7 +1,8 @@
 // The visitor's text field. Enter sends and Shift+Enter inserts a line break. Files can be chosen,
 // pasted or dropped.
 
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
+import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { SendIcon } from "../ui/icons";
 import { countExcessCharacters } from "../ui/text-limit";
@@ -12,6 +13,7 @@ import { fillPlaceholders } from "./widget-texts";
 
 export function VisitorComposer({ store, chat }: ChatViewProps) {
   const [dropping, setDropping] = useState(false);
+  const field = useRef<HTMLTextAreaElement>(null);
   const { uploads, texts, draft } = store;
   const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
   const sharesTyping = store.host.siteDocument.showTypingText === true;
@@ -21,6 +23,17 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
   const send = (event: Event) => {
     event.preventDefault();
     if (canSend) store.sendDraft();
+  };
+  const handleInput = (text: string) => {
+    store.setDraft(text);
+    chat.setTyping(text.trim() !== "", sharesTyping ? text : "");
+  };
+  const insertAtCaret = (text: string) => {
+    const input = field.current;
+    if (!input) return;
+    input.focus();
+    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
+    handleInput(input.value);
   };
   const addFiles = (files: FileList | undefined | null) => uploads.addFiles(files ?? []);
 
@@ -44,7 +57,9 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
       <UploadListView uploads={uploads} texts={createUploadTexts(store)} />
       <div class="row">
         <FilePicker label={texts.attachFile} addFiles={addFiles} />
+        <EmojiPicker label={texts.addEmoji} insert={insertAtCaret} />
         <textarea
+          ref={field}
           rows={1}
           part="field"
           dir={directionOfField(draft)}
@@ -54,10 +69,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           aria-invalid={error !== ""}
           placeholder={dropping ? texts.dropFiles : texts.writeMessage}
           value={draft}
-          onInput={({ currentTarget: { value } }) => {
-            store.setDraft(value);
-            chat.setTyping(value.trim() !== "", sharesTyping ? value : "");
-          }}
+          onInput={({ currentTarget }) => handleInput(currentTarget.value)}
           onKeyDown={(event) => {
             // Enter also selects a word in an input method. That must not send the message.
             if (event.key === "Enter" && !event.shiftKey && !event.isComposing) send(event);

@@ -30,10 +30,11 @@ export function createVisitorLines(
     message.seq ?? Number.MAX_SAFE_INTEGER,
     createMessageLine({ ...message, text: findText(message) }),
   ]);
-  for (const [index, event] of state.events.entries()) {
+  for (const [index, stored] of state.events.entries()) {
     // The answer before this event shows the same stars or the same address.
-    if ((event.rated || event.contactProvided) && state.events[index - 1]?.message?.answer)
-      continue;
+    const followsAnswer = state.events[index - 1]?.message?.answer;
+    if (followsAnswer && stored.contactProvided) continue;
+    const event = followsAnswer && stored.rated ? { ...stored, rated: {} } : stored;
     // The same events have a notice in every language.
     if (visitorNoticeText(event, en) === undefined) continue;
     const timeMs = Date.parse(event.at);

@@ -52,8 +52,8 @@ export function visitorNoticeText(
   }
   if (event.reopened) return texts.chatReopened;
   if (event.rated) {
-    const { score = 0 } = event.rated;
-    return `${filledStars(score)}${emptyStars(score)} ${texts.ratingThanks}`;
+    const { score } = event.rated;
+    return (score ? `${filledStars(score)}${emptyStars(score)} ` : "") + texts.ratingThanks;
   }
   if (event.contactProvided) {
     const { email, phone } = event.contactProvided;
