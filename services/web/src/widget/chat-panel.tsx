@@ -21,6 +21,8 @@ export function ChatPanel({ store }: { store: PanelStore }) {
   const [confirmingEnd, setConfirmingEnd] = useState(false);
   const panel = useRef<HTMLElement>(null);
   const isFirstRender = useRef(true);
+  // A preview must leave the focus to the admin page around it.
+  const isModal = !store.host.preview;
   useFullScreenLayout(panel);
 
   // Moves the focus only when its element has gone, never away from a field in use.
@@ -28,7 +30,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     const root = panel.current?.getRootNode() as ShadowRoot | undefined;
     const isLost =
       document.activeElement === document.body || root?.activeElement === panel.current;
-    if ((isFirstRender.current || isLost) && !store.host.preview)
+    if ((isFirstRender.current || isLost) && isModal)
       (panel.current?.querySelector<HTMLElement>("[data-autofocus]") ?? panel.current)?.focus();
     isFirstRender.current = false;
   }, [
@@ -45,7 +47,8 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     if (event.key === "Escape" && !event.isComposing) {
       if (confirmingEnd) setConfirmingEnd(false);
       else store.host.close();
-    } else if (event.key === "Tab" && panel.current) trapFocusInPanel(panel.current, event);
+    } else if (event.key === "Tab" && panel.current && isModal)
+      trapFocusInPanel(panel.current, event);
   };
 
   return (
@@ -54,7 +57,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
       class="chat-panel"
       part="panel"
       role="dialog"
-      aria-modal="true"
+      aria-modal={isModal}
       aria-label={texts.chatTitle}
       tabIndex={-1}
       onKeyDown={onKeyDown}

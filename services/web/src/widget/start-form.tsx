@@ -92,10 +92,10 @@ function Greeting({ store }: { store: PanelStore }) {
       {invitation ? (
         <SiteMessage text={invitation.text} />
       ) : (
-        <>
+        <div>
           <h3>{name ? fillPlaceholders(texts.greetingByName, { name }) : texts.greetingTitle}</h3>
           <p>{texts.greetingText}</p>
-        </>
+        </div>
       )}
     </div>
   );
