@@ -37,6 +37,8 @@ class IncomingMessage:
     """May be empty if the message has attachments."""
     attachments: Sequence[schema.Attachment]
     """Read them with `Chat.download`."""
+    ask: schema.Ask | None = None
+    """A question of the site. A visitor answers it with `VisitorChat.answer`."""
 
     def reply(
         self, text: str, *, attachments: Sequence[schema.Attachment] = ()
@@ -225,7 +227,9 @@ class Chat:
         if event.seq < self._last_colleague_seq:
             return None
         message = event.message
-        return IncomingMessage(self, event.seq, event.by, message.text, message.attachments)
+        return IncomingMessage(
+            self, event.seq, event.by, message.text, message.attachments, message.ask
+        )
 
     async def _follow_events(self) -> None:
         """Subscribes whenever the connection lacks the subscription, or events stay missing."""

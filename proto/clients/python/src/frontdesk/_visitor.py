@@ -20,6 +20,19 @@ from .schema import ClientFrame
 class VisitorChat(Chat):
     """A visitor's conversation. It is followed also after its end, because it may be reopened."""
 
+    def answer(self, ask_seq: int, value: str, comment: str = "") -> asyncio.Future[schema.Sent]:
+        """Answers the question in the message with this `seq`, also after the end of the chat.
+
+        `value` is the value of a choice, a text, an address, or a number as text. Stars and scores
+        may have a comment. The server refuses a wrong value, and a question that is no longer open.
+        """
+        message = schema.SendMessage(
+            conversation_id=self.id,
+            client_msg_id=str(uuid.uuid4()),
+            answer=schema.Answer(ask_seq=ask_seq, value=value, comment=comment),
+        )
+        return self._outbox.add_request(ClientFrame(send=message), self._read_sent)
+
     def rate(self, score: int, comment: str = "") -> asyncio.Future[None]:
         """Rates the conversation from 1 (bad) to 5 (good). The last rating counts."""
         request = schema.RateConversation(conversation_id=self.id, score=score, comment=comment)

@@ -2,7 +2,7 @@
 
 use super::task::{AnswerReceiver, ClientCommand};
 use super::{Chat, Client, ClientError};
-use crate::v1::{Attachment, SendMessage, Sent, StartConversation};
+use crate::v1::{Answer, Attachment, SendMessage, Sent, StartConversation};
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 use uuid::{NoContext, Timestamp, Uuid};
@@ -107,6 +107,11 @@ impl MessageBuilder {
     /// Adds a file from [`Chat::upload`]; at most 10.
     pub fn attachment(mut self, file: &Attachment) -> Self {
         self.message.attachment_ids.push(file.id.clone());
+        self
+    }
+
+    pub(super) fn answer(mut self, answer: Answer) -> Self {
+        self.message.answer = Some(answer);
         self
     }
 

@@ -8,7 +8,7 @@ use crate::v1::client_frame::Request;
 use crate::v1::event::Body;
 use crate::v1::transfer_conversation::Target;
 use crate::v1::{
-    Attachment, CloseConversation, ConversationPhase, ConversationState, Event, MarkRead,
+    Answer, Attachment, CloseConversation, ConversationPhase, ConversationState, Event, MarkRead,
     RateConversation, Subscribe, TransferConversation, Typing,
 };
 use std::sync::{Arc, Weak};
@@ -106,6 +106,15 @@ impl Chat {
     /// Prepares a message of at most 32 KiB. Await it to send it and to get the acknowledgement.
     pub fn send(&self, text: impl Into<String>) -> MessageBuilder {
         MessageBuilder::new(self.client.clone(), self.id(), text.into())
+    }
+
+    /// For visitors: prepares the answer to the `ask` in the message with this `seq`. `value` is the
+    /// value of a choice, a text, an address, or a number as text. The server refuses a wrong value,
+    /// and a question that is no longer open.
+    ///
+    /// A survey follows the end of the chat. Read it by following the chat again.
+    pub fn answer(&self, ask_seq: u32, value: impl Into<String>) -> MessageBuilder {
+        self.send("").answer(Answer { ask_seq, value: value.into(), ..Answer::default() })
     }
 
     /// Uploads a file. Add it to a message with [`MessageBuilder::attachment`].
