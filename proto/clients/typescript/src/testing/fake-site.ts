@@ -135,7 +135,7 @@ export class FakeTab {
     if (this.desk.state.connection !== "online") await this.accept();
     const frame = this.socket.takeFrame("start");
     const { conversationId, firstMessage } = frame.start;
-    const { clientMsgId = "", text = "" } = firstMessage ?? {};
+    const { clientMsgId = "" } = firstMessage ?? {};
     this.socket.replyToFrame(frame, { conversation: { conversationId, headSeq: 1 } });
     this.pushEvent(1, { by: VISITOR, message: firstMessage && { clientMsgId, text } });
     await settle();

@@ -13,7 +13,7 @@ function applyChanges(...changes: Record<string, unknown>[]) {
 it("reads the tag's attributes and ignores those of other tools", () => {
   const dataset = { launcher: "false", queue: "", attributeOrderId: "7", cookieconsent: "ignore" };
   expect(applyChanges(readTagSettings(dataset))).toEqual({
-    settings: { theme: "auto", launcher: false, attributes: { orderId: "7" } },
+    settings: { launcher: false, attributes: { orderId: "7" } },
     mistakes: [],
   });
 });
