@@ -32,14 +32,14 @@ import { WIDGET_HOST } from "./widget-host";
 const ELEMENTS = new Set(
   (
     "a article aside b button circle dd div dl dt em fieldset footer form h1 h2 h3 header i img input " +
-    "kbd label li main nav option p path rect search section select small span strong svg table " +
+    "kbd label legend li main nav option p path rect search section select small span strong svg table " +
     "tbody td textarea th thead time tr ul"
   ).split(" "),
 );
 const ATTRIBUTES = new Set(
   (
     "alt src autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable height hidden href id " +
-    "inputMode lang maxLength multiple noValidate part placeholder r rel required role rows rx scope stroke stroke-linecap " +
+    "inputMode lang maxLength multiple name noValidate part placeholder r rel required role rows rx scope stroke stroke-linecap " +
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
   ).split(" "),
 );
