@@ -12,7 +12,7 @@ use frontdesk_core::queue_routes::{
 };
 use frontdesk_core::time::Millis;
 use serde::{Deserialize, Serialize};
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Spanned;
 use std::collections::{BTreeMap, HashSet};
 
 const MAX_ROUTE_NAME_BYTES: usize = 80;
