@@ -2,7 +2,7 @@
 //   widget/loader.js                  a classic script for the tag
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   widget/invitations.js             a module for sites that have invitations
-//   console/, supervisor/, demo/      pages with hashed assets
+//   console/, admin/ and others       pages with hashed assets
 // The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -67,4 +67,5 @@ await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildTexts();
 await buildPage("console");
 await buildPage("supervisor");
+await buildPage("admin");
 await buildPage("demo");

@@ -10,6 +10,7 @@ const MAX_GZIPPED_BYTES = {
   "widget/invitations.js": 5_000,
   "console/assets/": 80 * 1024,
   "supervisor/assets/": 80 * 1024,
+  "admin/assets/": 100 * 1024,
 };
 
 /** A page downloads only one of its translations, so they do not count. */

@@ -6,7 +6,7 @@ import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./pro
 import type { SignInDefaults, StaffSession } from "./staff-session";
 
 /** The pages with a sign-in form. */
-export type StaffPageName = "console" | "supervisor";
+export type StaffPageName = "console" | "supervisor" | "admin";
 
 interface SignInFormProps {
   page: StaffPageName;

@@ -7,9 +7,8 @@ import { PAGE_LANGUAGE } from "./page-language";
 import { consumeSignInOutcome, signInOutcomeText } from "./provider-sign-in";
 import { SignInForm, type StaffPageName } from "./sign-in-form";
 import { StaffSession } from "./staff-session";
-import type { StaffStore } from "./staff-store";
 
-export interface StaffPageOptions<S extends StaffStore> {
+export interface StaffPageOptions<S> {
   /** Shown on the sign-in form: what the person signs in for. */
   purpose: string;
   createStore(session: StaffSession, onSignedOut: (reason: string | undefined) => void): S;
@@ -17,7 +16,7 @@ export interface StaffPageOptions<S extends StaffStore> {
 }
 
 /** Renders the page into the element with this id. */
-export async function renderStaffPage<S extends StaffStore>(
+export async function renderStaffPage<S>(
   id: StaffPageName,
   pageOptions: StaffPageOptions<S>,
 ): Promise<void> {
@@ -46,19 +45,14 @@ async function completeProviderSignIn(session: StaffSession): Promise<string | u
   }
 }
 
-interface StaffPageProps<S extends StaffStore> {
+interface StaffPageProps<S> {
   id: StaffPageName;
   reason: string | undefined;
   pageOptions: StaffPageOptions<S>;
   session: StaffSession;
 }
 
-function StaffPage<S extends StaffStore>({
-  id,
-  pageOptions,
-  session,
-  reason: initialReason,
-}: StaffPageProps<S>) {
+function StaffPage<S>({ id, pageOptions, session, reason: initialReason }: StaffPageProps<S>) {
   const { View } = pageOptions;
   const [reason, setReason] = useState(initialReason);
   const createStore = () =>

@@ -76,6 +76,10 @@ export class StaffSession implements TokenSource {
     removeStoredKey(this.#storage, STAFF_TOKEN_KEY);
   }
 
+  get currentToken(): string | undefined {
+    return this.#token?.token;
+  }
+
   async getToken(): Promise<string> {
     if (!this.#token) throw new HttpError(HTTP_UNAUTHORIZED);
     return this.#token.token;

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 
-function createIcon(children: ComponentChildren) {
+export function createIcon(children: ComponentChildren) {
   return function Icon() {
     return (
       <svg

@@ -1,0 +1,170 @@
+// The frame around the settings pages: the navigation, the current page and the save bar.
+
+import { useEffect, useRef, useState } from "preact/hooks";
+import { LanguageChooser } from "../staff/language-chooser";
+import { FrontdeskLogo } from "../staff/sign-in-form";
+import { Avatar } from "../ui/avatar";
+import { BoardIcon, ChatIcon, CloseIcon, LeaveIcon } from "../ui/icons";
+import { MenuIcon } from "./admin-icons";
+import { AdminContext, type AdminStore, describeFailure, useAdmin } from "./admin-store";
+import { SaveBar } from "./document/save-bar";
+import { ConfirmDialog } from "./kit";
+import { ItemButton } from "./kit/list-fields";
+import { ADMIN_PAGES, type AdminPage } from "./page-list";
+import { pageHref, useRoute } from "./routing";
+import { t } from "./texts";
+
+export function AdminShell({ store }: { store: AdminStore }) {
+  return (
+    <AdminContext.Provider value={store}>
+      {store.isSupervisor ? <SupervisorShell /> : <SupervisorsOnlyNotice />}
+    </AdminContext.Provider>
+  );
+}
+
+function SupervisorShell() {
+  const admin = useAdmin();
+  const route = useRoute();
+  const page = ADMIN_PAGES.find(({ path }) => path === route.page) ?? ADMIN_PAGES[0];
+  const main = useRef<HTMLElement>(null);
+  const drawer = useRef<HTMLDialogElement>(null);
+  const closeDrawer = () => drawer.current?.close();
+  useEffect(() => {
+    closeDrawer();
+    // Keyboards and screen readers continue in the new page.
+    if (!main.current?.contains(document.activeElement))
+      main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [route.page, route.rest]);
+  return (
+    <div class="admin-shell">
+      <header class="admin-top-bar">
+        <ItemButton label={t("menu")} onClick={() => drawer.current?.showModal()}>
+          <MenuIcon />
+        </ItemButton>
+        <SiteName />
+      </header>
+      <div class="admin-sidebar">
+        <Navigation current={page} />
+      </div>
+      {/* biome-ignore lint/a11y/useKeyWithClickEvents: Esc closes a dialog by itself */}
+      <dialog
+        ref={drawer}
+        class="admin-drawer"
+        aria-label={t("menu")}
+        onClick={({ target }) => {
+          if (target === drawer.current || (target as Element).closest("a")) closeDrawer();
+        }}
+      >
+        <Navigation current={page} close={closeDrawer} />
+      </dialog>
+      <main ref={main} tabIndex={-1}>
+        {admin.refreshError !== undefined && (
+          <p class="admin-warning" role="status">
+            <span class="spinner" /> {describeFailure(admin.refreshError)}
+          </p>
+        )}
+        {admin.document.isLoaded && page && <page.View key={page.path} rest={route.rest} />}
+        {admin.document.isLoaded && <SaveBar pages={ADMIN_PAGES} />}
+        <p class="toast" role="status" data-shown={admin.toastText !== undefined}>
+          {admin.toastText}
+        </p>
+      </main>
+    </div>
+  );
+}
+
+function SiteName() {
+  const admin = useAdmin();
+  return (
+    <div class="admin-site-name">
+      <FrontdeskLogo />
+      <strong>{admin.document.saved.title || admin.site}</strong>
+    </div>
+  );
+}
+
+function Navigation({ current, close }: { current: AdminPage | undefined; close?(): void }) {
+  return (
+    <nav class="admin-navigation" aria-label={t("settings")}>
+      <div class="admin-navigation-head">
+        <SiteName />
+        {close && (
+          <ItemButton label={t("closeMenu")} onClick={close}>
+            <CloseIcon />
+          </ItemButton>
+        )}
+      </div>
+      <ul class="admin-page-links">
+        {ADMIN_PAGES.map((page) => (
+          <li key={page.path}>
+            <a href={pageHref(page.path)} aria-current={page === current ? "page" : undefined}>
+              <page.Icon /> {page.title()}
+            </a>
+          </li>
+        ))}
+      </ul>
+      <ul>
+        <li>
+          <a href="../console/">
+            <ChatIcon /> {t("console")}
+          </a>
+        </li>
+        <li>
+          <a href="../supervisor/">
+            <BoardIcon /> {t("board")}
+          </a>
+        </li>
+      </ul>
+      <LanguageChooser />
+      <Account />
+    </nav>
+  );
+}
+
+function Account() {
+  const admin = useAdmin();
+  const [isAsking, setAsking] = useState(false);
+  const signOut = () => admin.signOut();
+  return (
+    <div class="admin-account">
+      <Avatar name={admin.me.name} />
+      <span class="admin-account-name">{admin.me.name}</span>
+      <ItemButton
+        label={t("signOut")}
+        onClick={() => (admin.document.isDirty ? setAsking(true) : signOut())}
+      >
+        <LeaveIcon />
+      </ItemButton>
+      {isAsking && (
+        <ConfirmDialog
+          title={t("unsavedChanges")}
+          confirmLabel={t("signOut")}
+          danger
+          confirm={signOut}
+          close={() => setAsking(false)}
+        >
+          <p>{t("signOutLosesChanges")}</p>
+        </ConfirmDialog>
+      )}
+    </div>
+  );
+}
+
+function SupervisorsOnlyNotice() {
+  const admin = useAdmin();
+  return (
+    <main class="supervisors-only">
+      <h1>{t("supervisorsOnly")}</h1>
+      <p class="muted">{t("supervisorsOnlyText")}</p>
+      <div class="actions">
+        <a class="primary" href="../console/">
+          {t("toConsole")}
+        </a>
+        <button type="button" class="secondary" onClick={() => admin.signOut()}>
+          {t("signOut")}
+        </button>
+      </div>
+    </main>
+  );
+}

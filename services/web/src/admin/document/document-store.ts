@@ -1,0 +1,226 @@
+// The site's document: the saved version, the draft on top of it, and what others save meanwhile.
+// It never replaces another person's change, or a change of the draft, without asking.
+
+import { type AdminRequest, type AdminResponse, HttpError } from "@frontdesk/client/admin";
+import { listChanges } from "./document-changes";
+import { type MergeConflict, type MergeSide, mergeDocuments } from "./document-merge";
+import {
+  type DocumentPath,
+  formatPath,
+  getAtPath,
+  isFieldWithin,
+  parsePath,
+  setAtPath,
+} from "./document-path";
+import type { SiteDocument } from "./site-document";
+
+type DocumentMethod = "GetConfiguration" | "ApplyConfiguration";
+
+export interface DocumentStoreHost {
+  call<Method extends DocumentMethod>(
+    method: Method,
+    request: AdminRequest<Method>,
+  ): Promise<AdminResponse<Method>>;
+  onChange(): void;
+  /** Another version is in force, and this store did not save it. */
+  onForeignVersion(author: VersionAuthor): void;
+  onSaveFailed(error: unknown): void;
+}
+
+export interface VersionAuthor {
+  id: string;
+  /** Empty for an operator. */
+  name: string;
+}
+
+export interface DocumentProblem {
+  field: string;
+  reason: string;
+}
+
+/** A draft with the version on which it is based. */
+export interface DraftState {
+  version: number;
+  saved: SiteDocument;
+  draft: SiteDocument;
+}
+
+interface ServerVersion {
+  version: number;
+  document: SiteDocument;
+  author: VersionAuthor;
+}
+
+const HTTP_CONFLICT = 409;
+/** Each further attempt needs somebody else to have saved in the same moment. */
+const MAX_SAVE_ATTEMPTS = 3;
+
+export class DocumentStore {
+  readonly #host: DocumentStoreHost;
+  #state: DraftState;
+  /** A newer version that conflicts with the draft. */
+  #conflicting: ServerVersion | undefined;
+  /** From a save until the store has read the server's form of the saved document. */
+  #needsSavedForm = false;
+  #lastRequest: Promise<unknown> = Promise.resolve();
+  problems: readonly DocumentProblem[] = [];
+  isLoaded = false;
+  isSaving = false;
+
+  constructor(host: DocumentStoreHost, state: DraftState = { version: 0, saved: {}, draft: {} }) {
+    this.#host = host;
+    this.#state = state;
+  }
+
+  get state(): DraftState {
+    return this.#state;
+  }
+
+  get version(): number {
+    return this.#state.version;
+  }
+
+  get saved(): SiteDocument {
+    return this.#state.saved;
+  }
+
+  get draft(): SiteDocument {
+    return this.#state.draft;
+  }
+
+  get isDirty(): boolean {
+    return listChanges(this.saved, this.draft).length > 0;
+  }
+
+  /** The places that the draft and a newer version have both changed. */
+  get conflict(): (ServerVersion & { places: MergeConflict[] }) | undefined {
+    const newer = this.#conflicting;
+    return newer && { ...newer, places: this.#merge(newer).conflicts };
+  }
+
+  get<Value>(path: DocumentPath): Value | undefined {
+    return getAtPath(this.draft, path) as Value | undefined;
+  }
+
+  /** Changes the draft. `undefined` removes the value. */
+  set(path: DocumentPath, value: unknown): void {
+    this.#state = { ...this.#state, draft: setAtPath(this.draft, path, value) as SiteDocument };
+    this.problems = this.problems.filter(
+      ({ field }) =>
+        !isFieldWithin(field, path) && !isFieldWithin(formatPath(path), parsePath(field)),
+    );
+    // The edit may have ended the conflict.
+    if (this.#conflicting) this.#receive(this.#conflicting);
+    this.#host.onChange();
+  }
+
+  /** The properties of a field that edits this place of the draft. */
+  bind<Value>(path: DocumentPath) {
+    const onChange = (value: Value | undefined) => this.set(path, value);
+    return { value: this.get<Value>(path), onChange, path };
+  }
+
+  problemsAt(path: DocumentPath): string[] {
+    const problems = this.problems.filter(({ field }) => isFieldWithin(field, path));
+    return problems.map(({ reason }) => reason);
+  }
+
+  discard(): void {
+    this.#state = { ...this.#state, draft: this.saved };
+    this.problems = [];
+    if (this.#conflicting) this.#receive(this.#conflicting);
+    this.#host.onChange();
+  }
+
+  resolveConflict(chooseSide: (place: MergeConflict) => MergeSide): void {
+    const newer = this.#conflicting;
+    if (newer) this.#adopt(newer, this.#merge(newer, chooseSide).merged);
+    this.#host.onChange();
+  }
+
+  /** Reads the version in force and merges it into the draft. Rejects with `HttpError`. */
+  refresh(): Promise<void> {
+    return this.#inTurn(() => this.#fetchVersion());
+  }
+
+  /** Applies the draft. False if it has problems or a conflict, or if the call failed. */
+  async save(): Promise<boolean> {
+    this.isSaving = true;
+    this.#host.onChange();
+    try {
+      return await this.#inTurn(() => this.#applyDraft());
+    } catch (error) {
+      this.#host.onSaveFailed(error);
+      return false;
+    } finally {
+      this.isSaving = false;
+      this.#host.onChange();
+    }
+  }
+
+  /** One request runs at a time, so that an older answer never replaces a newer one. */
+  #inTurn<Result>(request: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastRequest.then(request, request);
+    this.#lastRequest = result;
+    return result;
+  }
+
+  async #applyDraft(attempt = 1): Promise<boolean> {
+    if (this.#conflicting) return false;
+    const { draft, version } = this.#state;
+    const request = { document: JSON.stringify(draft), prune: true, expectedVersion: version };
+    let response: AdminResponse<"ApplyConfiguration">;
+    try {
+      response = await this.#host.call("ApplyConfiguration", request);
+    } catch (error) {
+      const isStale = error instanceof HttpError && error.status === HTTP_CONFLICT;
+      if (!isStale || attempt === MAX_SAVE_ATTEMPTS) throw error;
+      await this.#fetchVersion();
+      return this.#applyDraft(attempt + 1);
+    }
+    this.problems = (response.problems ?? []).map(({ field = "", reason = "" }) => ({
+      field,
+      reason,
+    }));
+    if (this.problems.length > 0) return false;
+    this.#state = { version: response.version ?? version, saved: draft, draft: this.draft };
+    this.#needsSavedForm = true;
+    // The draft is saved even if this fails, and the next refresh tries again.
+    await this.#fetchVersion().catch(() => undefined);
+    return true;
+  }
+
+  async #fetchVersion(): Promise<void> {
+    const knownVersion = this.#conflicting?.version ?? this.version;
+    const request = this.#needsSavedForm || !this.isLoaded ? {} : { knownVersion };
+    const { version = 0, json, change } = await this.#host.call("GetConfiguration", request);
+    if (!json) return;
+    const author = { id: change?.authorId ?? "", name: change?.authorName ?? "" };
+    const current = { version, document: JSON.parse(json) as SiteDocument, author };
+    // The server leaves out defaults, which is no change by somebody else.
+    if (version === knownVersion) this.#adopt(current, this.#merge(current).merged);
+    else this.#receive(current);
+    if (this.isLoaded && version !== knownVersion) this.#host.onForeignVersion(author);
+    this.#needsSavedForm = false;
+    this.isLoaded = true;
+    this.#host.onChange();
+  }
+
+  #receive(newer: ServerVersion): void {
+    const { merged, conflicts } = this.#merge(newer);
+    if (conflicts.length > 0) this.#conflicting = newer;
+    else this.#adopt(newer, merged);
+  }
+
+  #merge(newer: ServerVersion, chooseSide?: (place: MergeConflict) => MergeSide) {
+    const versions = { base: this.saved, mine: this.draft, theirs: newer.document };
+    return mergeDocuments(versions, chooseSide);
+  }
+
+  #adopt({ version, document }: ServerVersion, draft: SiteDocument): void {
+    this.#state = { version, saved: document, draft };
+    this.#conflicting = undefined;
+    // Problems name positions in lists, which may have moved.
+    this.problems = [];
+  }
+}

@@ -1,0 +1,127 @@
+// The versions of the document: who changed what, and the way back to an earlier version.
+
+import type { ConfigurationVersionJson } from "@frontdesk/client/admin";
+import { useState } from "preact/hooks";
+import { PAGE_LANGUAGE } from "../../staff/page-language";
+import { Avatar } from "../../ui/avatar";
+import { ChevronDownIcon } from "../../ui/icons";
+import { useAdmin } from "../admin-store";
+import { ChangeList } from "../document/change-list";
+import type { SiteDocument } from "../document/site-document";
+import { Badge, Card, LoadFailure, Page } from "../kit";
+import { t } from "../texts";
+import { useAdminCall } from "../use-admin-call";
+import { RestoreDialog } from "./restore-dialog";
+
+const PAGE_SIZE = 20;
+
+const timeFormat = new Intl.DateTimeFormat(PAGE_LANGUAGE, {
+  dateStyle: "medium",
+  timeStyle: "short",
+});
+
+export function HistoryPage() {
+  const { document } = useAdmin();
+  const [beforeVersion, setBeforeVersion] = useState(0);
+  const request = { beforeVersion, limit: PAGE_SIZE };
+  const list = useAdminCall("ListConfigurationVersions", request, [document.version]);
+  const versions = list.data?.versions ?? [];
+  const oldest = versions.at(-1)?.version ?? 0;
+  const hasOlder = versions.length === PAGE_SIZE && oldest > 1;
+  return (
+    <Page title={t("page.history")} description={t("historyText")}>
+      <LoadFailure {...list} />
+      {versions.length > 0 && (
+        <Card>
+          <ul class="disclosure-list">
+            {versions.map((entry, index) => (
+              <VersionEntry
+                key={entry.version}
+                entry={entry}
+                isOldest={index === versions.length - 1 && !hasOlder}
+                opensAtFirst={index === 0}
+              />
+            ))}
+          </ul>
+        </Card>
+      )}
+      <div class="actions">
+        {beforeVersion > 0 && (
+          <button type="button" class="secondary" onClick={() => setBeforeVersion(0)}>
+            {t("newestChanges")}
+          </button>
+        )}
+        {hasOlder && (
+          <button type="button" class="secondary" onClick={() => setBeforeVersion(oldest)}>
+            {t("olderChanges")}
+          </button>
+        )}
+      </div>
+    </Page>
+  );
+}
+
+interface VersionEntryProps {
+  entry: ConfigurationVersionJson;
+  isOldest: boolean;
+  opensAtFirst: boolean;
+}
+
+function VersionEntry({ entry, isOldest, opensAtFirst }: VersionEntryProps) {
+  const { document } = useAdmin();
+  const { version = 0, authorName, createdAt } = entry;
+  const [isOpen, setOpen] = useState(opensAtFirst);
+  return (
+    <li>
+      <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary>
+          <Avatar name={authorName} />
+          <span class="disclosure-title">
+            <strong>{authorName || (version === 1 ? t("firstVersion") : t("operator"))}</strong>
+            <span class="muted">
+              {t("version", { version })} · {createdAt && timeFormat.format(Date.parse(createdAt))}
+            </span>
+          </span>
+          {version === document.version && <Badge tone="good">{t("inForce")}</Badge>}
+          <ChevronDownIcon />
+        </summary>
+        {isOpen && <VersionDetails version={version} isOldest={isOldest} />}
+      </details>
+    </li>
+  );
+}
+
+function useVersionDocument(version: number) {
+  const call = useAdminCall("GetConfigurationVersion", { version });
+  const json = call.data?.json;
+  return { ...call, document: json ? (JSON.parse(json) as SiteDocument) : undefined };
+}
+
+function VersionDetails({ version, isOldest }: { version: number; isOldest: boolean }) {
+  const admin = useAdmin();
+  const { document, ...call } = useVersionDocument(version);
+  const [isRestoring, setRestoring] = useState(false);
+  if (!document) return <LoadFailure {...call} />;
+  return (
+    <div class="disclosure-body version-details">
+      {isOldest ? (
+        <p class="muted">{t("oldestVersion")}</p>
+      ) : (
+        <ChangesSince version={version - 1} after={document} />
+      )}
+      {version !== admin.document.version && (
+        <button type="button" class="secondary" onClick={() => setRestoring(true)}>
+          {t("restoreThis")}
+        </button>
+      )}
+      {isRestoring && (
+        <RestoreDialog version={version} earlier={document} close={() => setRestoring(false)} />
+      )}
+    </div>
+  );
+}
+
+function ChangesSince({ version, after }: { version: number; after: SiteDocument }) {
+  const { document, ...call } = useVersionDocument(version);
+  return document ? <ChangeList before={document} after={after} /> : <LoadFailure {...call} />;
+}

@@ -1,0 +1,58 @@
+// Shows what an earlier version would change, and applies it as a new version.
+
+import { useState } from "preact/hooks";
+import { useAdmin } from "../admin-store";
+import { ChangeList } from "../document/change-list";
+import type { SiteDocument } from "../document/site-document";
+import { ConfirmDialog, ProblemText } from "../kit";
+import { t } from "../texts";
+
+interface RestoreDialogProps {
+  version: number;
+  earlier: SiteDocument;
+  close(): void;
+}
+
+/** The server never deletes an account, so accounts that are newer than the version stay. */
+function withCurrentAccounts(earlier: SiteDocument, current: SiteDocument): SiteDocument {
+  const agents = current.agents?.map(
+    (agent) => earlier.agents?.find(({ email }) => email === agent.email) ?? agent,
+  );
+  return { ...earlier, agents };
+}
+
+export function RestoreDialog({ version, earlier, close }: RestoreDialogProps) {
+  const admin = useAdmin();
+  const { saved, version: expectedVersion, isDirty } = admin.document;
+  const restored = withCurrentAccounts(earlier, saved);
+  const [problems, setProblems] = useState<string[]>([]);
+  const restore = async () => {
+    const request = { document: JSON.stringify(restored), prune: true, expectedVersion };
+    const response = await admin.call("ApplyConfiguration", request);
+    setProblems((response.problems ?? []).map(({ reason = "" }) => reason));
+    if (response.problems?.length) return false;
+    admin.document.discard();
+    await admin.document.refresh();
+    admin.showToast(t("restored", { version }));
+    return true;
+  };
+  return (
+    <ConfirmDialog
+      title={t("restoreTitle", { version })}
+      confirmLabel={t("restore")}
+      confirm={async () => (await admin.attempt(restore)) ?? false}
+      close={close}
+    >
+      <p class="muted">{t("restoreText")}</p>
+      <ChangeList before={saved} after={restored} />
+      {isDirty && <ProblemText>{t("restoreLosesDraft")}</ProblemText>}
+      {problems.length > 0 && (
+        <div role="alert">
+          {problems.map((reason) => (
+            <ProblemText key={reason}>{reason}</ProblemText>
+          ))}
+        </div>
+      )}
+    </ConfirmDialog>
+  );
+}

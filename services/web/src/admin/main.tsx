@@ -1,0 +1,19 @@
+// The settings pages, on which a supervisor sets up the site.
+
+import "../ui/base.css";
+import "../staff/theme.css";
+import "../staff/dialogs.css";
+import "./shell.css";
+import "./kit/layout.css";
+import "./kit/fields.css";
+import "./document/document.css";
+import { renderStaffPage } from "../staff/staff-page";
+import { AdminShell } from "./admin-shell";
+import { AdminStore } from "./admin-store";
+import { t } from "./texts";
+
+void renderStaffPage("admin", {
+  purpose: t("signInPurpose"),
+  createStore: (session, onSignedOut) => new AdminStore(session, onSignedOut),
+  View: AdminShell,
+});

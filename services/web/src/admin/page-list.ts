@@ -1,0 +1,33 @@
+// All settings pages, in the order of the navigation.
+
+import type { ComponentType } from "preact";
+import { HistoryIcon } from "./admin-icons";
+import { HistoryPage } from "./history/history-page";
+import { t } from "./texts";
+
+export interface AdminPage {
+  /** The page's address after `#/`. */
+  path: string;
+  title(): string;
+  Icon: ComponentType;
+  /** `rest` is the part of the address after the page's path. */
+  View: ComponentType<{ rest: string }>;
+  /** The sections of the document that the page edits. Their problems link to it. */
+  sections?: readonly string[];
+}
+
+export const ADMIN_PAGES: readonly AdminPage[] = [
+  // start
+  // widget
+
+  // people
+
+  // queues
+
+  // rules
+
+  // reports
+
+  // sites
+  { path: "history", title: () => t("page.history"), Icon: HistoryIcon, View: HistoryPage },
+];

@@ -1,0 +1,35 @@
+// Loads the answer of an AdminService method for a component.
+
+import type { AdminMethod, AdminRequest, AdminResponse } from "@frontdesk/client/admin";
+import { useEffect, useState } from "preact/hooks";
+import { useAdmin } from "./admin-store";
+
+export interface AdminCallState<Response> {
+  /** The latest answer. It stays while the next one loads. */
+  data: Response | undefined;
+  error: unknown;
+  reload(): void;
+}
+
+/** Calls again when the request or one of `dependencies` changes. */
+export function useAdminCall<Method extends AdminMethod>(
+  method: Method,
+  request: AdminRequest<Method>,
+  dependencies: readonly unknown[] = [],
+): AdminCallState<AdminResponse<Method>> {
+  const admin = useAdmin();
+  const [outcome, setOutcome] = useState<{ data?: AdminResponse<Method>; error?: unknown }>({});
+  const [reloadCount, setReloadCount] = useState(0);
+  useEffect(() => {
+    let isCurrent = true;
+    admin.call(method, request).then(
+      (data) => isCurrent && setOutcome({ data }),
+      (error) => isCurrent && setOutcome(({ data }) => ({ data, error })),
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [admin, method, JSON.stringify(request), reloadCount, ...dependencies]);
+  const reload = () => setReloadCount((count) => count + 1);
+  return { data: outcome.data, error: outcome.error, reload };
+}
