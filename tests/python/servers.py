@@ -46,7 +46,7 @@ class Frontdesk:
 
     def apply(self, document):
         (self.folder / "desk.yaml").write_text(document)
-        self.ctl("apply", "-f", self.folder / "desk.yaml")
+        self.ctl("apply", "--prune", "-f", self.folder / "desk.yaml")
 
     def visitor(self, **options):
         return Visitor(self.url, site_key=self.site_key, **options)

@@ -44,11 +44,11 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0" } = {}) 
       await running.exited;
       running = await spawnFrontdesk(data, host, extraArgs, log);
     },
-    /** Applies a configuration with `ctl apply`, as a supervisor. */
+    /** Applies a configuration with `ctl apply --prune`, as a supervisor. */
     async apply(document) {
       const file = path.join(data, "desk.yaml");
       await writeFile(file, document);
-      await ctl("apply", "-f", file);
+      await ctl("apply", "--prune", "-f", file);
     },
     async stop() {
       await stopProcess(running);

@@ -21,6 +21,7 @@ pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
         serde_json::to_vec(&conversation.summary()).expect("cannot encode the sample as JSON");
     let [group, segment] = store::sample_group_and_segment();
     let site = r#"{"id":"demo","title":"Demo","widget_key":"k","origins":["*"],
+        "widget":{"texts":{},"show_typing_text":false},
         "default_queue":"general","queues":[],"routes":[],"calendars":{},"privacy":{}}"#;
     let profile = r#"{"name":"Ana","capacity":3,"queues":["general"],"supervisor":false}"#;
     let manifest = r#"{"format":1,"frontdesk_version":"0.1.0","created_at":1,"journal_format":1,

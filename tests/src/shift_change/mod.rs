@@ -235,7 +235,7 @@ fn set_agent_capacity(cluster: &TestCluster, agent_count: usize) {
         .find(|a| a.role == "supervisor")
         .expect("the cluster has no account with this role");
     let output = Command::new(program_paths::frontdesk_program_path())
-        .args(["ctl", "apply", "-f"])
+        .args(["ctl", "apply", "--prune", "-f"])
         .arg(&configuration_path)
         .args(["--target", &ready.gateways[0], "--site", &ready.site])
         .args(["--email", &supervisor.email])

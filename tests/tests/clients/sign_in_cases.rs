@@ -79,7 +79,7 @@ async fn site_requires_proof_of_work() {
     let file = folder.path().join("desk.yaml");
     let document = "proof_of_work_bits: 8\nqueues: [{ name: general }]\n";
     std::fs::write(&file, document).expect("cannot write the file");
-    site.run_ctl(&["apply", "-f", &file.display().to_string()]);
+    site.run_ctl(&["apply", "--prune", "-f", &file.display().to_string()]);
     // The gateway may still have the previous configuration.
     frontdesk_tests::deadline::wait_until("the gateway asks for a proof", || async {
         let request = serde_json::json!({ "siteKey": site.site_key() });

@@ -42,7 +42,7 @@ async fn start_server_with_alarms() -> TestServer {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let file = folder.path().join("desk.yaml");
     std::fs::write(&file, ALARM_CONFIGURATION).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
     server
 }
 

@@ -60,8 +60,8 @@ async fn watching_and_configuring_are_logged() {
     std::fs::write(&file, "title: Audited\nqueues: [{ name: general }]\n")
         .expect("cannot write the file");
     let file = file.display().to_string();
-    run_ctl(&server, &["apply", "-f", &file, "--dry-run"]);
-    run_ctl(&server, &["apply", "-f", &file]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file, "--dry-run"]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file]);
 
     let entries = read_audit_log_without_sign_ins(&server, &[]);
     assert_eq!(action_names(&entries), ["apply_configuration", "read_conversation", "watch"]);

@@ -94,7 +94,7 @@ async fn backup_made_under_load_restores_all_conversations() {
     let configuration_path = folder.path().join("desk.yaml");
     let document = "queues: [{ name: general }, { name: tax, slots_per_chat: 2 }]\n";
     std::fs::write(&configuration_path, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &configuration_path.display().to_string()]);
+    run_ctl(&server, &["apply", "--prune", "-f", &configuration_path.display().to_string()]);
     let visitor_token = server.request_visitor_token().await.token;
     let (mut visitor, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &visitor_token).await;

@@ -124,7 +124,7 @@ async fn key_works_only_for_an_enabled_bot() {
         let agents = format!("agents: [{{ email: bot@x.example, name: Bot, {settings} }}]");
         std::fs::write(&file, format!("queues: [{{ name: general }}]\n{agents}"))
             .expect("cannot write the file");
-        run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+        run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
     };
     apply_account("bot: true");
     let key = create_key(&server, "bot@x.example");

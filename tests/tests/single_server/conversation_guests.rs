@@ -275,7 +275,7 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
         fixture.server.agent_account(1).email
     );
     std::fs::write(&file, configuration).expect("cannot write the file");
-    run_ctl(&fixture.server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(&fixture.server, &["apply", "--prune", "-f", &file.display().to_string()]);
     fixture
         .colleague
         .wait_for_push("the colleague's new settings", |frame| match frame {

@@ -70,7 +70,7 @@ async fn list_conversation_ids(connection: &mut TestConnection) -> Vec<String> {
 fn apply_document(server: &TestServer, document: &str) {
     let file = server.data_folder().join("desk.yaml");
     std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(server, &["apply", "--prune", "-f", &file.display().to_string()]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

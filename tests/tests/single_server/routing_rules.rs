@@ -15,7 +15,7 @@ pub(crate) fn apply_configuration(server: &TestServer, document: &str) {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let file = folder.path().join("desk.yaml");
     std::fs::write(&file, document).expect("cannot write the file");
-    let output = run_ctl(server, &["apply", "-f", &file.display().to_string()]);
+    let output = run_ctl(server, &["apply", "--prune", "-f", &file.display().to_string()]);
     assert!(output.contains("is in force"), "{output}");
 }
 

@@ -54,7 +54,7 @@ async fn revoked_agent_is_signed_out_everywhere() {
          disabled: true }}\n  - {{ email: {supervisor_email}, name: Sam, role: supervisor }}\n"
     );
     std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
     assert_eq!(agent.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);
 }
 

@@ -43,14 +43,14 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
     skilled_agent.set_status(AgentStatus::Online).await;
 
     let file = write_configuration(folder.path(), &first_guide_example());
-    let dry_run_output = run_ctl(&server, &["apply", "-f", &file, "--dry-run"]);
+    let dry_run_output = run_ctl(&server, &["apply", "--prune", "-f", &file, "--dry-run"]);
     assert!(
         dry_run_output.contains("+ queue tax") && dry_run_output.contains("not applied"),
         "{dry_run_output}"
     );
-    let apply_output = run_ctl(&server, &["apply", "-f", &file]);
+    let apply_output = run_ctl(&server, &["apply", "--prune", "-f", &file]);
     assert!(apply_output.contains("is in force"), "{apply_output}");
-    let repeated_apply_output = run_ctl(&server, &["apply", "-f", &file]);
+    let repeated_apply_output = run_ctl(&server, &["apply", "--prune", "-f", &file]);
     assert!(repeated_apply_output.starts_with("no changes"), "{repeated_apply_output}");
 
     skilled_agent
@@ -89,7 +89,7 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = TestServer::start().await;
     let file = write_configuration(folder.path(), &first_guide_example());
-    run_ctl(&server, &["apply", "-f", &file]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file]);
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let new_start_request = |page: &str, language: &str, text: &str| StartConversation {
         conversation_id: new_uuid(),
@@ -142,7 +142,7 @@ async fn every_configuration_in_the_guide_is_valid() {
     for example in examples {
         let dry_run_output = run_ctl(
             &server,
-            &["apply", "-f", &write_configuration(folder.path(), &example), "--dry-run"],
+            &["apply", "--prune", "-f", &write_configuration(folder.path(), &example), "--dry-run"],
         );
         assert!(dry_run_output.contains("not applied"), "{dry_run_output}");
     }
@@ -157,8 +157,11 @@ async fn invalid_configuration_is_refused_with_its_line() {
         "queues:\n  - name: a\n  - { name: b, slots_per_chat: 500 }\n",
     );
     let supervisor = server.supervisor_account();
-    let mut apply_output =
-        build_frontdesk_command(&server, Some(&supervisor), &["ctl", "apply", "-f", &file]);
+    let mut apply_output = build_frontdesk_command(
+        &server,
+        Some(&supervisor),
+        &["ctl", "apply", "--prune", "-f", &file],
+    );
     let apply_output = apply_output.output().expect("cannot run the program");
     let errors = String::from_utf8_lossy(&apply_output.stderr).into_owned();
     assert_eq!(apply_output.status.code(), Some(1), "{errors}");
@@ -173,7 +176,7 @@ async fn invalid_configuration_is_refused_with_its_line() {
 
     let agent = server.agent_account(0);
     let mut agent_output =
-        build_frontdesk_command(&server, Some(&agent), &["ctl", "apply", "-f", &file]);
+        build_frontdesk_command(&server, Some(&agent), &["ctl", "apply", "--prune", "-f", &file]);
     let agent_output = agent_output.output().expect("cannot run the program");
     assert!(String::from_utf8_lossy(&agent_output.stderr).contains("supervisor"));
 }

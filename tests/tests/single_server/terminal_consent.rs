@@ -29,7 +29,7 @@ async fn terminal_chat_starts_only_with_consent() {
     let document = "consent: { version: '2', text: { en: May we keep what you write?, de: x } }\n\
                     queues: [{ name: general }]\n";
     std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
 
     let mut refusing_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));
     refusing_visitor.wait_for_line(CONSENT_QUESTION).await;

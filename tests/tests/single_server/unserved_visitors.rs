@@ -18,7 +18,7 @@ pub(crate) async fn apply_configuration(server: &TestServer, document: &str) {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let file = folder.path().join("desk.yaml");
     std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(server, &["apply", "--prune", "-f", &file.display().to_string()]);
 }
 
 fn is_queued_event(event: &Event, queue: &str, reason: QueuedReason) -> bool {

@@ -269,7 +269,7 @@ async fn start_requires_consent_to_the_current_version() {
     let document = "consent: { version: '2', text: { en: May we keep what you write? } }\n\
         queues: [{ name: general }]\n";
     std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
     let token = server.request_visitor_token().await.token;
     let (mut visitor, welcome) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;

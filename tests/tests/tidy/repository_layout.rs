@@ -7,10 +7,11 @@ use std::collections::BTreeSet;
 const ALLOWED_TOP_LEVEL_FOLDERS: [&str; 6] =
     [".ci", "charts", "loadtest", "proto", "services", "tests"];
 /// Allowed files at the top level.
-const ALLOWED_TOP_LEVEL_FILES: [&str; 21] = [
+const ALLOWED_TOP_LEVEL_FILES: [&str; 22] = [
     ".dockerignore",
     ".gitignore",
     ".npmrc",
+    "ADMIN.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
     "Cargo.lock",

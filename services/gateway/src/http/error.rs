@@ -44,6 +44,12 @@ impl From<TokenRefusal> for HttpError {
     }
 }
 
+impl From<LimitExceeded> for HttpError {
+    fn from(refusal: LimitExceeded) -> Self {
+        ApiError::from(refusal).into()
+    }
+}
+
 impl From<InvalidId> for HttpError {
     fn from(error: InvalidId) -> Self {
         ApiError::from(error).into()

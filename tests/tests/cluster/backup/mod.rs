@@ -52,7 +52,12 @@ async fn dump_under_load_restores_for_new_presence_group() {
     let configuration_path = folder.path().join("desk.yaml");
     std::fs::write(&configuration_path, "queues: [{ name: general }, { name: tax }]\n")
         .expect("cannot write the file");
-    old_access.run_ctl_as_supervisor(&["apply", "-f", &configuration_path.display().to_string()]);
+    old_access.run_ctl_as_supervisor(&[
+        "apply",
+        "--prune",
+        "-f",
+        &configuration_path.display().to_string(),
+    ]);
     let marked_token = old_access.request_visitor_token().await;
     let mut agent = old_access.connect_online_agent().await;
     let closed_conversation =
