@@ -111,7 +111,7 @@ impl MessageBuilder {
     }
 
     pub(super) fn answer(mut self, answer: Answer) -> Self {
-        self.message.answer = Some(answer);
+        self.message.answer = Some(Box::new(answer));
         self
     }
 
