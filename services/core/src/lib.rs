@@ -25,6 +25,7 @@ pub mod privacy;
 pub mod queue;
 pub mod queue_routes;
 pub mod repeat_filter;
+pub mod rule_counts;
 pub mod rules;
 pub mod shard;
 pub mod sign_in_settings;

@@ -392,6 +392,25 @@ impl AdminService for GrpcAdminService {
         report.map(Response::new).map_err(|e| error_to_client_grpc_status(&e))
     }
 
+    async fn get_rule_counts(
+        &self,
+        request: Request<v1::GetRuleCountsRequest>,
+    ) -> Result<Response<v1::GetRuleCountsResponse>, Status> {
+        let (caller, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
+        let call = self.shared.deps.statistics.read_rule_counts(&caller.site, request.into_inner());
+        to_grpc_response(call.await)
+    }
+
+    async fn try_rules(
+        &self,
+        request: Request<v1::TryRulesRequest>,
+    ) -> Result<Response<v1::TryRulesResponse>, Status> {
+        let (caller, _permit) = self.authenticate_and_begin_expensive_query(&request).await?;
+        check_period(request.get_ref().from, None)?;
+        let call = self.shared.deps.statistics.try_rules(&caller.site, request.into_inner());
+        to_grpc_response(call.await)
+    }
+
     async fn list_audit_entries(
         &self,
         request: Request<v1::ListAuditEntriesRequest>,

@@ -43,6 +43,8 @@ mod tests {
         let count_refused_calls = async || {
             let errors = [
                 admin.get_statistics(default_request(&token)).await.err(),
+                admin.get_rule_counts(default_request(&token)).await.err(),
+                admin.try_rules(default_request(&token)).await.err(),
                 admin.list_audit_entries(default_request(&token)).await.err(),
                 admin.list_recorded_arrivals(default_request(&token)).await.err(),
                 admin.export_visitor(default_request(&token)).await.err(),
@@ -55,10 +57,10 @@ mod tests {
             begin_expensive_query(shared, &principal, PeerAddress::default()).unwrap()
         };
         let own_queries = [(); 2].map(|()| begin_query(test_supervisor_id().as_uuid()));
-        assert_eq!(count_refused_calls().await, 5);
+        assert_eq!(count_refused_calls().await, 7);
         drop(own_queries);
         let colleagues_queries = [(); 4].map(|()| begin_query(Uuid::now_v7()));
-        assert_eq!(count_refused_calls().await, 5);
+        assert_eq!(count_refused_calls().await, 7);
         drop(colleagues_queries);
         assert!(admin.list_audit_entries(default_request(&token)).await.is_ok());
     }

@@ -11,6 +11,7 @@ use crate::outbox::Outbox;
 use crate::page_origins::RefusedPages;
 use crate::pollers::PollerTable;
 use crate::registry::ReaderRegistry;
+use crate::rule_counter::RuleCounter;
 use crate::settings::GatewaySettings;
 use crate::supervisor_board::BoardWatchers;
 use crate::tokens::TokenIssuer;
@@ -37,6 +38,7 @@ pub(crate) struct GatewayState {
     pub(crate) oidc: Option<Arc<OidcClient>>,
     pub(crate) registry: ReaderRegistry,
     pub(crate) supervisor_boards: BoardWatchers,
+    pub(crate) rule_counter: RuleCounter,
     pub(crate) metrics: GatewayMetrics,
     pub(crate) limiter: Limiter,
     pub(crate) login_throttle: NetworkLoginThrottle,
@@ -69,6 +71,7 @@ impl GatewayState {
             oidc,
             registry: ReaderRegistry::new(),
             supervisor_boards: BoardWatchers::default(),
+            rule_counter: RuleCounter::default(),
             metrics: GatewayMetrics::new(),
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),

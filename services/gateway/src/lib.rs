@@ -59,6 +59,7 @@ mod registry;
 mod request_handlers;
 mod revoked_sessions;
 mod route_explanation;
+mod rule_counter;
 mod server;
 mod session_basis;
 mod settings;

@@ -13,6 +13,7 @@ use crate::http;
 use crate::listener;
 use crate::oidc;
 use crate::revoked_sessions;
+use crate::rule_counter;
 use crate::settings::{GatewaySettings, TokenKey};
 use crate::tokens::{TokenIssuer, TokenKeyError};
 use crate::transports::grpc::GrpcChatService;
@@ -147,6 +148,11 @@ fn start_tasks(
         &shared.tasks,
         "gateway.revoked_sessions",
         revoked_sessions::watch_revoked_sessions(shared.clone()),
+    );
+    tasks::spawn_tracked(
+        &shared.tasks,
+        "gateway.rule_counts",
+        rule_counter::flush_rule_counts_regularly(shared.clone()),
     );
     Ok((shared, router))
 }

@@ -1,6 +1,8 @@
 //! Converts the roles' types into the public Protobuf schema for supervisors, and back.
 
-use crate::{AgentAccount, ApplySiteConfigResult, QueueView, RoutingExplanation};
+use crate::{
+    AgentAccount, ApplySiteConfigResult, QueueView, RoutingExplanation, SiteConfigProblem,
+};
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::UserRole;
@@ -10,16 +12,20 @@ use frontdesk_proto::v1;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-pub fn site_config_result_to_proto(
-    result: ApplySiteConfigResult,
-) -> v1::ApplyConfigurationResponse {
+pub fn config_problem_to_proto(problem: SiteConfigProblem) -> v1::ConfigurationProblem {
     let to_u32 = |n: u64| u32::try_from(n).unwrap_or(u32::MAX);
-    let problems = result.problems.into_iter().map(|problem| v1::ConfigurationProblem {
+    v1::ConfigurationProblem {
         line: to_u32(problem.line),
         column: to_u32(problem.column),
         reason: problem.reason,
         field: problem.field,
-    });
+    }
+}
+
+pub fn site_config_result_to_proto(
+    result: ApplySiteConfigResult,
+) -> v1::ApplyConfigurationResponse {
+    let problems = result.problems.into_iter().map(config_problem_to_proto);
     let accounts = result.created_accounts.into_iter();
     let accounts = accounts
         .map(|account| v1::CreatedAccount { email: account.email, password: account.password });

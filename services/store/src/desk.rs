@@ -5,6 +5,7 @@
 //! is valid. `core` defines the types.
 
 use crate::people::{OwnAccountStore, VisitorBlockStore};
+use crate::rule_counts::RuleCountStore;
 use crate::site_setup::SiteSetupStore;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
@@ -63,7 +64,7 @@ pub enum AttachmentListQuery {
 /// nothing.
 #[async_trait]
 pub trait DeskStore:
-    OwnAccountStore + VisitorBlockStore + SiteSetupStore + Send + Sync + 'static
+    OwnAccountStore + RuleCountStore + VisitorBlockStore + SiteSetupStore + Send + Sync + 'static
 {
     /// Sorted by id.
     async fn list_sites(&self) -> Result<Vec<Versioned<SiteConfig>>, DeskStoreError>;

@@ -14,6 +14,7 @@ pub mod desk;
 pub mod journal;
 pub mod people;
 pub mod postgres;
+pub mod rule_counts;
 pub mod s3;
 pub mod site_setup;
 mod sql_common;

@@ -20,6 +20,7 @@ mod page_input;
 mod proof_of_work;
 mod reading_and_resuming;
 mod routing_rules;
+mod rule_results;
 mod session_revocation;
 mod settings_api;
 mod site_configuration;

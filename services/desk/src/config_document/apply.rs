@@ -67,6 +67,17 @@ impl DeskService {
         Err(history::keeps_changing_error())
     }
 
+    /// The site as a document would leave it, or the document's problems.
+    pub(crate) async fn check_draft_site(
+        &self,
+        site: &SiteId,
+        text: &str,
+        options: ApplyOptions,
+    ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
+        let current = self.load_current_config(site, None).await?;
+        Ok(check_text(text, options, &current).map(|(checked, _)| checked.site))
+    }
+
     /// Returns `None` if another change came first.
     async fn store_change(
         &self,

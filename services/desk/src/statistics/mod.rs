@@ -1,7 +1,10 @@
-//! Computes statistics of a site from the records of its conversations. Stores nothing.
+//! Computes statistics of a site from the records of its conversations. Stores only the counts of
+//! invitations and canned replies, which conversations do not record.
 
 mod recorded_arrivals;
 mod report;
+mod rule_counts;
+mod rule_trial;
 mod statistics_config;
 #[cfg(test)]
 mod tests;
@@ -10,6 +13,7 @@ mod today_counts;
 use crate::service::DeskService;
 use async_trait::async_trait;
 use frontdesk_core::ids::{QueueId, SiteId};
+use frontdesk_core::rule_counts::RuleCount;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::{protobuf_time, v1};
@@ -72,6 +76,26 @@ impl Statistics for StatisticsService {
         site: &SiteId,
     ) -> Result<HashMap<QueueId, QueueDayCounts>, ApiError> {
         self.count_today_by_queue(site).await
+    }
+
+    async fn add_rule_counts(&self, site: &SiteId, counts: Vec<RuleCount>) -> Result<(), ApiError> {
+        self.store_rule_counts(site, counts).await
+    }
+
+    async fn read_rule_counts(
+        &self,
+        site: &SiteId,
+        request: v1::GetRuleCountsRequest,
+    ) -> Result<v1::GetRuleCountsResponse, ApiError> {
+        self.summarize_rule_counts(site, request.days).await
+    }
+
+    async fn try_rules(
+        &self,
+        site: &SiteId,
+        request: v1::TryRulesRequest,
+    ) -> Result<v1::TryRulesResponse, ApiError> {
+        self.replay_draft_rules(site, &request).await
     }
 
     async fn list_recorded_conversations(

@@ -52,6 +52,7 @@ admin_calls! {
     "GetConfigurationVersion" => get_configuration_version,
     "GetConversation" => get_conversation,
     "GetSetupStatus" => get_setup_status,
+    "GetRuleCounts" => get_rule_counts,
     "GetStatistics" => get_statistics,
     "LiftVisitorBlock" => lift_visitor_block,
     "ListAgents" => list_agents,
@@ -66,6 +67,7 @@ admin_calls! {
     "RemoveIdentitySecret" => remove_identity_secret,
     "RevokeApiKey" => revoke_api_key,
     "SignOutAccount" => sign_out_account,
+    "TryRules" => try_rules,
     "UnlinkProvider" => unlink_provider,
     "UploadImage" => upload_image,
 }

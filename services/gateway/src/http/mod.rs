@@ -15,6 +15,7 @@ mod oidc;
 mod operator_routes;
 mod pages;
 mod people;
+mod rule_counts;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -107,6 +108,9 @@ fn cross_origin_routes() -> RouteList {
         .add_get_route("/v1/images/{image}", images::serve_image)
         .add_post_route("/v1/visitor/token", tokens::serve_visitor_token)
         .add_post_route("/v1/visitor/challenge", tokens::serve_visitor_challenge)
+        .add_post_route("/v1/widget/{key}/counts", rule_counts::serve_invitation_count)
+        .add_get_route("/v1/canned-replies/uses", rule_counts::serve_canned_reply_uses)
+        .add_post_route("/v1/canned-replies/uses", rule_counts::serve_canned_reply_use)
         .add_post_route("/v1/agent/sign-in", tokens::serve_account_sign_in)
         .add_post_route("/v1/conversations/{id}/attachments", attachments::serve_attachment_upload)
         .add_get_route("/v1/attachments/{id}", attachments::serve_attachment_download)

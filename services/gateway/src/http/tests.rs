@@ -406,7 +406,7 @@ async fn only_allowed_pages_may_call_api_routes() {
     let fixture = GatewayFixture::start().await;
     let token = format!("Bearer {}", fixture.new_visitor_token());
     for (method, path) in cross_origin_routes().endpoints {
-        let path = path.replace("{id}", &Uuid::now_v7().to_string());
+        let path = path.replace("{id}", &Uuid::now_v7().to_string()).replace("{key}", SITE_KEY);
         let headers =
             [("origin", "https://evil.example"), ("access-control-request-method", "POST")];
         let preflight =

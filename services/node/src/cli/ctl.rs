@@ -2,8 +2,8 @@
 
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
-    GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs, RestoreArgs, StaffingArgs,
-    VisitorDataCommand,
+    GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs, RestoreArgs, RulesCommand,
+    StaffingArgs, VisitorDataCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -73,6 +73,9 @@ pub(crate) enum CtlCommand {
     },
     /// Test which queue the site's rules choose for a new conversation.
     TestRouting(TestRoutingArgs),
+    /// Try rules on past conversations before you apply them.
+    #[command(subcommand)]
+    Rules(RulesCommand),
     /// Print statistics: waits, response times, handling times and service levels.
     Statistics(StatisticsArgs),
     /// List the entries of the audit log, newest first.

@@ -5,6 +5,7 @@ mod credentials;
 mod ctl;
 mod people;
 mod replay;
+mod rules;
 mod staffing;
 mod stored_data;
 
@@ -17,6 +18,7 @@ pub(crate) use ctl::{
 };
 pub(crate) use people::{AgentsCommand, BlocksCommand};
 pub(crate) use replay::ReplayArgs;
+pub(crate) use rules::RulesCommand;
 pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, RestoreArgs, VisitorDataCommand};
 

@@ -110,7 +110,12 @@ fn print_version(version: &v1::ConfigurationVersion) {
     }
 }
 
-fn print_problem(file_name: &str, (line, column): (u64, u64), field: &str, reason: &str) {
+pub(super) fn print_problem(
+    file_name: &str,
+    (line, column): (u64, u64),
+    field: &str,
+    reason: &str,
+) {
     let position = if line == 0 { String::new() } else { format!(":{line}:{column}") };
     let field = if field.is_empty() { String::new() } else { format!(" ({field})") };
     eprintln!("{file_name}{position}: {}", replace_control_characters(&format!("{reason}{field}")));

@@ -13,6 +13,7 @@ mod explain;
 mod health_requests;
 mod new_agent_shifts;
 mod replay;
+mod rules;
 mod staffing;
 mod statistics;
 pub(crate) mod table;
@@ -180,6 +181,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Replay(replay_args) => {
             replay::simulate_recorded_conversations(admin, output, &site, replay_args).await
         }
+        CtlCommand::Rules(command) => rules::run_rules_command(admin, output, command).await,
         CtlCommand::TestRouting(args) => explain::explain_queue_choice(admin, output, args).await,
         CtlCommand::Explain { conversation } => {
             explain::explain_assignment(admin, output, conversation).await

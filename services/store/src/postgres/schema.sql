@@ -302,6 +302,17 @@ CREATE TABLE attachment_bytes (
 -- Most uploaded files are already compressed.
 ALTER TABLE attachment_bytes ALTER COLUMN bytes SET STORAGE EXTERNAL;
 
+-- Anonymous counts of invitations and canned replies. Days are counted from 1970, in UTC.
+CREATE TABLE rule_counts (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    day bigint NOT NULL,
+    rule text COLLATE "C" NOT NULL,
+    variant text COLLATE "C" NOT NULL,
+    step text COLLATE "C" NOT NULL CHECK (step IN ('shown', 'clicked', 'started', 'used')),
+    count bigint NOT NULL,
+    PRIMARY KEY (site, day, rule, variant, step)
+);
+
 -- The audit log: actions of supervisors and administrators. Entries are never changed or removed.
 CREATE TABLE audit (
     id uuid PRIMARY KEY,

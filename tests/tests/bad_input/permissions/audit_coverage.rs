@@ -84,6 +84,7 @@ const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/GetConfiguration", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetConfigurationVersion", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetConversation", LoggedAs("read_conversation")),
+    ("AdminService/GetRuleCounts", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetSetupStatus", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetStatistics", NOT_LOGGED_OVERVIEW),
     ("AdminService/LiftVisitorBlock", LoggedAs("lift_visitor_block")),
@@ -100,6 +101,7 @@ const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/RemoveIdentitySecret", LoggedAs("remove_identity_secret")),
     ("AdminService/RevokeApiKey", LoggedAs("revoke_api_key")),
     ("AdminService/SignOutAccount", LoggedAs("sign_out_account")),
+    ("AdminService/TryRules", NOT_LOGGED_OVERVIEW),
     ("AdminService/UnlinkProvider", LoggedAs("unlink_provider")),
     ("AdminService/UploadImage", NotLogged("an image has no effect until a document names it")),
     ("AuthService/IssueVisitorChallenge", NOT_LOGGED_NO_EFFECT),
@@ -127,6 +129,7 @@ const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("GET /supervisor/{path}", NOT_LOGGED_NO_EFFECT),
     ("GET /v1/agent/waiting", NOT_LOGGED_OVERVIEW),
     ("GET /v1/attachments/{id}", LoggedAs("read_conversation")),
+    ("GET /v1/canned-replies/uses", NOT_LOGGED_OVERVIEW),
     ("GET /v1/conversations/{id}/transcript", LoggedAs("read_conversation")),
     ("GET /v1/images/{image}", NOT_LOGGED_NO_EFFECT),
     ("GET /v1/sites/{site}/agents/{agent}/picture", NOT_LOGGED_NO_EFFECT),
@@ -138,6 +141,7 @@ const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("POST /v1/agent/password", LoggedAs("change_password")),
     ("POST /v1/agent/profile", LoggedAs("change_profile")),
     ("POST /v1/agent/sign-in", LoggedAs("sign_in")),
+    ("POST /v1/canned-replies/uses", NotLogged("only adds to an anonymous count")),
     ("POST /v1/conversations/{id}/attachments", NOT_LOGGED_PARTICIPANTS_ONLY),
     ("POST /v1/conversations/{id}/block", LoggedAs("block_visitor")),
     ("POST /v1/frames", NotLogged("each request in the body has its own entry")),
@@ -145,6 +149,7 @@ const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("POST /v1/password-link/use", LoggedAs("change_password")),
     ("POST /v1/visitor/challenge", NOT_LOGGED_NO_EFFECT),
     ("POST /v1/visitor/token", NOT_LOGGED_VISITOR_ACTION),
+    ("POST /v1/widget/{key}/counts", NOT_LOGGED_VISITOR_ACTION),
 ];
 
 /// The commands of operators and supervisors, as typed.
@@ -189,6 +194,7 @@ const CTL_COMMAND_AUDITS: &[(&str, AuditRequirement)] = &[
     ("replay", LoggedAs("read_arrivals")),
     ("reservations", NOT_LOGGED_OVERVIEW),
     ("restore", NotLogged("only creates a new data folder from a backup")),
+    ("rules try", NOT_LOGGED_OVERVIEW),
     ("show", LoggedAs("read_conversation")),
     ("staffing", NOT_LOGGED_OVERVIEW),
     ("statistics", NOT_LOGGED_OVERVIEW),

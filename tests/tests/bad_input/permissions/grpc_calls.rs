@@ -8,11 +8,12 @@ use frontdesk_proto::v1::{
     AdminListConversationsRequest, ApplyConfigurationRequest, BlockVisitorRequest,
     CreateApiKeyRequest, CreateIdentitySecretRequest, CreatePasswordLinkRequest, Cursor,
     EraseVisitorRequest, ExplainAssignmentRequest, ExplainQueueChoiceRequest, ExportVisitorRequest,
-    FollowConversationRequest, GetConversationRequest, GetStatisticsRequest,
+    FollowConversationRequest, GetConversationRequest, GetRuleCountsRequest, GetStatisticsRequest,
     LiftVisitorBlockRequest, ListAgentsRequest, ListApiKeysRequest, ListAuditEntriesRequest,
     ListIdentitySecretsRequest, ListPasswordLinksRequest, ListQueuesRequest,
     ListRecordedArrivalsRequest, ListVisitorBlocksRequest, PasswordLinkPurpose,
-    RemoveIdentitySecretRequest, RevokeApiKeyRequest, SignOutAccountRequest, UnlinkProviderRequest,
+    RemoveIdentitySecretRequest, RevokeApiKeyRequest, SignOutAccountRequest, TryRulesRequest,
+    UnlinkProviderRequest,
 };
 use frontdesk_tests::test_connection::new_uuid;
 use prost::Message as _;
@@ -56,6 +57,8 @@ const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AdminService/ExplainAssignment", CallPermission::SupervisorOfConversation),
     ("AdminService/ExplainQueueChoice", CallPermission::SupervisorOfSite),
     ("AdminService/GetStatistics", CallPermission::SupervisorOfSite),
+    ("AdminService/GetRuleCounts", CallPermission::SupervisorOfSite),
+    ("AdminService/TryRules", CallPermission::SupervisorOfSite),
     ("AdminService/ListAuditEntries", CallPermission::SupervisorOfSite),
     ("AdminService/ListRecordedArrivals", CallPermission::SupervisorOfSite),
     ("AdminService/SignOutAccount", CallPermission::SupervisorOfPerson),
@@ -243,6 +246,14 @@ pub(super) async fn call_by_name(
                 .get_statistics(request_with_token(token, GetStatisticsRequest::default()))
                 .await?,
         ),
+        "GetRuleCounts" => {
+            let message = GetRuleCountsRequest::default();
+            drop(admin_client.get_rule_counts(request_with_token(token, message)).await?);
+        }
+        "TryRules" => {
+            let message = TryRulesRequest::default();
+            drop(admin_client.try_rules(request_with_token(token, message)).await?);
+        }
         "ListAuditEntries" => drop(
             admin_client
                 .list_audit_entries(request_with_token(token, ListAuditEntriesRequest::default()))

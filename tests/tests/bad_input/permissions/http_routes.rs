@@ -43,6 +43,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("GET /supervisor/{path}", RoutePermission::Anybody),
     ("GET /v1/agent/waiting", RoutePermission::AnyStaff),
     ("GET /v1/attachments/{id}", RoutePermission::AttachmentReaders),
+    ("GET /v1/canned-replies/uses", RoutePermission::AnyStaff),
     ("GET /v1/conversations/{id}/transcript", RoutePermission::ConversationReaders),
     ("GET /v1/images/{image}", RoutePermission::Anybody),
     ("GET /v1/sites/{site}/agents/{agent}/picture", RoutePermission::Anybody),
@@ -56,6 +57,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("POST /v1/agent/password", RoutePermission::AnyStaff),
     ("POST /v1/agent/profile", RoutePermission::AnyStaff),
     ("POST /v1/agent/sign-in", RoutePermission::Anybody),
+    ("POST /v1/canned-replies/uses", RoutePermission::AnyStaff),
     ("POST /v1/conversations/{id}/attachments", RoutePermission::ConversationReaders),
     ("POST /v1/conversations/{id}/block", RoutePermission::ConversationStaff),
     // The same requests as on the WebSocket.
@@ -64,6 +66,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("POST /v1/password-link/use", RoutePermission::Anybody),
     ("POST /v1/visitor/challenge", RoutePermission::Anybody),
     ("POST /v1/visitor/token", RoutePermission::Anybody),
+    ("POST /v1/widget/{key}/counts", RoutePermission::Anybody),
 ];
 
 /// The routes in a description, sorted.

@@ -9,6 +9,7 @@ mod audit;
 mod identity_bindings;
 mod people;
 mod reference_model;
+mod rule_counts;
 mod site_setup;
 mod sites;
 
@@ -18,6 +19,7 @@ pub use audit::*;
 pub use identity_bindings::*;
 pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
+pub use rule_counts::*;
 pub use site_setup::*;
 pub use sites::*;
 
@@ -86,6 +88,8 @@ macro_rules! desk_conformance {
             attachment_records_are_listed_and_removed,
             attachment_record_advances_only_from_expected_state,
             attachment_lists_depend_on_state,
+            rule_counts_add_up_by_site_and_period,
+            old_rule_counts_are_removed,
             repeated_audit_entry_is_stored_once,
             audit_entries_are_paged_newest_first,
             audit_entries_are_filtered_by_each_condition,

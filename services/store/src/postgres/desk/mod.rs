@@ -5,6 +5,7 @@ mod audit;
 mod identity_bindings;
 mod own_accounts;
 mod row_decoding;
+mod rule_counts;
 mod site_setup;
 #[cfg(test)]
 mod tests;
@@ -80,7 +81,7 @@ const DELETE_ATTACHMENTS: &str = "DELETE FROM attachments WHERE site = $1 AND id
 /// Any number of processes may use the same database.
 pub struct PostgresDesk {
     pool: PostgresPool,
-    /// For pages of the audit log, because a filter may read many entries.
+    /// For pages of the audit log and sums of counts, because they may read many rows.
     audit_reader_pool: PostgresPool,
 }
 

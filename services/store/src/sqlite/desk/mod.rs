@@ -1,11 +1,12 @@
 //! The desk's tables on SQLite. They are small and seldom written, so one thread does all the work.
-//! Only pages of the audit log have another thread, because a filter may read many entries.
+//! Only pages of the audit log and sums of counts have another thread, because they read many rows.
 
 mod accounts;
 mod attachments;
 mod audit;
 mod identity_bindings;
 mod own_accounts;
+mod rule_counts;
 mod schema;
 mod site_setup;
 mod sites;

@@ -110,6 +110,16 @@ CREATE TABLE attachments (
 CREATE INDEX attachments_of_conversation ON attachments (conversation);
 CREATE INDEX unsent_attachments ON attachments (site, created_at, id) WHERE state <> 'sent';
 
+CREATE TABLE rule_counts (
+    site TEXT NOT NULL REFERENCES sites (id),
+    day INTEGER NOT NULL,
+    rule TEXT NOT NULL,
+    variant TEXT NOT NULL,
+    step TEXT NOT NULL CHECK (step IN ('shown', 'clicked', 'started', 'used')),
+    count INTEGER NOT NULL,
+    PRIMARY KEY (site, day, rule, variant, step)
+) WITHOUT ROWID;
+
 CREATE TABLE audit (
     id BLOB PRIMARY KEY,
     site TEXT NOT NULL REFERENCES sites (id),

@@ -1,0 +1,146 @@
+//! Replays stored conversations against the rules of a document that is not in force. It changes
+//! nothing, and reads only the newest conversations.
+
+use super::StatisticsService;
+use super::report::saturate_to_u32;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::principal::Audience;
+use frontdesk_core::rules::{Rule, RuleFiring, RuleReplay, RuleTrigger};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::convert::config_problem_to_proto;
+use frontdesk_rpc::{
+    ApiError, ApplyOptions, ConversationFilter, ConversationPageStart, SiteConfig,
+};
+use std::cmp::Reverse;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const DEFAULT_PERIOD: Millis = Millis::from_mins(30 * 24 * 60);
+const MAX_CONVERSATIONS: u32 = 1_000;
+/// Somebody waits in front of a form.
+const MAX_READING_TIME: Duration = Duration::from_secs(10);
+const MAX_EXAMPLES: usize = 10;
+
+/// The firings of one rule.
+#[derive(Default)]
+struct FiringTally<'a> {
+    count: u64,
+    /// Newest first.
+    examples: Vec<(Timestamp, &'a ConversationSummary)>,
+}
+
+impl<'a> FiringTally<'a> {
+    fn add_firing(&mut self, at: Timestamp, conversation: &'a ConversationSummary) {
+        self.count += 1;
+        self.examples.push((at, conversation));
+        self.examples.sort_by_key(|(at, _)| Reverse(*at));
+        self.examples.truncate(MAX_EXAMPLES);
+    }
+
+    fn into_tried_rule(self, rule: &Rule) -> v1::TriedRule {
+        let examples = self.examples.into_iter().map(|(at, conversation)| v1::RuleFiringExample {
+            conversation_id: conversation.id.to_string(),
+            at: Some(timestamp_to_proto(at)),
+            visitor_name: conversation.visitor.name.to_string(),
+        });
+        v1::TriedRule {
+            name: rule.name.to_string(),
+            is_replayable: is_replayable(rule),
+            fired_count: saturate_to_u32(self.count),
+            examples: examples.collect(),
+        }
+    }
+}
+
+fn is_replayable(rule: &Rule) -> bool {
+    !matches!(rule.trigger, RuleTrigger::Visit | RuleTrigger::Event | RuleTrigger::Hand)
+}
+
+impl StatisticsService {
+    pub(super) async fn replay_draft_rules(
+        &self,
+        site: &SiteId,
+        request: &v1::TryRulesRequest,
+    ) -> Result<v1::TryRulesResponse, ApiError> {
+        let from = match &request.from {
+            Some(from) => self.parse_statistics_period(Some(from), None)?.0,
+            None => self.clock.now() - DEFAULT_PERIOD,
+        };
+        let options = ApplyOptions { prune: request.prune, expected_version: None };
+        let draft = match self.desk.check_draft_site(site, &request.document, options).await? {
+            Ok(draft) => draft,
+            Err(problems) => {
+                let problems = problems.into_iter().map(config_problem_to_proto).collect();
+                return Ok(v1::TryRulesResponse { problems, ..Default::default() });
+            }
+        };
+        let deadline = Instant::now() + MAX_READING_TIME;
+        let (newest, oldest) = self.list_newest_and_oldest(site, from).await?;
+        let rules = &draft.rules.rules;
+        let mut tallies: Vec<_> = rules.iter().map(|_| FiringTally::default()).collect();
+        let (mut conversation_count, mut is_partial) = (0, oldest.is_some());
+        for conversation in &newest {
+            let Some(firings) = self.replay_conversation(&draft, conversation.id, deadline).await?
+            else {
+                is_partial = true;
+                break;
+            };
+            for firing in firings.iter().filter(|firing| firing.at >= from) {
+                if let Some(index) = rules.iter().position(|rule| rule.name == firing.rule) {
+                    tallies[index].add_firing(firing.at, conversation);
+                }
+            }
+            conversation_count += 1;
+            is_partial &= oldest != Some(conversation.id);
+        }
+        let rules = tallies.into_iter().zip(rules).map(|(tally, rule)| tally.into_tried_rule(rule));
+        let rules = rules.collect();
+        Ok(v1::TryRulesResponse { problems: Vec::new(), rules, conversation_count, is_partial })
+    }
+
+    /// The newest conversations with activity since `from`, and the oldest one of that period. The
+    /// list is complete if it contains the oldest.
+    async fn list_newest_and_oldest(
+        &self,
+        site: &SiteId,
+        from: Timestamp,
+    ) -> Result<(Vec<ConversationSummary>, Option<ConversationId>), ApiError> {
+        let start = ConversationPageStart { changed_since: from, after_id: None };
+        let oldest =
+            self.sessions.list_changed_conversation_summaries(Some(site.clone()), start, 1).await?;
+        let filter = ConversationFilter::AllOfSite;
+        let mut newest = self
+            .sessions
+            .list_conversation_summaries(Some(site.clone()), filter, MAX_CONVERSATIONS)
+            .await?;
+        newest.retain(|conversation| conversation.last_event_at >= from);
+        Ok((newest, oldest.summaries.first().map(|conversation| conversation.id)))
+    }
+
+    /// `None` if the deadline passes first.
+    async fn replay_conversation(
+        &self,
+        draft: &SiteConfig,
+        conversation: ConversationId,
+        deadline: Instant,
+    ) -> Result<Option<Vec<RuleFiring>>, ApiError> {
+        let (mut replay, mut next_page) = (RuleReplay::new(draft), Some(Seq::ZERO));
+        while let Some(after) = next_page {
+            if Instant::now() >= deadline {
+                return Ok(None);
+            }
+            let page =
+                self.sessions.scan_event_page(conversation, Audience::Internal, after).await?;
+            for event in page.events {
+                // Rules do not depend on which events the visitor may see.
+                let event = event_from_proto(event, Seq::ZERO);
+                replay.apply_event(&event.map_err(|error| ApiError::Internal(error.to_string()))?);
+            }
+            next_page = page.next_page;
+        }
+        Ok(Some(replay.finish(self.clock.now())))
+    }
+}

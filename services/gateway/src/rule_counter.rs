@@ -1,0 +1,91 @@
+//! Adds up counts of invitations and canned replies, and passes them to `desk` every few seconds.
+//! Counts may be lost when `desk` is away, but they are never stored twice.
+
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::rule_counts::{RuleCount, RuleCountKey};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+const FLUSH_INTERVAL: Duration = Duration::from_secs(5);
+/// An entry takes about 250 bytes, so all take 5 MB. One site has fewer than 4,000 different keys.
+const MAX_PENDING_KEYS: usize = 20_000;
+
+#[derive(Default)]
+pub(crate) struct RuleCounter {
+    pending: Mutex<BTreeMap<(SiteId, RuleCountKey), u64>>,
+}
+
+impl RuleCounter {
+    /// The caller has checked that the site has this rule and variant.
+    pub(crate) fn count_once(&self, site: SiteId, key: RuleCountKey) {
+        let (mut pending, key) = (self.pending.lock(), (site, key));
+        if pending.len() < MAX_PENDING_KEYS || pending.contains_key(&key) {
+            *pending.entry(key).or_default() += 1;
+        }
+    }
+
+    fn take_counts_by_site(&self) -> BTreeMap<SiteId, Vec<RuleCount>> {
+        let pending = std::mem::take(&mut *self.pending.lock());
+        let mut sites: BTreeMap<SiteId, Vec<RuleCount>> = BTreeMap::new();
+        for ((site, key), count) in pending {
+            sites.entry(site).or_default().push(RuleCount { key, count });
+        }
+        sites
+    }
+}
+
+/// Runs until the gateway stops, and then passes on the last counts.
+pub(crate) async fn flush_rule_counts_regularly(shared: Arc<GatewayState>) {
+    loop {
+        let is_stopping = tokio::select! {
+            () = shared.stopping.cancelled() => true,
+            () = sleep(FLUSH_INTERVAL) => false,
+        };
+        flush_rule_counts(&shared).await;
+        if is_stopping {
+            return;
+        }
+    }
+}
+
+async fn flush_rule_counts(shared: &GatewayState) {
+    for (site, counts) in shared.rule_counter.take_counts_by_site() {
+        let call = shared.deps.statistics.add_rule_counts(&site, counts);
+        if let Err(error) = with_deadline(CALL_DEADLINE, "desk", call).await {
+            tracing::warn!(
+                event = "gateway.rule_counts_lost",
+                %site,
+                %error,
+                "failed to store counts of invitations and canned replies, dropping the last 5 s"
+            );
+            // The other sites would each wait for the same deadline.
+            return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::rule_counts::CountedStep;
+
+    fn shown_key(number: usize) -> RuleCountKey {
+        RuleCountKey { rule: number.to_string(), variant: "a".into(), step: CountedStep::Shown }
+    }
+
+    #[test]
+    fn full_counter_still_counts_known_keys() {
+        let (counter, site) = (RuleCounter::default(), "demo".parse::<SiteId>().unwrap());
+        for number in (0..MAX_PENDING_KEYS + 5).chain([0, 0]) {
+            counter.count_once(site.clone(), shown_key(number));
+        }
+        let sites = counter.take_counts_by_site();
+        assert_eq!(sites[&site].len(), MAX_PENDING_KEYS);
+        assert_eq!(sites[&site][0], RuleCount { key: shown_key(0), count: 3 });
+        assert!(counter.take_counts_by_site().is_empty());
+    }
+}
