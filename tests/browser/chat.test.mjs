@@ -56,7 +56,6 @@ test("a chat from start to rating", async (t) => {
 
   await t.test("a wrong password shows an error", async () => {
     await agent.page.goto(frontdesk.console);
-    await agent.page.getByLabel("Site").fill(frontdesk.site);
     await agent.page.getByLabel("E-mail").fill(frontdesk.agents[0].email);
     await agent.page.getByLabel("Password").fill("not the password");
     agent.recordsNetworkErrors = false;

@@ -29,7 +29,6 @@ export async function signInOnPage(agent, frontdesk, role, address) {
   const account = frontdesk.agents.find((candidate) => candidate.role === role);
   const { page } = agent;
   await page.goto(address);
-  await page.getByLabel("Site").fill(frontdesk.site);
   await page.getByLabel("E-mail").fill(account.email);
   await page.getByLabel("Password").fill(account.password);
   await page.getByRole("button", { name: "Sign in" }).click();

@@ -30,12 +30,15 @@ export class HttpError extends Refused {
   override name = "HttpError";
   /** 0 when there was no readable answer. */
   readonly status: number;
+  /** Further facts that belong to `reason`, such as the sites for `site_required`. */
+  readonly details: Record<string, string>;
 
   constructor(status: number, retryAfterMs = 0, error?: ServerError) {
     const message = status ? `HTTP status ${status}` : "no answer";
     const retryable = !status || status === 408 || status === 429 || status >= 500;
     super({ message, ...error, retryable }, retryAfterMs);
     this.status = status;
+    this.details = error?.details ?? {};
   }
 }
 

@@ -1,8 +1,8 @@
 // The frame around the settings pages: the navigation, the current page and the save bar.
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import { FrontdeskLogo } from "../staff/frontdesk-logo";
 import { LanguageChooser } from "../staff/language-chooser";
-import { FrontdeskLogo } from "../staff/sign-in-form";
 import { Avatar } from "../ui/avatar";
 import { BoardIcon, ChatIcon, CloseIcon, LeaveIcon } from "../ui/icons";
 import { MenuIcon } from "./admin-icons";

@@ -1,8 +1,10 @@
 // All settings pages, in the order of the navigation.
 
 import type { ComponentType } from "preact";
+import { PersonIcon } from "../ui/icons";
 import { HistoryIcon } from "./admin-icons";
 import { HistoryPage } from "./history/history-page";
+import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
 import { t } from "./texts";
 
 export interface AdminPage {
@@ -20,7 +22,13 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
   // start
   // widget
 
-  // people
+  {
+    path: "people",
+    title: () => PEOPLE_TITLE,
+    Icon: PersonIcon,
+    View: PeoplePage,
+    sections: ["agents"],
+  },
 
   // queues
 

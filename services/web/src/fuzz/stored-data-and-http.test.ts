@@ -5,6 +5,7 @@ import { HttpError } from "@frontdesk/client";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ConsoleStore } from "../console/console-store";
+import { fetchProviderToken, fetchSignInMethods } from "../staff/account/provider-sign-in";
 import {
   createFakeSession,
   installFakeBrowser,
@@ -12,7 +13,6 @@ import {
   waitForSocket,
 } from "../staff/fake-browser";
 import { Notifier } from "../staff/notifier";
-import { fetchProviderToken, fetchSignInMethods } from "../staff/provider-sign-in";
 import { StaffRequestList } from "../staff/staff-requests";
 import { StaffSession } from "../staff/staff-session";
 import { StatusChoiceStore } from "../staff/status-choice";
@@ -61,7 +61,7 @@ describe("a page with any stored data", () => {
     keys.draft,
     "frontdesk:pk:outbox",
     "frontdesk:console:token",
-    "frontdesk:console:sign-in-defaults",
+    "frontdesk:console:last-email",
     "frontdesk:console:status",
     "frontdesk:console:notifications-enabled",
     "frontdesk:console:observed-chats",
@@ -98,7 +98,7 @@ describe("a page with any stored data", () => {
           expect(new Date(line.timeMs).toISOString()).not.toBe("");
         const session = new StaffSession();
         expect(typeof session.isSignedIn).toBe("boolean");
-        for (const one of Object.values(session.signInDefaults)) expect(typeof one).toBe("string");
+        expect(typeof session.lastEmail).toBe("string");
         expect(typeof new Notifier().enabled).toBe("boolean");
         expect(typeof (new StatusChoiceStore().storedChoice?.status ?? "")).toBe("string");
         expect(

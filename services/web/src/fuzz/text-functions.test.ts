@@ -6,13 +6,13 @@ import { parseDurationMs, parseTimestampMs, Refused } from "@frontdesk/client/st
 import fc from "fast-check";
 import type { VNode } from "preact";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { formatElapsedTime } from "../staff/durations";
-import { findMentionedColleagueIds, findMentionQuery, searchColleagues } from "../staff/mentions";
 import {
   consumeSignInOutcome,
   providerSignInUrl,
   signInOutcomeText,
-} from "../staff/provider-sign-in";
+} from "../staff/account/provider-sign-in";
+import { formatElapsedTime } from "../staff/durations";
+import { findMentionedColleagueIds, findMentionQuery, searchColleagues } from "../staff/mentions";
 import { requestErrorText } from "../staff/request-error-texts";
 import {
   firstSupportedLanguage,

@@ -24,8 +24,11 @@ export function AgentAvatar({
   );
 }
 
-function getPictureUrl({ session, site }: StaffStore, agentId: string): string {
+export function getPictureUrl(store: StaffStore, agentId: string): string {
   // `encodeURIComponent` throws at half a surrogate pair, and a real id has only these characters.
   const segment = (id: string) => id.replace(/[^\w.-]/g, "");
-  return `${session.baseUrl}/v1/sites/${segment(site)}/agents/${segment(agentId)}/picture`;
+  const url = `${store.session.baseUrl}/v1/sites/${segment(store.site)}/agents/${segment(agentId)}/picture`;
+  return agentId === store.me.id && store.ownPictureChangedAt
+    ? `${url}?${store.ownPictureChangedAt}`
+    : url;
 }

@@ -2,6 +2,7 @@
 
 import type { AgentStatus } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { PROFILE_TITLE, ProfileDialog } from "./account/profile-dialog";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
 
@@ -20,6 +21,7 @@ export function agentStatusName(status: AgentStatus): string {
 
 export function AgentStatusMenu({ store }: { store: StaffStore }) {
   const [open, setOpen] = useState(false);
+  const [showsProfile, setShowsProfile] = useState(false);
   const [reason, setReason] = useState(store.agentState.statusReason ?? "");
   const menu = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -82,11 +84,22 @@ export function AgentStatusMenu({ store }: { store: StaffStore }) {
               onInput={(event) => setReason(event.currentTarget.value)}
             />
           </label>
+          <button
+            type="button"
+            onClick={() => {
+              menu.current?.querySelector("button")?.focus();
+              setOpen(false);
+              setShowsProfile(true);
+            }}
+          >
+            {PROFILE_TITLE}
+          </button>
           <button type="button" class="sign-out-button" onClick={() => store.signOut()}>
             {t("signOut")}
           </button>
         </div>
       )}
+      {showsProfile && <ProfileDialog store={store} close={() => setShowsProfile(false)} />}
     </div>
   );
 }

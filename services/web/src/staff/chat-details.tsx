@@ -11,6 +11,7 @@ import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CloseIcon, InfoIcon, TagIcon } from "../ui/icons";
 import { parseWebAddress } from "../ui/links";
 import { useCurrentTime } from "../ui/observable-store";
+import { BlockVisitorButton } from "./account/block-visitor";
 import { AgentAvatar } from "./agent-avatar";
 import { Dialog } from "./dialog";
 import { PAGE_LANGUAGE } from "./page-language";
@@ -99,6 +100,7 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
       <ChatStaffList store={store} chat={chat} />
       <TagEditor store={store} chat={chat} />
       <TranscriptDownload store={store} chat={chat} />
+      <BlockVisitorButton store={store} chat={chat} />
     </aside>
   );
 }

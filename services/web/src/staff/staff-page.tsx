@@ -3,9 +3,10 @@
 import { HttpError } from "@frontdesk/client/staff";
 import { type ComponentType, render } from "preact";
 import { useState } from "preact/hooks";
+import { findPasswordLinkToken, PasswordLinkForm } from "./account/password-link-form";
+import { consumeSignInOutcome, signInOutcomeText } from "./account/provider-sign-in";
+import { SignInForm, type StaffPageName } from "./account/sign-in-form";
 import { PAGE_LANGUAGE } from "./page-language";
-import { consumeSignInOutcome, signInOutcomeText } from "./provider-sign-in";
-import { SignInForm, type StaffPageName } from "./sign-in-form";
 import { StaffSession } from "./staff-session";
 
 export interface StaffPageOptions<S> {
@@ -24,11 +25,18 @@ export async function renderStaffPage<S>(
   const session = new StaffSession();
   const container = document.getElementById(id);
   const reason = await completeProviderSignIn(session);
-  if (container)
+  if (!container) return;
+  // A link that is pasted into this tab changes only the fragment.
+  addEventListener("hashchange", () => findPasswordLinkToken() && location.reload());
+  const showPage = () =>
     render(
       <StaffPage id={id} pageOptions={pageOptions} session={session} reason={reason} />,
       container,
     );
+  const token = findPasswordLinkToken();
+  if (token)
+    render(<PasswordLinkForm token={token} session={session} onDone={showPage} />, container);
+  else showPage();
 }
 
 /** Completes a sign-in through the provider. Returns the reason when it failed. */

@@ -1,33 +1,31 @@
 // The agent's token. It is kept only for this tab, so closing the tab signs the agent out.
 
-import { decodeString, decodeToken, messageDecoder } from "@frontdesk/client/decode";
-import { HttpError, requestStaffToken, type TokenSource } from "@frontdesk/client/staff";
+import { decodeString, decodeToken } from "@frontdesk/client/decode";
+import {
+  HttpError,
+  requestStaffToken,
+  type Token,
+  type TokenSource,
+} from "@frontdesk/client/staff";
 import {
   getBrowserStorage,
   readStoredJson,
   removeStoredKey,
   writeStoredJson,
 } from "../ui/browser-storage";
+import { postToGateway } from "./account/account-calls";
+import { fetchProviderToken } from "./account/provider-sign-in";
 import { getBaseUrl } from "./base-url";
-import { fetchProviderToken } from "./provider-sign-in";
-
-/** Values that the next sign-in form is filled with; never the password. */
-export interface SignInDefaults {
-  site: string;
-  email: string;
-}
 
 const STAFF_TOKEN_KEY = "frontdesk:console:token";
-const SIGN_IN_DEFAULTS_KEY = "frontdesk:console:sign-in-defaults";
+const LAST_EMAIL_KEY = "frontdesk:console:last-email";
 /** Proves an earlier sign-in, so that wrong passwords of strangers do not delay this browser. */
 const BROWSER_TOKEN_KEY_PREFIX = "frontdesk:console:browser-token";
 const HTTP_UNAUTHORIZED = 401;
 
-const decodeSignInDefaults = messageDecoder(
-  { site: decodeString, email: decodeString },
-  "site",
-  "email",
-);
+function browserTokenKey(site: string, email: string): string {
+  return `${BROWSER_TOKEN_KEY_PREFIX}:${site}/${email.toLowerCase()}`;
+}
 
 export class StaffSession implements TokenSource {
   readonly baseUrl = getBaseUrl();
@@ -44,25 +42,44 @@ export class StaffSession implements TokenSource {
     return new URLSearchParams(location.search).get("site");
   }
 
-  get signInDefaults(): SignInDefaults {
-    const requestedSite = this.siteFromAddress;
-    const stored = readStoredJson(
-      getBrowserStorage("localStorage"),
-      SIGN_IN_DEFAULTS_KEY,
-      decodeSignInDefaults,
-    );
-    return { site: requestedSite ?? stored?.site ?? "", email: stored?.email ?? "" };
+  /** The e-mail address of the last sign-in in this browser. */
+  get lastEmail(): string {
+    return readStoredJson(getBrowserStorage("localStorage"), LAST_EMAIL_KEY, decodeString) ?? "";
   }
 
-  /** Rejects with `HttpError`. */
+  /** `site` may be empty. Rejects with `HttpError`. */
   async signIn(site: string, email: string, password: string): Promise<void> {
-    const lastingStorage = getBrowserStorage("localStorage");
-    const browserTokenKey = `${BROWSER_TOKEN_KEY_PREFIX}:${site}/${email.trim().toLowerCase()}`;
-    const browserToken = readStoredJson(lastingStorage, browserTokenKey, decodeString);
+    const key = browserTokenKey(site, email);
+    const browserToken = readStoredJson(getBrowserStorage("localStorage"), key, decodeString);
     const token = await requestStaffToken(this.baseUrl, { site, email, password, browserToken });
-    this.storeToken(token.token, token.expiresAt);
-    writeStoredJson(lastingStorage, SIGN_IN_DEFAULTS_KEY, { site, email });
-    if (token.browserToken) writeStoredJson(lastingStorage, browserTokenKey, token.browserToken);
+    this.#rememberSignIn(site, email, token);
+  }
+
+  /** Sets a password with the link of an invitation or a reset. Rejects with `HttpError`. */
+  async signInWithLink(
+    email: string,
+    request: { token: string; password: string; name: string },
+  ): Promise<void> {
+    this.#rememberSignIn("", email, await postToGateway("password-link/use", request, decodeToken));
+  }
+
+  /** Replaces the token, because all earlier ones end. Rejects with `HttpError`. */
+  async changePassword(oldPassword: string, newPassword: string): Promise<void> {
+    const request = { oldPassword, newPassword };
+    const token = await postToGateway(
+      "agent/password",
+      request,
+      decodeToken,
+      await this.getToken(),
+    );
+    this.#rememberSignIn("", this.lastEmail, token);
+  }
+
+  #rememberSignIn(site: string, email: string, { token, expiresAt, browserToken }: Token): void {
+    const lastingStorage = getBrowserStorage("localStorage");
+    this.storeToken(token, expiresAt);
+    writeStoredJson(lastingStorage, LAST_EMAIL_KEY, email);
+    if (browserToken) writeStoredJson(lastingStorage, browserTokenKey(site, email), browserToken);
   }
 
   /** Completes a sign-in through the provider. Rejects with `HttpError`. */

@@ -74,6 +74,8 @@ export abstract class StaffStore extends ObservableStore {
 
   me: Participant = { kind: "PARTICIPANT_KIND_AGENT" };
   site = "";
+  /** Part of the own picture's address after a change, so that the page loads it again. */
+  ownPictureChangedAt = 0;
   selectedChatId: string | undefined;
   /** Whether the page's list has been loaded at least once. */
   isLoaded = false;
@@ -305,6 +307,12 @@ export abstract class StaffStore extends ObservableStore {
 
   discardMessage(entryId: string): void {
     this.client.outbox.removeEntry(entryId);
+  }
+
+  /** Connects again, with the session's current token and the account's current name. */
+  reconnect(): void {
+    this.client.disconnect();
+    this.client.connect();
   }
 
   signOut(): void {

@@ -3,11 +3,11 @@
 
 import { useEffect } from "preact/hooks";
 import { AgentStatusMenu } from "../staff/agent-status-menu";
+import { FrontdeskLogo } from "../staff/frontdesk-logo";
 import { LanguageChooser } from "../staff/language-chooser";
 import { MissedOffersNotice } from "../staff/missed-offers-notice";
 import { OfferCards } from "../staff/offer-cards";
 import { PAGE_LANGUAGE } from "../staff/page-language";
-import { FrontdeskLogo } from "../staff/sign-in-form";
 import { SoundHint } from "../staff/sound-hint";
 import { Toast } from "../staff/toast";
 import { formatTimeOfDay } from "../ui/format";

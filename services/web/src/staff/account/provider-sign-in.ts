@@ -4,8 +4,9 @@
 
 import { decodeBool, decodeString, decodeToken, messageDecoder } from "@frontdesk/client/decode";
 import { fetchJson, type Token } from "@frontdesk/client/staff";
-import { parseWebAddress } from "../ui/links";
-import { getBaseUrl } from "./base-url";
+import { parseWebAddress } from "../../ui/links";
+import { getBaseUrl } from "../base-url";
+import { t } from "./texts";
 
 export interface SignInMethods {
   password: boolean;
@@ -28,20 +29,6 @@ const decodeSignInProvider = messageDecoder(
   "start",
 );
 const decodeSignInMethods = messageDecoder({ password: decodeBool, oidc: decodeSignInProvider });
-
-const SIGN_IN_OUTCOME_TEXTS: Record<string, string> = {
-  unavailable: "The sign-in service does not answer. Please try again in a moment.",
-  busy: "Too many people are signing in. Please try again in a moment.",
-  expired: "The sign-in has expired or was started on another page. Please try again.",
-  denied: "The sign-in service refused the sign-in.",
-  refused: "The sign-in service's answer could not be trusted. Please tell your administrator.",
-  unverified:
-    "The sign-in service has not verified your e-mail address. Please verify it and try again.",
-  "not-allowed": "Your account is not allowed to sign in here. Please ask your administrator.",
-  "no-account": "You have no account here yet. Please ask your administrator.",
-  disabled: "Your account here is disabled.",
-};
-const UNKNOWN_SIGN_IN_OUTCOME_TEXT = "Signing in did not work. Please try again.";
 
 export async function fetchSignInMethods(): Promise<SignInMethods> {
   try {
@@ -75,9 +62,5 @@ export function consumeSignInOutcome(): string | undefined {
 }
 
 export function signInOutcomeText(outcome: string): string {
-  // Anybody can write this word into the address, even "constructor".
-  return (
-    (Object.hasOwn(SIGN_IN_OUTCOME_TEXTS, outcome) && SIGN_IN_OUTCOME_TEXTS[outcome]) ||
-    UNKNOWN_SIGN_IN_OUTCOME_TEXT
-  );
+  return t.optional(`outcome.${outcome}`) ?? t("signInFailed");
 }

@@ -1,0 +1,56 @@
+// Lists the blocked visitors and lifts their blocks.
+
+import type { VisitorBlockJson } from "@frontdesk/client/admin";
+import { useAdmin } from "../admin-store";
+import { Card, LoadFailure } from "../kit";
+import { useAdminCall } from "../use-admin-call";
+import { formatEnd } from "./format-end";
+import { t } from "./texts";
+
+export function BlockedVisitors() {
+  const { data, error, reload } = useAdminCall("ListVisitorBlocks", {});
+  const blocks = data?.blocks ?? [];
+  return (
+    <Card title={t("blocks")}>
+      <LoadFailure error={error} reload={reload} />
+      {data && blocks.length === 0 && <p class="muted">{t("noBlocks")}</p>}
+      {blocks.length > 0 && (
+        <ul class="row-list">
+          {blocks.map((block) => (
+            <BlockRow key={block.visitor?.id} block={block} reload={reload} />
+          ))}
+        </ul>
+      )}
+    </Card>
+  );
+}
+
+function BlockRow({ block, reload }: { block: VisitorBlockJson; reload(): void }) {
+  const admin = useAdmin();
+  const name = block.visitor?.name || t("unnamedVisitor");
+  const lift = async () => {
+    const request = { visitorId: block.visitor?.id };
+    if (await admin.attempt(() => admin.call("LiftVisitorBlock", request)))
+      admin.showToast(t("lifted", { name }));
+    reload();
+  };
+  return (
+    <li>
+      <div class="row-text">
+        <strong>{name}</strong>
+        <span>{block.reason}</span>
+        <span class="muted">
+          {t("blockedByUntil", { name: block.blockedByName ?? "", time: formatEnd(block.endsAt) })}
+        </span>
+      </div>
+      <button
+        type="button"
+        class="secondary"
+        aria-label={t("liftVisitor", { name })}
+        onClick={lift}
+      >
+        {t("lift")}
+      </button>
+    </li>
+  );
+}

@@ -1,0 +1,62 @@
+// Creates the link of an invitation or a reset, and shows it once.
+
+import { fetchSignInMethods } from "../../staff/account/provider-sign-in";
+import type { AdminStore } from "../admin-store";
+import { useAdmin } from "../admin-store";
+import type { DocumentAgent } from "../document/site-document";
+import { CopyField, Dialog } from "../kit";
+import { formatEnd } from "./format-end";
+import { t } from "./texts";
+
+export type LinkPurpose = "PASSWORD_LINK_PURPOSE_INVITATION" | "PASSWORD_LINK_PURPOSE_RESET";
+
+export interface CreatedLink {
+  person: DocumentAgent;
+  purpose: LinkPurpose;
+  url: string;
+  /** Absent if the link only leads to the sign-in through an OpenID provider. */
+  expiresAt?: string;
+}
+
+/** Rejects with `HttpError`. */
+export async function createLink(
+  admin: AdminStore,
+  person: DocumentAgent,
+  purpose: LinkPurpose,
+): Promise<CreatedLink> {
+  const url = `${admin.baseUrl}/console/`;
+  if (!(await fetchSignInMethods()).password) return { person, purpose, url };
+  const { token, link } = await admin.call("CreatePasswordLink", {
+    account: person.email,
+    purpose,
+  });
+  return { person, purpose, url: `${url}#link=${token}`, expiresAt: link?.expiresAt };
+}
+
+export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }) {
+  const { person, purpose, url, expiresAt } = link;
+  const values = { name: person.name, site: useAdmin().document.saved.title ?? "Frontdesk" };
+  const [subject, greeting] =
+    purpose === "PASSWORD_LINK_PURPOSE_INVITATION"
+      ? [t("invitationSubject", values), t("invitationMail", values)]
+      : [t("resetSubject", values), t("resetMail", values)];
+  const recipient = person.email.split("@").map(encodeURIComponent).join("@");
+  const body = encodeURIComponent(`${greeting}\r\n\r\n${url}\r\n`);
+  const help = expiresAt ? t("linkHelp", { time: formatEnd(expiresAt) }) : t("providerLinkHelp");
+  return (
+    <Dialog title={t("linkTitle", values)} close={close}>
+      <CopyField label={t("link")} value={url} help={help} />
+      <div class="actions">
+        <a
+          class="secondary"
+          href={`mailto:${recipient}?subject=${encodeURIComponent(subject)}&body=${body}`}
+        >
+          {t("sendByMail")}
+        </a>
+        <button type="button" class="primary" onClick={close}>
+          {t("done")}
+        </button>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,83 @@
+// The page on which a person accepts an invitation or chooses a new password. The link's token is
+// in the address's fragment, which browsers send to no server.
+
+import { decodeString, messageDecoder } from "@frontdesk/client/decode";
+import { HttpError } from "@frontdesk/client/staff";
+import { useEffect, useState } from "preact/hooks";
+import type { StaffSession } from "../staff-session";
+import { accountErrorText, postToGateway, useSubmission } from "./account-calls";
+import { FormProblem, NameField, NewPasswordField } from "./account-fields";
+import { SignInCard } from "./sign-in-form";
+import { t } from "./texts";
+
+const decodeLink = messageDecoder(
+  { email: decodeString, name: decodeString, purpose: decodeString },
+  "email",
+);
+const decodeLinkDescription = messageDecoder({ link: decodeLink, siteTitle: decodeString }, "link");
+
+export function findPasswordLinkToken(): string | undefined {
+  return /^#link=([\w-]+)/.exec(location.hash)?.[1];
+}
+
+interface PasswordLinkFormProps {
+  token: string;
+  session: StaffSession;
+  /** The person is signed in, or has given the link up. */
+  onDone(): void;
+}
+
+export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormProps) {
+  const [description, setDescription] = useState<ReturnType<typeof decodeLinkDescription>>();
+  const [name, setName] = useState("");
+  const [password, setPassword] = useState("");
+  const { problem, isBusy, run } = useSubmission(linkErrorText);
+  useEffect(() => {
+    void run(async () => {
+      const found = await postToGateway("password-link", { token }, decodeLinkDescription);
+      setDescription(found);
+      setName(found.link.name ?? "");
+    });
+  }, [token]);
+  const finish = () => {
+    history.replaceState(null, "", location.pathname + location.search);
+    onDone();
+  };
+  if (!description)
+    return (
+      <SignInCard purpose={problem ? undefined : t("checkingLink")} submit={finish}>
+        <FormProblem text={problem} />
+        {problem && (
+          <button type="submit" class="primary">
+            {t("goToSignIn")}
+          </button>
+        )}
+      </SignInCard>
+    );
+  const { link, siteTitle: site = "Frontdesk" } = description;
+  const isInvitation = link.purpose === "PASSWORD_LINK_PURPOSE_INVITATION";
+  const submit = async () => {
+    const request = { token, password, name: isInvitation ? name : "" };
+    if (await run(() => session.signInWithLink(link.email, request))) finish();
+  };
+  return (
+    <SignInCard purpose={t(isInvitation ? "welcome" : "choosePassword", { site })} submit={submit}>
+      <FormProblem text={problem} />
+      <label>
+        {t("email")}
+        <input type="email" autocomplete="username" readOnly value={link.email} />
+      </label>
+      {isInvitation && <NameField value={name} onChange={setName} />}
+      <NewPasswordField value={password} onChange={setPassword} />
+      <button type="submit" class="primary" disabled={isBusy}>
+        {isInvitation ? t("join") : t("savePassword")}
+      </button>
+    </SignInCard>
+  );
+}
+
+function linkErrorText(error: unknown): string {
+  return error instanceof HttpError && error.status === 404
+    ? t("linkEnded")
+    : accountErrorText(error);
+}

@@ -1,0 +1,151 @@
+// The dialogs in which people change their own name, picture and password.
+
+import { messageDecoder } from "@frontdesk/client/decode";
+import { useRef, useState } from "preact/hooks";
+import { Avatar } from "../../ui/avatar";
+import { LockIcon } from "../../ui/icons";
+import { getPictureUrl } from "../agent-avatar";
+import { FormDialog } from "../dialog";
+import type { StaffStore } from "../staff-store";
+import { postToGateway, useSubmission } from "./account-calls";
+import { FormProblem, NameField, NewPasswordField } from "./account-fields";
+import { t } from "./texts";
+
+/** Enough for the largest avatar on a dense screen. */
+const PICTURE_PIXELS = 192;
+
+interface ProfileDialogProps {
+  store: StaffStore;
+  close(): void;
+}
+
+export const PROFILE_TITLE = t("yourProfile");
+
+export function ProfileDialog({ store, close }: ProfileDialogProps) {
+  const { session, me } = store;
+  const pictureUrl = getPictureUrl(store, me.id ?? "");
+  const [name, setName] = useState(me.name ?? "");
+  /** A `data:` URL after a choice, and empty without a picture. */
+  const [picture, setPicture] = useState(pictureUrl);
+  const [hasNewPicture, setHasNewPicture] = useState(false);
+  const [isChangingPassword, setChangingPassword] = useState(false);
+  const fileInput = useRef<HTMLInputElement>(null);
+  const { problem, setProblem, run } = useSubmission();
+  const changePicture = (next: string) => {
+    setPicture(next);
+    setHasNewPicture(true);
+    setProblem(undefined);
+  };
+  const save = async () => {
+    const request = { name, picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined };
+    await postToGateway("agent/profile", request, messageDecoder({}), await session.getToken());
+    if (hasNewPicture) {
+      store.ownPictureChangedAt = Date.now();
+      // Replaces the browser's cached copy, which the page would show after a reload.
+      void fetch(pictureUrl.replace(/\?.*/, ""), { cache: "reload" }).catch(() => undefined);
+    }
+    store.reconnect();
+    store.showToast(t("profileSaved"));
+  };
+  return (
+    <>
+      <FormDialog
+        title={PROFILE_TITLE}
+        submitLabel={t("save")}
+        close={close}
+        submit={() => run(save)}
+      >
+        <FormProblem text={problem} />
+        <div class="profile-picture">
+          {picture ? (
+            <img src={picture} alt="" onError={() => setPicture("")} />
+          ) : (
+            <Avatar name={name} />
+          )}
+          <button type="button" class="secondary" onClick={() => fileInput.current?.click()}>
+            {t("choosePicture")}
+          </button>
+          {picture && (
+            <button type="button" class="secondary" onClick={() => changePicture("")}>
+              {t("removePicture")}
+            </button>
+          )}
+          <input
+            ref={fileInput}
+            type="file"
+            accept="image/*"
+            hidden
+            onChange={({ currentTarget: input }) => {
+              const file = input.files?.[0];
+              input.value = "";
+              if (file)
+                cropToSquare(file).then(changePicture, () => setProblem(t("pictureUnreadable")));
+            }}
+          />
+        </div>
+        <NameField value={name} onChange={setName} />
+        <button
+          type="button"
+          class="secondary change-password-button"
+          onClick={() => setChangingPassword(true)}
+        >
+          <LockIcon /> {t("changePassword")}
+        </button>
+      </FormDialog>
+      {isChangingPassword && (
+        <PasswordDialog store={store} close={() => setChangingPassword(false)} />
+      )}
+    </>
+  );
+}
+
+function PasswordDialog({ store, close }: ProfileDialogProps) {
+  const [oldPassword, setOldPassword] = useState("");
+  const [newPassword, setNewPassword] = useState("");
+  const { problem, run } = useSubmission();
+  const save = async () => {
+    await store.session.changePassword(oldPassword, newPassword);
+    // The server is about to close all connections with the previous token.
+    store.reconnect();
+    store.showToast(t("passwordChanged"));
+  };
+  return (
+    <FormDialog
+      title={t("changePassword")}
+      submitLabel={t("savePassword")}
+      close={close}
+      submit={() => run(save)}
+    >
+      <p class="muted">{t("signsOutDevices")}</p>
+      <FormProblem text={problem} />
+      <label>
+        {t("currentPassword")}
+        <input
+          type="password"
+          required
+          maxLength={200}
+          autocomplete="current-password"
+          value={oldPassword}
+          onInput={(event) => setOldPassword(event.currentTarget.value)}
+        />
+      </label>
+      <NewPasswordField value={newPassword} onChange={setNewPassword} />
+    </FormDialog>
+  );
+}
+
+/** Returns a small JPEG as a `data:` URL. It lacks the original's metadata, such as the place. */
+async function cropToSquare(file: File): Promise<string> {
+  const image = await createImageBitmap(file);
+  const canvas = document.createElement("canvas");
+  canvas.width = canvas.height = PICTURE_PIXELS;
+  const context = canvas.getContext("2d");
+  if (!context) throw new Error("the browser cannot draw");
+  const side = Math.min(image.width, image.height);
+  const [left, top] = [(image.width - side) / 2, (image.height - side) / 2];
+  context.fillStyle = "#ffffff";
+  context.fillRect(0, 0, PICTURE_PIXELS, PICTURE_PIXELS);
+  context.imageSmoothingQuality = "high";
+  context.drawImage(image, left, top, side, side, 0, 0, PICTURE_PIXELS, PICTURE_PIXELS);
+  return canvas.toDataURL("image/jpeg", 0.88);
+}
