@@ -1,11 +1,11 @@
 //! Measures the cost that this role adds to a message and to a conversation in memory, without
 //! journal, bus and network.
 //!
-//! Usage: `message_cost [CONVERSATIONS] [ROUNDS]`. Each round sends one 128-byte message in every
+//! Usage: `message_cost [--rules N] [CONVERSATIONS] [ROUNDS]`. Each round sends one 128-byte message in every
 //! conversation and awaits all answers. Everything runs on one thread, over a journal that accepts
 //! every append and stores nothing. Prints allocations and CPU time per message. Also prints the
 //! heap bytes per conversation: when new, after ROUNDS messages, and after it was evicted from
-//! memory.
+//! memory. With `--rules`, the site has N rules about four words each, which no message contains.
 
 #![allow(clippy::disallowed_methods, reason = "tasks of a measurement need no names")]
 
@@ -14,9 +14,10 @@ use frontdesk_bus::{Bus as _, LocalBus};
 use frontdesk_core::conversation::{Command, ConversationSummary, StartRequest};
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
 use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
-    ApiError, CommandEnvelope, ConversationOwner as _, GatewayAttachRequest, SystemClock,
+    ApiError, CommandEnvelope, ConversationOwner as _, Desk, GatewayAttachRequest, RulesOfSite, SiteRulesUpdate, SystemClock,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_store::journal::{
@@ -114,6 +115,30 @@ impl Journal for DiscardingJournal {
     }
 }
 
+/// Knows only the rules of one site.
+struct DeskWithRules(RulesOfSite);
+
+#[async_trait]
+impl Desk for DeskWithRules {
+    async fn list_site_rules(
+        &self,
+        known_version: Option<u64>,
+    ) -> Result<Option<SiteRulesUpdate>, ApiError> {
+        Ok(known_version.is_none().then(|| SiteRulesUpdate { version: 1, sites: vec![self.0.clone()] }))
+    }
+}
+
+fn keyword_rules(count: usize) -> Arc<SiteRules> {
+    let rules = (0..count).map(|n| {
+        let actions = vec![RuleAction::Tag("found".into())];
+        let mut rule = Rule::new(&format!("rule {n}"), RuleTrigger::Message, actions);
+        let words = ["refund", "my invoice", "broken", "cancel"];
+        rule.conditions.visit.text = words.map(|word| format!("{word}{n}")).into();
+        rule
+    });
+    Arc::new(SiteRules { rules: rules.collect(), questions: Vec::new() })
+}
+
 /// CPU time of this thread, from the kernel's scheduler statistics.
 fn thread_cpu_time() -> Result<Duration, Box<dyn Error>> {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat")?;
@@ -145,7 +170,11 @@ async fn submit_to_each_conversation(
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let mut arguments = std::env::args().skip(1);
+    let mut arguments = std::env::args().skip(1).peekable();
+    let rule_count: usize = match arguments.next_if_eq("--rules") {
+        Some(_) => arguments.next().ok_or("--rules needs a number")?.parse()?,
+        None => 0,
+    };
     let mut next_number_argument =
         |default: usize| arguments.next().map_or(Ok(default), |text| text.parse());
     let (conversations, rounds) = (next_number_argument(500)?, next_number_argument(200)?);
@@ -164,6 +193,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let settings = SessionsSettings { idle_seconds: 20, ..SessionsSettings::default() };
     let sessions = SessionsService::start(settings, &owned, deps).await?;
     let site: frontdesk_core::ids::SiteId = "demo".parse()?;
+    if rule_count > 0 {
+        let (site, rules) = (site.clone(), keyword_rules(rule_count));
+        let desk = DeskWithRules(RulesOfSite { site, rules, calendars: Default::default() });
+        sessions.follow_site_rules(Arc::new(desk));
+    }
     let participants: Vec<(ConversationId, Principal)> = (0..conversations)
         .map(|_| {
             let id = Uuid::now_v7();
@@ -205,7 +239,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
             .await?;
     }
 
-    let text: Arc<str> = "x".repeat(128).into();
+    let text: Arc<str> = "Hello, where is my blue jacket? ".repeat(4).into();
     let message_id = |n: usize| format!("0193a5b2-7c1e-7def-8000-{n:012x}");
     let (allocations, started_cpu_time) = (ALLOCATION_COUNT.load(Relaxed), thread_cpu_time()?);
     for n in 0..rounds {

@@ -13,6 +13,7 @@ mod open_conversation_limit;
 mod operator_commands;
 mod presence_founding;
 mod rolling_restart;
+mod rules;
 mod shift_change;
 mod traces;
 mod unreliable_surroundings;

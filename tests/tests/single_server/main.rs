@@ -21,6 +21,7 @@ mod proof_of_work;
 mod reading_and_resuming;
 mod routing_rules;
 mod rule_results;
+mod rules;
 mod session_revocation;
 mod settings_api;
 mod site_configuration;

@@ -1,0 +1,146 @@
+//! Tests quick replies, surveys and the other questions.
+
+use super::rule_fixture::*;
+use super::*;
+use crate::queue::{DueAction, ObservedConversation, PriorityAndWeight, QueueAlarmSettings, SiteQueues};
+use crate::rules::RuleTrigger;
+
+const CHOICES: &str = "1. hours\n2. tax\n3. order\n4. Talk to a person";
+
+fn chat_in_quick_replies(first_message: Option<&str>) -> ChatWithRules {
+    ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, "topic")], first_message)
+}
+
+fn is_queued(chat: &ChatWithRules) -> bool {
+    let mut queues = SiteQueues::default();
+    let weight = PriorityAndWeight { priority_minutes: 0, weight: 1 };
+    queues.apply_summary(&chat.conversation.summary(), weight);
+    assert_eq!(queues.assigned_count(&queue_id("sales")), 0);
+    queues.queue_position(chat.conversation.id()).is_some()
+}
+
+fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
+    let settings =
+        QueueAlarmSettings { rules: &[], answer_within: None, return_transfer_after: None, hours: None };
+    let observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(secs));
+    observed.assess_alarms(&settings, |_| true, at_secs(secs)).due_actions
+}
+
+#[test]
+fn chat_in_quick_replies_disturbs_no_agent_and_is_not_abandoned() {
+    let mut chat = chat_in_quick_replies(Some("Hello"));
+    assert_eq!(chat.described_events().last().unwrap(), &format!("topic?\n{CHOICES}"));
+    let again = format!("Can we help with anything else?\n{CHOICES}");
+    assert_eq!(chat.answer_question("hours"), ["hours", "9 to 5", again.as_str()]);
+    assert!(!is_queued(&chat) && due_actions(&chat, 9_999).is_empty());
+    assert!(chat.try_command(&Origin::System, &offer_command(1, ANN, at_secs(130))).is_err());
+    chat.run_command(&visitor_origin(), &Command::Close);
+    assert_eq!(chat.conversation.summary().alarm_tracker.abandoned_at, None);
+    assert_eq!(chat.episodes(), []);
+}
+
+#[test]
+fn wait_begins_when_the_visitor_leaves_the_quick_replies() {
+    for (texts, queue) in [
+        (&["talk to a person"][..], "sales"),
+        (&["2"], "support"),
+        (&["1", "I need help"], "sales"),
+    ] {
+        let mut chat = chat_in_quick_replies(None);
+        chat.now_secs = 150;
+        for text in texts {
+            assert!(!is_queued(&chat));
+            chat.send_as_visitor(text);
+        }
+        assert_eq!(chat.described_events().last().unwrap(), &format!("{queue}: QuickReplies"));
+        assert!(is_queued(&chat) && chat.conversation.open_question().is_none());
+        assert_eq!(chat.conversation.summary().waiting_since, at_secs(150));
+        let episodes: Vec<_> = chat.episodes().into_iter().map(|e| (e.began_at, e.queue)).collect();
+        assert_eq!(episodes, [(at_secs(150), queue_id(queue))]);
+    }
+}
+
+#[test]
+fn last_answer_of_a_chain_leads_to_the_queue() {
+    let mut chat = chat_in_quick_replies(None);
+    assert_eq!(chat.answer_question("order"), ["order", "code?"]);
+    assert_eq!(due_actions(&chat, 160), [DueAction::EndQuickReplies]);
+    assert_eq!(chat.answer_question("A-17"), ["A-17", "sales: QuickReplies"]);
+}
+
+#[test]
+fn visitor_who_wrote_and_clicks_nothing_is_queued_after_a_minute() {
+    assert!(due_actions(&chat_in_quick_replies(None), 9_999).is_empty());
+    let mut chat = chat_in_quick_replies(Some("Hello"));
+    chat.now_secs = 159;
+    assert!(due_actions(&chat, 159).is_empty());
+    assert!(chat.run_command(&Origin::System, &Command::EndQuickReplies).is_empty());
+    chat.now_secs = 160;
+    assert_eq!(due_actions(&chat, 160), [DueAction::EndQuickReplies]);
+    assert_eq!(chat.run_command(&Origin::System, &Command::EndQuickReplies), ["sales: QuickReplies"]);
+}
+
+#[test]
+fn answers_must_fit_their_question() {
+    for (question, wrong, right, events) in [
+        ("topic", "1", "person", &["Talk to a person", "sales: QuickReplies"][..]),
+        ("text", " ", "Blue", &["Blue"]),
+        ("code", "A 17", "A17", &["A17"]),
+        ("email", "nobody", "a@b.example", &["a@b.example", "ContactProvided"]),
+        ("phone", "1\n2", "030 12", &["030 12", "ContactProvided"]),
+        ("stars", "0", "5", &["5/5", "Rated", "score?"]),
+        ("score", "11", "0", &["0/10"]),
+    ] {
+        let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, question)], None);
+        let refusal = chat.try_command(&visitor_origin(), &chat.answer_for_open_question(wrong, ""));
+        assert!(matches!(refusal, Err(CommandError::Invalid(_))), "{question}");
+        let ask_seq = chat.conversation.head_seq();
+        assert_eq!(chat.answer_question(right), events);
+        let second = chat.try_command(&visitor_origin(), &answer_command("x", ask_seq, right, ""));
+        assert!(matches!(second, Err(CommandError::InvalidState(_))), "{question}");
+    }
+}
+
+#[test]
+fn each_survey_belongs_to_its_episode_and_agent() {
+    let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Closed, "stars")], None);
+    for (agent, score) in [(ANN, "9"), (BOB, "3")] {
+        chat.run_command(&visitor_origin(), &Command::Reopen);
+        chat.assign_to_agent(agent);
+        chat.run_command(&agent_origin(agent), &Command::Close);
+        assert_eq!(chat.answer_question("4"), ["4/5", "Rated", "score?"]);
+        chat.answer_question(score);
+        assert!(chat.conversation.is_closed());
+    }
+    let results: Vec<_> =
+        chat.episodes().iter().map(|e| (e.rating, e.nps, e.surveyed_agent())).collect();
+    assert_eq!(
+        results,
+        [(Some(4), Some(9), Some(agent_id(ANN))), (Some(4), Some(3), Some(agent_id(BOB)))]
+    );
+}
+
+#[test]
+fn rating_stays_with_its_agent_after_a_transfer() {
+    let mut chat = ChatWithRules::start(vec![], None);
+    chat.assign_to_agent(ANN);
+    chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
+    chat.run_command(&agent_origin(ANN), &transfer_command(TransferTarget::Queue(queue_id("support"))));
+    chat.assign_to_agent(BOB);
+    assert_eq!(chat.episodes()[0].surveyed_agent(), Some(agent_id(ANN)));
+}
+
+#[test]
+fn erasure_removes_answers_and_keeps_scores() {
+    let rules =
+        vec![asking_rule(RuleTrigger::Started, "email"), asking_rule(RuleTrigger::Closed, "score")];
+    let mut chat = ChatWithRules::start(rules, None);
+    chat.answer_question("secret@b.example");
+    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &chat.answer_for_open_question("7", "secret"));
+    chat.run_command(&Origin::System, &Command::Erase { reason: ErasedReason::Request });
+    chat.events = chat.events.iter().cloned().map(Event::with_content_erased).collect();
+    let remains = format!("{:?} {:?}", chat.events, chat.conversation);
+    assert!(!remains.contains("secret") && !remains.contains("email?"), "{remains}");
+    assert_eq!(chat.episodes()[0].nps, Some(7));
+}

@@ -1,0 +1,63 @@
+//! Tests that a change of the rules reaches the running owners of conversations.
+
+use frontdesk_client::{GatewayAddress, TokenClient, Transport};
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::test_connection::TestConnection;
+use std::time::Duration;
+
+const RULES: &str = "
+rules:
+  - { name: topic, on: started, do: [{ ask: topic }] }
+questions:
+  - name: topic
+    kind: choice
+    text: { en: 'What is it about?' }
+    choices: [{ name: hours, label: { en: Hours }, do: [{ message: { en: '9 to 5' } }] }]
+";
+
+fn apply_rules(cluster: &TestCluster) {
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let file = folder.path().join("desk.yaml");
+    std::fs::write(&file, RULES).expect("cannot write the file");
+    let (ready, file) = (cluster.ready_message(), file.display().to_string());
+    let supervisor = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
+    let password = supervisor.password.clone().expect("the account has no password");
+    let arguments =
+        ["ctl", "--target", &ready.gateways[0], "--email", &supervisor.email, "apply", "-f", &file];
+    let output = run_frontdesk(&arguments, &[("password".to_owned(), password)]);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn applied_rules_reach_the_owners() {
+    let cluster = TestCluster::start(&[]).await;
+    apply_rules(&cluster);
+    let gateway: GatewayAddress = cluster.gateway_urls()[1].parse().expect("invalid address");
+    let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
+    let token = tokens.issue_visitor_token(&cluster.ready_message().site_key).await;
+    let token = token.expect("no token was issued").token;
+    let mut visitor =
+        TestConnection::connect_to_gateway(&gateway, Transport::WebSocketJson, &token).await;
+    let mut attempts = 0;
+    let id = loop {
+        let state = visitor.start_conversation("Hello").await;
+        if state.in_quick_replies {
+            break state.conversation_id;
+        }
+        attempts += 1;
+        assert!(attempts < 100, "the rules have not arrived");
+        visitor.close_conversation(&state.conversation_id).await;
+        visitor.read_frames_until(tokio::time::sleep(Duration::from_millis(300))).await;
+    };
+    visitor.send_message(&id, "1").await;
+    visitor.wait_for_message("9 to 5").await;
+    visitor.send_message(&id, "2").await;
+    let description = "a position in the queue";
+    let is_position = |frame: &Frame| {
+        matches!(frame, Frame::QueuePosition(position) if position.conversation_id == id).then_some(())
+    };
+    visitor.wait_for_push(description, is_position).await;
+    drop(visitor);
+    cluster.stop();
+}

@@ -1,0 +1,128 @@
+//! Tests rules, questions and macros from the document to the clients.
+
+use crate::is_in_data_folder;
+use crate::terminal_commands::run_ctl;
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{
+    AcceptedInvitation, AgentStatus, Answer, Event, ListMacros, RunMacro, SendMessage,
+    StartConversation,
+};
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
+
+const FIVE_QUESTIONS: &str =
+    include_str!("../../../services/web/src/admin/rules/five-questions.json");
+
+const SURVEY_RULES: &str = "
+rules:
+  - { name: help, on: visit, do: [{ invite: { a: { en: 'Need help?' } } }] }
+  - { name: slow, on: late, after: 1s, do: [{ ask: email }, { tag: slow }, notify] }
+  - { name: silent, on: unanswered, after: 1s, do: [{ message: { en: 'One moment.' } }] }
+  - { name: refund, on: hand, do: [{ message: { en: 'Refunded, {name}.' } }, close] }
+  - { name: rate us, on: closed, when: { by: agent }, do: [{ ask: stars }] }
+questions:
+  - { name: email, kind: email, text: { en: 'Your address?' } }
+  - { name: stars, kind: stars, text: { en: 'How was it?' }, do: [{ ask: nps }] }
+  - { name: nps, kind: score, text: { en: 'Would you recommend us?' } }
+";
+
+/// Restarts the server after the document is applied, so its very first chat must see the rules.
+async fn start_server_with_rules(document: &str) -> TestServer {
+    let mut server = TestServer::start().await;
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let file = folder.path().join("desk.yaml");
+    std::fs::write(&file, document).expect("cannot write the file");
+    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    server.terminate();
+    server.start_again().await;
+    server
+}
+
+async fn connect_online_agent(server: &TestServer) -> TestConnection {
+    let account = server.agent_account(0);
+    let mut agent =
+        TestConnection::connect_staff(server, Transport::WebSocketProtobuf, &account).await;
+    agent.set_status(AgentStatus::Online).await;
+    agent
+}
+
+/// Waits for the question and answers it.
+async fn answer_question(visitor: &mut TestConnection, question: &str, value: &str, comment: &str) {
+    let is_asked = |event: &Event| match &event.body {
+        Some(Body::Message(message)) => message.ask.as_ref().is_some_and(|a| a.question == question),
+        _ => false,
+    };
+    let asked = visitor.wait_for_event(question, is_asked).await.event.expect("no event");
+    let (value, comment) = (value.to_owned(), comment.to_owned());
+    let answer = Some(Box::new(Answer { ask_seq: asked.seq, value, comment, ..Answer::default() }));
+    visitor.request_or_panic(SendMessage { answer, ..new_message(&asked.conversation_id, "") }).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
+    let server = start_server_with_rules(FIVE_QUESTIONS).await;
+    let mut browsing = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let state = browsing.start_conversation("Hello").await;
+    assert!(state.in_quick_replies && state.queue_position.is_none(), "{state:?}");
+    answer_question(&mut browsing, "common-questions", "shipping", "").await;
+
+    let mut agent = connect_online_agent(&server).await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
+    // A client that knows no questions replies with the number of a choice.
+    visitor.send_message(&id, "1").await;
+    answer_question(&mut visitor, "order-number", "A-17", "").await;
+    assert_eq!(agent.wait_for_offer_and_accept(&id).await.tags, ["order"]);
+    assert!(!agent.unread_frames().any(|frame| matches!(frame, Frame::Offer(o) if o.conversation_id != id)));
+    let texts = message_texts(&agent.read_history(&id).await);
+    assert!(texts[1].starts_with("Hello! How can we help?\n1. Where is my order?"), "{texts:?}");
+    assert_eq!((&*texts[2], &*texts[4]), ("Where is my order?", "A-17"));
+
+    answer_question(&mut browsing, "common-questions", "person", "").await;
+    agent.wait_for_offer(&state.conversation_id).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn chat_goes_from_invitation_to_survey_and_is_erased() {
+    let server = start_server_with_rules(SURVEY_RULES).await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let invitation = AcceptedInvitation { rule: "help".into(), variant: "a".into() };
+    let start = StartConversation {
+        visitor_name: "Ada".into(),
+        first_message: Some(new_message("", "Yes")),
+        invitation: Some(Box::new(invitation)),
+        ..StartConversation::default()
+    };
+    let id = visitor.request_or_panic(start).await.conversation_id;
+    answer_question(&mut visitor, "email", "ada@survey.example", "").await;
+
+    let mut agent = connect_online_agent(&server).await;
+    let state = agent.wait_for_offer_and_accept(&id).await;
+    assert_eq!((&*state.tags[0], &*state.flagged_by_rule), ("slow", "slow"));
+    visitor.wait_for_message("One moment.").await;
+    let list = agent.request_or_panic(ListMacros { conversation_id: id.clone() }).await;
+    assert_eq!((list.macros.len(), &*list.macros[0].text), (1, "Refunded, Ada."));
+    let run = RunMacro { conversation_id: id.clone(), client_msg_id: new_uuid(), name: "refund".into() };
+    assert!(!agent.request_or_panic(run.clone()).await.duplicate);
+    assert!(agent.request_or_panic(run).await.duplicate);
+    answer_question(&mut visitor, "stars", "4", "").await;
+    answer_question(&mut visitor, "nps", "9", "survey-comment").await;
+
+    let history = visitor.read_history(&id).await;
+    #[rustfmt::skip]
+    let expected = [
+        "Need help?", "Yes", "Your address?", "ada@survey.example", "One moment.", "Refunded, Ada.",
+        "How was it?", "4/5", "Would you recommend us?", "9/10 survey-comment",
+    ];
+    assert_eq!(message_texts(&history), expected);
+    let mut bodies = history.iter().filter_map(|push| push.event.as_ref()?.body.as_ref());
+    assert!(!bodies.any(|body| matches!(body, Body::RuleFired(_))));
+
+    assert!(is_in_data_folder(&server, "survey-comment"));
+    run_ctl(&server, &["visitor", "erase", "ada@survey.example"]);
+    for text in ["survey-comment", "ada@survey.example", "Refunded, Ada"] {
+        assert!(!is_in_data_folder(&server, text), "{text}");
+    }
+}
