@@ -118,6 +118,7 @@ pub(super) fn accepted_invitation_to_proto(
     }
 }
 
+/// From the wire. The owner of the conversation checks that the invitation exists.
 pub fn accepted_invitation_from_proto(
     accepted: &v1::AcceptedInvitation,
 ) -> Box<AcceptedInvitation> {

@@ -26,6 +26,7 @@ mod service;
 mod settings;
 mod sign_in_settings;
 mod site_images;
+mod site_rules;
 mod siteless_sign_in;
 mod statistics;
 #[cfg(test)]

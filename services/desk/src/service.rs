@@ -23,13 +23,12 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplyOptions, ApplySiteConfigResult,
     AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
-    PasswordSignIn, ProviderSignIn, RulesOfSite, SiteConfig, SiteRulesUpdate,
-    TokenRevocationResult, UnbindIdentitiesResult,
+    PasswordSignIn, ProviderSignIn, SiteConfig, SiteRulesUpdate, TokenRevocationResult,
+    UnbindIdentitiesResult,
 };
 use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use frontdesk_store::desk::{AttachmentListQuery, DeskStore, Versioned};
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -132,18 +131,7 @@ impl Desk for DeskService {
         &self,
         known_version: Option<u64>,
     ) -> Result<Option<SiteRulesUpdate>, ApiError> {
-        let stored = self.store.list_sites().await.map_err(DeskError::from)?;
-        let mut hasher = DefaultHasher::new();
-        stored.iter().for_each(|site| (&site.value.id, site.version).hash(&mut hasher));
-        let version = hasher.finish();
-        let configs = stored.into_iter().map(|site| site.value);
-        let sites = configs.filter(|config| !config.rules.is_empty()).map(|config| RulesOfSite {
-            site: config.id,
-            rules: config.rules,
-            calendars: config.calendars,
-        });
-        Ok((known_version != Some(version))
-            .then(|| SiteRulesUpdate { version, sites: sites.collect() }))
+        Ok(self.find_changed_site_rules(known_version).await?)
     }
 
     async fn sign_in_with_password(

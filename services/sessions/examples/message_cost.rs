@@ -17,7 +17,8 @@ use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
 use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
-    ApiError, CommandEnvelope, ConversationOwner as _, Desk, GatewayAttachRequest, RulesOfSite, SiteRulesUpdate, SystemClock,
+    ApiError, CommandEnvelope, ConversationOwner as _, Desk, GatewayAttachRequest, RulesOfSite,
+    SiteRulesUpdate, SystemClock,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_store::journal::{
@@ -124,7 +125,9 @@ impl Desk for DeskWithRules {
         &self,
         known_version: Option<u64>,
     ) -> Result<Option<SiteRulesUpdate>, ApiError> {
-        Ok(known_version.is_none().then(|| SiteRulesUpdate { version: 1, sites: vec![self.0.clone()] }))
+        Ok(known_version
+            .is_none()
+            .then(|| SiteRulesUpdate { version: 1, sites: vec![self.0.clone()] }))
     }
 }
 

@@ -1,7 +1,8 @@
 //! Lists of conversations. The journal selects them, and their current state comes from memory
 //! where it is loaded. Never loads a conversation into memory.
 
-use crate::service::{MAX_PAGE_BYTES, SessionsService, with_journal_timeout};
+use crate::journal_calls::with_journal_timeout;
+use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::{Audience, Participant};

@@ -4,7 +4,8 @@
 //! get the events without their content, although the journal may still have it. The steps here
 //! need no shard and may be repeated, so any process can do them.
 
-use crate::service::{SessionsService, with_journal_timeout};
+use crate::journal_calls::with_journal_timeout;
+use crate::service::SessionsService;
 use crate::shard::{decode_record, encode_snapshot, replay_conversation};
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};

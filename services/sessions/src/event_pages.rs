@@ -2,9 +2,8 @@
 //! memory is ahead of the journal, which then has lost events.
 
 use crate::erasure::remove_content_from_page;
-use crate::service::{
-    MAX_PAGE_BYTES, SessionsService, journal_error_to_api_error, with_journal_timeout,
-};
+use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
+use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use crate::shard::reader_audience;
 use crate::shard_requests::ShardRequest;
 use frontdesk_core::ids::{ConversationId, Seq};

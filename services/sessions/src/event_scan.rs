@@ -2,9 +2,8 @@
 //! queries. Never loads a conversation into memory.
 
 use crate::erasure::remove_content_from_page;
-use crate::service::{
-    MAX_PAGE_BYTES, SessionsService, journal_error_to_api_error, with_journal_timeout,
-};
+use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
+use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1;

@@ -12,6 +12,7 @@ mod erasure;
 mod error;
 mod event_pages;
 mod event_scan;
+mod journal_calls;
 mod load_turns;
 mod mailboxes;
 mod metrics;

@@ -1,7 +1,7 @@
 //! Applies the limit of open conversations to the visitors of this node's shards. Pending openings
 //! are only in memory, so a new owner of a shard does not know those of the previous one.
 
-use crate::service::with_journal_timeout;
+use crate::journal_calls::with_journal_timeout;
 use frontdesk_core::conversation::{
     ConversationOpening, MAX_OPEN_CONVERSATIONS, PendingOpenings, has_room_to_open,
 };

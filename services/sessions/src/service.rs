@@ -3,6 +3,7 @@
 use crate::change_notifier::ChangeNotifier;
 use crate::conversation_lists::list_query_from_filter;
 use crate::error::SessionsStartError;
+use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
@@ -26,12 +27,12 @@ use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
     ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage, Desk,
     EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
-    Sessions, ShardHost, StatisticsRecordPage, with_deadline,
+    Sessions, ShardHost, StatisticsRecordPage,
 };
 use frontdesk_store::journal::{ConversationListQuery, Journal, JournalError};
 use frontdesk_telemetry::{tasks, traces};
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use futures::{FutureExt as _, TryFutureExt as _};
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -43,7 +44,7 @@ use tokio::time::Instant;
 use tracing::error;
 
 /// The time limit for an answer of a shard or of the journal.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The pause between attempts to put a detach into a full mailbox.
 const DETACH_RETRY_DELAY: Duration = Duration::from_millis(20);
 /// The maximum size of a page of events, in bytes.
@@ -317,22 +318,6 @@ impl ShardHost for SessionsService {
         };
         for (shard, task) in ending_tasks {
             join_shard_task(shard, task).await;
-        }
-    }
-}
-
-pub(crate) async fn with_journal_timeout<T>(
-    journal_call: impl Future<Output = Result<T, JournalError>>,
-) -> Result<T, ApiError> {
-    with_deadline(ANSWER_TIMEOUT, "the journal", journal_call.map_err(journal_error_to_api_error))
-        .await
-}
-
-pub(crate) fn journal_error_to_api_error(error: JournalError) -> ApiError {
-    match error {
-        JournalError::Damaged(_) => ApiError::Internal(error.to_string()),
-        JournalError::Fenced { .. } | JournalError::Unavailable(_) => {
-            ApiError::unavailable(error.to_string())
         }
     }
 }

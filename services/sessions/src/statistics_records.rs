@@ -1,7 +1,8 @@
 //! The history of conversations, for statistics. It is read only from the journal, so repeated
 //! queries give the same result. Never keeps a conversation in memory.
 
-use crate::service::{MAX_PAGE_BYTES, SessionsService, with_journal_timeout};
+use crate::journal_calls::with_journal_timeout;
+use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;

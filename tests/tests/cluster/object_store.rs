@@ -63,7 +63,7 @@ fn assert_storage_unavailable(response: &TestHttpResponse) {
     assert!(!text.contains("127.0.0.1") && !text.contains("frontdesk-files"), "{text}");
 }
 
-fn run_frontdesk(arguments: &[&str], settings: &[(String, String)]) -> Output {
+pub(crate) fn run_frontdesk(arguments: &[&str], settings: &[(String, String)]) -> Output {
     let mut command = Command::new(program_paths::frontdesk_program_path());
     command.args(arguments).envs(settings_as_env_variables(settings));
     command.output().expect("cannot run the program")

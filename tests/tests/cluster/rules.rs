@@ -1,5 +1,6 @@
 //! Tests that a change of the rules reaches the running owners of conversations.
 
+use crate::object_store::run_frontdesk;
 use frontdesk_client::{GatewayAddress, TokenClient, Transport};
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_tests::cluster::TestCluster;
@@ -55,7 +56,8 @@ async fn applied_rules_reach_the_owners() {
     visitor.send_message(&id, "2").await;
     let description = "a position in the queue";
     let is_position = |frame: &Frame| {
-        matches!(frame, Frame::QueuePosition(position) if position.conversation_id == id).then_some(())
+        matches!(frame, Frame::QueuePosition(position) if position.conversation_id == id)
+            .then_some(())
     };
     visitor.wait_for_push(description, is_position).await;
     drop(visitor);

@@ -51,13 +51,17 @@ async fn connect_online_agent(server: &TestServer) -> TestConnection {
 /// Waits for the question and answers it.
 async fn answer_question(visitor: &mut TestConnection, question: &str, value: &str, comment: &str) {
     let is_asked = |event: &Event| match &event.body {
-        Some(Body::Message(message)) => message.ask.as_ref().is_some_and(|a| a.question == question),
+        Some(Body::Message(message)) => {
+            message.ask.as_ref().is_some_and(|a| a.question == question)
+        }
         _ => false,
     };
     let asked = visitor.wait_for_event(question, is_asked).await.event.expect("no event");
     let (value, comment) = (value.to_owned(), comment.to_owned());
     let answer = Some(Box::new(Answer { ask_seq: asked.seq, value, comment, ..Answer::default() }));
-    visitor.request_or_panic(SendMessage { answer, ..new_message(&asked.conversation_id, "") }).await;
+    visitor
+        .request_or_panic(SendMessage { answer, ..new_message(&asked.conversation_id, "") })
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -75,7 +79,11 @@ async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
     visitor.send_message(&id, "1").await;
     answer_question(&mut visitor, "order-number", "A-17", "").await;
     assert_eq!(agent.wait_for_offer_and_accept(&id).await.tags, ["order"]);
-    assert!(!agent.unread_frames().any(|frame| matches!(frame, Frame::Offer(o) if o.conversation_id != id)));
+    assert!(
+        !agent
+            .unread_frames()
+            .any(|frame| matches!(frame, Frame::Offer(o) if o.conversation_id != id))
+    );
     let texts = message_texts(&agent.read_history(&id).await);
     assert!(texts[1].starts_with("Hello! How can we help?\n1. Where is my order?"), "{texts:?}");
     assert_eq!((&*texts[2], &*texts[4]), ("Where is my order?", "A-17"));
@@ -104,7 +112,8 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     visitor.wait_for_message("One moment.").await;
     let list = agent.request_or_panic(ListMacros { conversation_id: id.clone() }).await;
     assert_eq!((list.macros.len(), &*list.macros[0].text), (1, "Refunded, Ada."));
-    let run = RunMacro { conversation_id: id.clone(), client_msg_id: new_uuid(), name: "refund".into() };
+    let run =
+        RunMacro { conversation_id: id.clone(), client_msg_id: new_uuid(), name: "refund".into() };
     assert!(!agent.request_or_panic(run.clone()).await.duplicate);
     assert!(agent.request_or_panic(run).await.duplicate);
     answer_question(&mut visitor, "stars", "4", "").await;

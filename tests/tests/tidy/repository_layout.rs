@@ -22,6 +22,7 @@ const ALLOWED_TOP_LEVEL_FILES: [&str; 22] = [
     "Makefile",
     "OPERATIONS.md",
     "README.md",
+    "RULES.md",
     "SECURITY.md",
     "clippy.toml",
     "compose.yaml",

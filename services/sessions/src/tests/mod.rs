@@ -10,6 +10,7 @@ mod list_sizes;
 mod memory_eviction;
 mod proptests;
 mod refused_appends;
+mod site_rules;
 mod sqlite;
 mod trace_spans;
 mod visitor_presence;

@@ -2,7 +2,9 @@
 
 use super::rule_fixture::*;
 use super::*;
-use crate::queue::{DueAction, ObservedConversation, PriorityAndWeight, QueueAlarmSettings, SiteQueues};
+use crate::queue::{
+    DueAction, ObservedConversation, PriorityAndWeight, QueueAlarmSettings, SiteQueues,
+};
 use crate::rules::RuleTrigger;
 
 const CHOICES: &str = "1. hours\n2. tax\n3. order\n4. Talk to a person";
@@ -20,8 +22,12 @@ fn is_queued(chat: &ChatWithRules) -> bool {
 }
 
 fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
-    let settings =
-        QueueAlarmSettings { rules: &[], answer_within: None, return_transfer_after: None, hours: None };
+    let settings = QueueAlarmSettings {
+        rules: &[],
+        answer_within: None,
+        return_transfer_after: None,
+        hours: None,
+    };
     let observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(secs));
     observed.assess_alarms(&settings, |_| true, at_secs(secs)).due_actions
 }
@@ -77,7 +83,10 @@ fn visitor_who_wrote_and_clicks_nothing_is_queued_after_a_minute() {
     assert!(chat.run_command(&Origin::System, &Command::EndQuickReplies).is_empty());
     chat.now_secs = 160;
     assert_eq!(due_actions(&chat, 160), [DueAction::EndQuickReplies]);
-    assert_eq!(chat.run_command(&Origin::System, &Command::EndQuickReplies), ["sales: QuickReplies"]);
+    assert_eq!(
+        chat.run_command(&Origin::System, &Command::EndQuickReplies),
+        ["sales: QuickReplies"]
+    );
 }
 
 #[test]
@@ -91,8 +100,10 @@ fn answers_must_fit_their_question() {
         ("stars", "0", "5", &["5/5", "Rated", "score?"]),
         ("score", "11", "0", &["0/10"]),
     ] {
-        let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, question)], None);
-        let refusal = chat.try_command(&visitor_origin(), &chat.answer_for_open_question(wrong, ""));
+        let mut chat =
+            ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, question)], None);
+        let refusal =
+            chat.try_command(&visitor_origin(), &chat.answer_for_open_question(wrong, ""));
         assert!(matches!(refusal, Err(CommandError::Invalid(_))), "{question}");
         let ask_seq = chat.conversation.head_seq();
         assert_eq!(chat.answer_question(right), events);
@@ -125,7 +136,10 @@ fn rating_stays_with_its_agent_after_a_transfer() {
     let mut chat = ChatWithRules::start(vec![], None);
     chat.assign_to_agent(ANN);
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
-    chat.run_command(&agent_origin(ANN), &transfer_command(TransferTarget::Queue(queue_id("support"))));
+    chat.run_command(
+        &agent_origin(ANN),
+        &transfer_command(TransferTarget::Queue(queue_id("support"))),
+    );
     chat.assign_to_agent(BOB);
     assert_eq!(chat.episodes()[0].surveyed_agent(), Some(agent_id(ANN)));
 }

@@ -116,9 +116,14 @@ impl ChatWithRules {
     pub(super) fn start_with_request(rules: Vec<Rule>, start: StartRequest) -> Self {
         let engine = RuleEngine::new(rules_with_questions(rules), BTreeMap::new());
         let (id, start) = (ConversationId::from_uuid(Uuid::from_u128(100)), Command::Start(start));
-        let (conversation, applied) =
-            Conversation::start_with_rules(id, &visitor_origin(), &start, Some(&engine), at_secs(100))
-                .unwrap();
+        let (conversation, applied) = Conversation::start_with_rules(
+            id,
+            &visitor_origin(),
+            &start,
+            Some(&engine),
+            at_secs(100),
+        )
+        .unwrap();
         Self { engine, conversation, events: applied.events, now_secs: 100 }
     }
 

@@ -50,7 +50,9 @@ fn rules_react_only_to_the_visitor_and_only_once() {
     assert_eq!(chat.run_command(&agent_origin(ANN), &command), ["refund?"]);
     let applied = chat.try_command(&visitor_origin(), &command).unwrap();
     assert_eq!(applied.events.len(), 3);
-    assert!(matches!(applied.outcome, CommandOutcome::Sent { seq, .. } if seq == applied.events[0].seq));
+    assert!(
+        matches!(applied.outcome, CommandOutcome::Sent { seq, .. } if seq == applied.events[0].seq)
+    );
     assert!(chat.run_command(&visitor_origin(), &command).is_empty());
     assert_eq!(chat.send_as_visitor("refunds"), ["refunds"]);
 }
@@ -72,7 +74,8 @@ fn moving_an_offered_chat_withdraws_the_offer() {
 
 #[test]
 fn notify_flags_the_chat_until_the_staff_writes() {
-    let mut chat = ChatWithRules::start(vec![keyword_rule("lawyer", vec![RuleAction::Notify])], None);
+    let mut chat =
+        ChatWithRules::start(vec![keyword_rule("lawyer", vec![RuleAction::Notify])], None);
     chat.assign_to_agent(ANN);
     chat.send_as_visitor("My lawyer!");
     assert!(chat.conversation.is_flagged_by_rule());
@@ -111,7 +114,8 @@ fn macro_runs_once_in_the_name_of_the_agent() {
     let actions = vec![message_action("Refunded."), tag_action("refund"), RuleAction::Close];
     let mut survey = asking_rule(RuleTrigger::Closed, "stars");
     survey.conditions.by = Some(ClosingSide::Agent);
-    let mut chat = ChatWithRules::start(vec![Rule::new("refund", RuleTrigger::Hand, actions), survey], None);
+    let mut chat =
+        ChatWithRules::start(vec![Rule::new("refund", RuleTrigger::Hand, actions), survey], None);
     chat.assign_to_agent(ANN);
     let command = macro_command("a", "refund");
     for stranger in [visitor_origin(), supervisor_origin()] {
@@ -128,8 +132,10 @@ fn macro_runs_once_in_the_name_of_the_agent() {
 
 #[test]
 fn closing_by_a_bot_or_a_rule_fires_nothing() {
-    let rules =
-        vec![keyword_rule("bye", vec![RuleAction::Close]), asking_rule(RuleTrigger::Closed, "stars")];
+    let rules = vec![
+        keyword_rule("bye", vec![RuleAction::Close]),
+        asking_rule(RuleTrigger::Closed, "stars"),
+    ];
     let mut chat = ChatWithRules::start(rules.clone(), None);
     assert_eq!(chat.send_as_visitor("bye"), ["bye", "rule bye", "closed ByRule"]);
     let mut chat = ChatWithRules::start(rules, None);

@@ -165,3 +165,9 @@ fn numbers_of_rules_and_times_are_limited() {
         |_| format!("on: visit, do: [{{ invite: {{ a: {{ en: {} }} }} }}]", "x".repeat(300));
     assert_refused(&document(30, inviting), "rules[29]", "8 KiB");
 }
+
+#[test]
+fn documented_example_is_accepted() {
+    let (_, example) = include_str!("../../../../../RULES.md").split_once("```yaml").unwrap();
+    assert!(check_text(example.split_once("```").unwrap().0).unwrap().rules.has_quick_replies());
+}

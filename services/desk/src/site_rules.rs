@@ -1,0 +1,29 @@
+//! Supplies the owners of conversations with the sites' rules. They ask every few seconds, so an
+//! unchanged answer must be small.
+
+use crate::error::DeskError;
+use crate::service::DeskService;
+use frontdesk_rpc::{RulesOfSite, SiteRulesUpdate};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+impl DeskService {
+    pub(crate) async fn find_changed_site_rules(
+        &self,
+        known_version: Option<u64>,
+    ) -> Result<Option<SiteRulesUpdate>, DeskError> {
+        let stored = self.store.list_sites().await?;
+        let mut hasher = DefaultHasher::new();
+        stored.iter().for_each(|site| (&site.value.id, site.version).hash(&mut hasher));
+        let version = hasher.finish();
+        if known_version == Some(version) {
+            return Ok(None);
+        }
+        let configs = stored.into_iter().map(|site| site.value);
+        let sites = configs.filter(|config| !config.rules.is_empty()).map(|config| RulesOfSite {
+            site: config.id,
+            rules: config.rules,
+            calendars: config.calendars,
+        });
+        Ok(Some(SiteRulesUpdate { version, sites: sites.collect() }))
+    }
+}
