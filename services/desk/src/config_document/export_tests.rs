@@ -113,7 +113,7 @@ fn any_document() -> impl Strategy<Value = Value> {
         (queue["name"], agent["email"], agent["name"]) = (json!("a"), json!("z@b"), json!("true"));
         site["queues"] = json!([queue, { "name": "b", "hours": "c", "when_closed": "wait" }]);
         site["calendars"] =
-            json!([{ "name": "c", "zone": "UTC", "week": { "sat-mon": ["22:00-06:00"] } }]);
+            json!([{ "name": "c", "zone": "UTC", "week": { "sat-mon": ["22:00-24:00"] } }]);
         let expert =
             json!({ "email": "a@b", "name": "A", "skills": { "tax": 5 }, "languages": ["no"] });
         site["agents"] = json!([expert, agent]);
@@ -158,6 +158,7 @@ fn problems_name_their_fields_in_yaml_and_json() {
         ("queues[1].zone", queue(json!({ "name": "b", "zone": 1 }))),
         ("queues[1].name", queue(json!({ "name": "Ä", "wrap_up": "1s" }))),
         ("queues[1].name", queue(json!({ "wrap_up": "1s" }))),
+        ("queues[1].name", queue(json!({ "priority": "1m", "skills": [{ "after": "1s" }] }))),
         ("queues", json!({ "queues": [] })),
         ("colour", section("colour", json!(1))),
         ("origins[0]", section("origins", json!(["shop.example"]))),

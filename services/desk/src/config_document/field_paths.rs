@@ -7,11 +7,18 @@ use std::collections::BTreeMap;
 
 /// Limit for a path, because a document can contain keys of any length.
 const MAX_PATH_BYTES: usize = 200;
+/// Aliases can make a short text expand to a huge tree. Its problems then get no paths.
+const MAX_ALIAS_EVENTS: usize = 5_000;
 
 /// Before the call, `field` is empty or a key of the value at the problem's position. It stays so
 /// if the text is no valid YAML.
 pub(super) fn add_field_paths(text: &str, problems: &mut [SiteConfigProblem]) {
-    let Ok(tree) = serde_saphyr::from_str::<DocumentTree>(text) else { return };
+    let options = serde_saphyr::options! {
+        alias_limits: serde_saphyr::alias_limits! { max_total_replayed_events: MAX_ALIAS_EVENTS },
+    };
+    let Ok(tree) = serde_saphyr::from_str_with_options::<DocumentTree>(text, options) else {
+        return;
+    };
     let mut paths = BTreeMap::new();
     tree.visit_paths("", MAX_PATH_BYTES, &mut |position, path| {
         // A list may begin at the same position as its first item, which then replaces it.
@@ -24,7 +31,16 @@ pub(super) fn add_field_paths(text: &str, problems: &mut [SiteConfigProblem]) {
             None => String::new(),
             Some((at, path)) if *at == position && !key.is_empty() => format!("{path}.{key}"),
             // If no value begins here, the position is that of a key, and its value follows.
-            Some((_, path)) => path.clone(),
+            Some((_, path))
+                if key.is_empty() || format!(".{path}").ends_with(&format!(".{key}")) =>
+            {
+                path.clone()
+            }
+            // The parser reports a missing field at the last key of its object.
+            Some((_, path)) => match path.rsplit_once('.') {
+                Some((object, _)) => format!("{object}.{key}"),
+                None => key,
+            },
         };
     }
 }

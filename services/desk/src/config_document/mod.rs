@@ -38,6 +38,7 @@ pub(crate) use alarms::with_document_defaults;
 
 use document_check::CheckedDocument;
 use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
+use std::collections::HashMap;
 use yaml_format::SiteConfigDocument;
 
 /// Limit for a document. 10,000 agents at 200 bytes are 2 MB.
@@ -120,9 +121,12 @@ fn describe_config_changes(
     changes.extend(calendars::describe_calendar_changes(&site.calendars, &checked.site.calendars));
     changes.extend(routes::describe_route_changes(&site.routes, &checked.site.routes));
     changes.extend(rules::describe_rule_changes(&site.rules, &checked.site.rules));
+    let accounts: HashMap<_, _> = accounts.iter().map(|a| (&a.email, a)).collect();
     for agent in &checked.agents {
-        let old = accounts.iter().find(|account| account.email == agent.email);
-        let old = old.map(yaml_format::to_yaml_agent);
+        let old = accounts.get(&agent.email).map(|account| yaml_format::to_yaml_agent(account));
+        if old.as_ref() == Some(agent) {
+            continue;
+        }
         changes.extend(change_lines::describe_object_changes(
             &format!("agent {}", agent.email),
             old.as_ref(),
