@@ -18,7 +18,7 @@ use crate::passwords::{create_password_link, list_password_links};
 use crate::peer_address::PeerAddress;
 use crate::request_handlers::common::{history_event_to_push, resolve_page_limit};
 use crate::route_explanation::explain_queue_choice;
-use crate::statistics_requests::check_statistics_request;
+use crate::statistics_requests::{check_period, check_statistics_request};
 use crate::visitor_blocks::{block_visitor, lift_visitor_block, list_visitor_blocks};
 use crate::{api_keys, identity_secrets};
 use conversation_list::{MAX_LIST_LIMIT, list_conversations_in_phases};
