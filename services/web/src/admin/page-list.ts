@@ -3,8 +3,11 @@
 import type { ComponentType } from "preact";
 import { PersonIcon } from "../ui/icons";
 import { HistoryIcon } from "./admin-icons";
+import type { DocumentPath } from "./document/document-path";
+import type { SiteDocument } from "./document/site-document";
 import { HistoryPage } from "./history/history-page";
 import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
+import { RULE_PAGES } from "./rules/rule-page-list";
 import { t } from "./texts";
 
 export interface AdminPage {
@@ -16,6 +19,8 @@ export interface AdminPage {
   View: ComponentType<{ rest: string }>;
   /** The sections of the document that the page edits. Their problems link to it. */
   sections?: readonly string[];
+  /** The address of the form for a place in one of these sections, if it is not the page itself. */
+  routeOfPlace?(path: DocumentPath, draft: SiteDocument): string;
 }
 
 export const ADMIN_PAGES: readonly AdminPage[] = [
@@ -32,7 +37,7 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
 
   // queues
 
-  // rules
+  ...RULE_PAGES,
 
   // reports
 

@@ -78,9 +78,10 @@ function ProblemList({ pages }: { pages: readonly AdminPage[] }) {
           const page = pages.find(({ path: name, sections = [name] }) =>
             sections.includes(`${path[0]}`),
           );
+          const route = page?.routeOfPlace?.(path, draft) ?? page?.path;
           return (
             <li key={field + reason}>
-              {page ? <a href={pageHref(page.path)}>{place}</a> : <strong>{place}</strong>} {reason}
+              {route ? <a href={pageHref(route)}>{place}</a> : <strong>{place}</strong>} {reason}
             </li>
           );
         })}

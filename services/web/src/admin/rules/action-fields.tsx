@@ -1,0 +1,113 @@
+// The actions of a rule, or of the answer to a question.
+
+import { useAdmin } from "../admin-store";
+import type { DocumentPath } from "../document/document-path";
+import { DurationField, ListEditor, SelectField, TextField } from "../kit";
+import { FieldGroup } from "../kit/field";
+import { AddMenu, VisitorTextField } from "./form-parts";
+import {
+  type ActionKind,
+  isActionKind,
+  type RuleAction,
+  type RuleContext,
+  splitAction,
+} from "./rule-document";
+import { questionTitle, queueTitle, shorten } from "./rule-sentences";
+import { t } from "./texts";
+import { useRuleContext } from "./use-rule-editing";
+
+const MAX_ACTIONS = 8;
+const REPEATABLE_ACTIONS: readonly ActionKind[] = ["message", "tag"];
+
+interface ActionFieldsProps {
+  /** The place of the list in the document. */
+  path: DocumentPath;
+  allowed: readonly ActionKind[];
+  /** The question that these actions follow. It is not offered as the next one. */
+  askedQuestion?: string;
+}
+
+function createAction(kind: ActionKind, site: RuleContext): RuleAction {
+  if (kind === "notify" || kind === "close") return kind;
+  const ask = site.questions[0]?.name;
+  const values = { message: {}, ask, tag: "", priority: "5m", queue: site.queues[0]?.name };
+  return { [kind]: values[kind] };
+}
+
+function actionLabel(action: RuleAction): string {
+  const [kind] = splitAction(action);
+  return isActionKind(kind) ? t(`action.${kind}`) : kind;
+}
+
+export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps) {
+  const { document } = useAdmin();
+  const wholeSite = useRuleContext();
+  const questions = wholeSite.questions.filter(({ name }) => name !== askedQuestion);
+  const site = { ...wholeSite, questions };
+  const actions = document.get<RuleAction[]>(path) ?? [];
+  const kinds = actions.map((action) => splitAction(action)[0]);
+  const canAdd = (kind: ActionKind) =>
+    actions.length < MAX_ACTIONS &&
+    (REPEATABLE_ACTIONS.includes(kind) || !kinds.includes(kind)) &&
+    (kind !== "ask" || questions.length > 0);
+  const add = (kind: ActionKind) => {
+    // Nothing can follow the end of the chat.
+    const position = kinds.at(-1) === "close" ? actions.length - 1 : actions.length;
+    const added = createAction(kind, site);
+    document.set(path, [...actions.slice(0, position), added, ...actions.slice(position)]);
+  };
+  return (
+    <div class="action-fields">
+      <ListEditor
+        value={actions}
+        onChange={(changed) => document.set(path, changed.length > 0 ? changed : undefined)}
+        sortable
+        itemLabel={actionLabel}
+        renderItem={(action, index) => (
+          <ActionField action={action} path={[...path, index]} site={site} />
+        )}
+      />
+      <AddMenu
+        label={t("addAction")}
+        options={allowed
+          .filter(canAdd)
+          .map((kind) => ({ value: kind, label: t(`action.${kind}`) }))}
+        add={add}
+      />
+    </div>
+  );
+}
+
+function ActionField(props: { action: RuleAction; path: DocumentPath; site: RuleContext }) {
+  const { action, path, site } = props;
+  const { document } = useAdmin();
+  const [kind, value] = splitAction(action);
+  const field = {
+    label: actionLabel(action),
+    path,
+    value: (value as string) || undefined,
+    onChange: (text = "") => document.set([...path, kind], text),
+  };
+  const options = (items: { name: string }[], title: typeof queueTitle) =>
+    items.map(({ name }) => ({ value: name, label: shorten(title(name, site)) }));
+  switch (kind) {
+    case "message":
+      return <VisitorTextField {...field} textPath={[...path, kind]} multiline canUseName />;
+    case "ask":
+      return <SelectField {...field} options={options(site.questions, questionTitle)} />;
+    case "queue":
+      return <SelectField {...field} options={options(site.queues, queueTitle)} />;
+    case "tag":
+      return <TextField {...field} maxLength={64} />;
+    case "priority":
+      return <DurationField {...field} units={["m", "h"]} help={t("priorityHelp")} />;
+    default: {
+      const help = kind === "notify" ? t("notifyHelp") : kind !== "close" && t("keptAsItIs");
+      return (
+        <FieldGroup {...field} help={help}>
+          {null}
+        </FieldGroup>
+      );
+    }
+  }
+}

@@ -1,0 +1,180 @@
+// The conditions of a rule: a field for each one in use, and a menu that adds another.
+
+import { useState } from "preact/hooks";
+import { TrashIcon } from "../admin-icons";
+import { useAdmin } from "../admin-store";
+import type { DocumentPath } from "../document/document-path";
+import { CheckboxGroup, NumberField, SelectField, StringListField } from "../kit";
+import { FieldGroup, type FieldProps } from "../kit/field";
+import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
+import { ItemButton } from "../kit/list-fields";
+import { AddMenu } from "./form-parts";
+import {
+  type ConditionName,
+  formatRange,
+  isConditionName,
+  parseRange,
+  type Rule,
+  toPagePattern,
+} from "./rule-document";
+import {
+  choiceTitle,
+  describeCondition,
+  questionTitle,
+  queueTitle,
+  shorten,
+} from "./rule-sentences";
+import { t } from "./texts";
+import { useRuleContext } from "./use-rule-editing";
+
+interface ConditionFieldsProps {
+  rule: Rule;
+  path: DocumentPath;
+  allowed: readonly ConditionName[];
+  /** These have a field also while they are not set. */
+  pinned?: readonly ConditionName[];
+}
+
+export function ConditionFields({ rule, path, allowed, pinned = [] }: ConditionFieldsProps) {
+  const { document } = useAdmin();
+  // A field stays while it is empty, although the document then lacks its condition.
+  const [opened, setOpened] = useState<ConditionName[]>([]);
+  const inUse = Object.keys(rule.when ?? {}).filter(isConditionName);
+  const stillAllowed = opened.filter((name) => allowed.includes(name));
+  const shown = [...new Set([...pinned, ...stillAllowed, ...inUse])];
+  const change = (name: ConditionName, value: unknown) => {
+    const entries = Object.entries({ ...rule.when, [name]: value });
+    const kept = entries.filter(([, value]) => value !== undefined);
+    document.set([...path, "when"], kept.length > 0 ? Object.fromEntries(kept) : undefined);
+    setOpened(shown);
+  };
+  const remove = (name: ConditionName) => {
+    change(name, undefined);
+    setOpened(shown.filter((other) => other !== name));
+  };
+  // The pages cannot create a condition on attributes, but they show and keep it.
+  const addable = allowed.filter((name) => !shown.includes(name) && name !== "attributes");
+  return (
+    <>
+      {shown.map((name) => (
+        <div key={name} class="rule-part" data-pinned={pinned.includes(name)}>
+          <ConditionField
+            name={name}
+            rule={rule}
+            label={t(`condition.${name}`)}
+            path={[...path, "when", name]}
+            value={rule.when?.[name]}
+            onChange={(value) => change(name, value)}
+          />
+          {!pinned.includes(name) && (
+            <ItemButton
+              label={t("remove", { name: t(`condition.${name}`) })}
+              onClick={() => remove(name)}
+            >
+              <TrashIcon />
+            </ItemButton>
+          )}
+        </div>
+      ))}
+      <AddMenu
+        label={t("addCondition")}
+        options={addable.map((name) => ({ value: name, label: t(`condition.${name}`) }))}
+        add={(name) => setOpened([...shown, name])}
+      />
+    </>
+  );
+}
+
+function ConditionField(props: FieldProps<unknown> & { name: ConditionName; rule: Rule }) {
+  const { name, rule, value } = props;
+  const site = useRuleContext();
+  const list = { ...props, value: value as string[] | undefined };
+  const text = { ...props, value: value as string | undefined };
+  const any = { value: "", label: t("any") };
+  const checkboxes = (names: string[], title: (name: string) => string) => {
+    const all = [...new Set([...names, ...(list.value ?? [])])];
+    const options = all.map((value) => ({ value, label: shorten(title(value)) }));
+    return <CheckboxGroup {...list} options={options} />;
+  };
+  const namesOf = (items: { name: string }[] = []) => items.map((item) => item.name);
+  switch (name) {
+    case "page":
+      return (
+        <StringListField
+          {...list}
+          help={t("pageHelp")}
+          placeholder="/cart"
+          normalize={toPagePattern}
+        />
+      );
+    case "language":
+      return checkboxes(VISITOR_LANGUAGES, languageName);
+    case "queue":
+      return checkboxes(namesOf(site.queues), (queue) => queueTitle(queue, site));
+    case "question":
+      return checkboxes(namesOf(site.questions), (question) => questionTitle(question, site));
+    case "answer": {
+      const chosen = rule.when?.question as string[] | undefined;
+      const questions = site.questions.filter(({ name }) => chosen?.includes(name) ?? true);
+      const choices = questions.flatMap(({ choices }) => namesOf(choices));
+      return checkboxes([...choices, "person"], (choice) =>
+        choiceTitle(choice, { ...site, questions }),
+      );
+    }
+    case "during":
+    case "outside": {
+      const calendars = site.calendars.map(({ name }) => ({ value: name, label: name }));
+      const options = [{ value: "", label: t("anyTime") }, ...calendars];
+      return <SelectField {...text} options={options} help={!calendars[0] && t("noHours")} />;
+    }
+    case "by": {
+      const agent = { value: "agent", label: t("anAgent") };
+      const visitor = { value: "visitor", label: t("theVisitor") };
+      return <SelectField {...text} options={[any, agent, visitor]} />;
+    }
+    case "served":
+      return (
+        <SelectField
+          {...props}
+          value={value === undefined ? undefined : String(value)}
+          onChange={(choice) => props.onChange(choice && choice === "true")}
+          options={[any, { value: "true", label: t("yes") }, { value: "false", label: t("no") }]}
+        />
+      );
+    case "visits":
+      return <RangeField {...props} min={1} help={t("visitsHelp")} />;
+    case "rating":
+      return <RangeField {...props} min={1} max={5} />;
+    case "score":
+      return <RangeField {...props} min={0} max={10} />;
+    case "attributes":
+      return (
+        <FieldGroup {...props} help={t("keptAsItIs")}>
+          <p>{value !== undefined && describeCondition(name, value, site)}</p>
+        </FieldGroup>
+      );
+    default:
+      return <StringListField {...list} />;
+  }
+}
+
+function RangeField(props: FieldProps<unknown> & { min: number; max?: number }) {
+  const { value, onChange, min, max } = props;
+  const range = parseRange(value);
+  return (
+    <FieldGroup {...props}>
+      <div class="range-fields">
+        {(["min", "max"] as const).map((end) => (
+          <NumberField
+            key={end}
+            label={t(`range.${end}`)}
+            min={min}
+            {...(max !== undefined && { max })}
+            value={range[end]}
+            onChange={(number) => onChange(formatRange({ ...range, [end]: number }))}
+          />
+        ))}
+      </div>
+    </FieldGroup>
+  );
+}

@@ -1,0 +1,177 @@
+// Parts that the forms of greetings, rules, questions and canned replies share.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { PlusIcon, TrashIcon } from "../admin-icons";
+import { useAdmin } from "../admin-store";
+import type { DocumentPath } from "../document/document-path";
+import { LocalizedTextField, Page, ProblemText, SwitchField, TextField } from "../kit";
+import { navigate, pageHref } from "../routing";
+import type { LocalizedText, Rule, RulePage } from "./rule-document";
+import { t } from "./texts";
+import { type OpenItem, useRuleContext } from "./use-rule-editing";
+
+interface EditorPageProps {
+  page: RulePage | "questions";
+  title: string;
+  description?: string;
+  /** The place of the rule or question in the document. */
+  path: DocumentPath;
+  /** Places below `path` whose problems the fields show. The page shows all others. */
+  fieldPaths: DocumentPath[];
+  canDelete?: boolean;
+  preview: ComponentChildren;
+  children: ComponentChildren;
+}
+
+export function EditorPage(props: EditorPageProps) {
+  const { page, title, description, path, fieldPaths, canDelete = true } = props;
+  const { document } = useAdmin();
+  const atFields = fieldPaths.flatMap((field) => document.problemsAt([...path, ...field]));
+  const problems = document.problemsAt(path).filter((problem) => !atFields.includes(problem));
+  const remove = () => {
+    const section = path.slice(0, 1);
+    const isLast = document.get<unknown[]>(section)?.length === 1;
+    navigate(page);
+    document.set(isLast ? section : path, undefined);
+  };
+  const deleteButton = (
+    <button type="button" class="secondary" onClick={remove}>
+      <TrashIcon /> {t("delete")}
+    </button>
+  );
+  return (
+    <Page
+      wide
+      title={title}
+      description={description}
+      back={{ href: pageHref(page), label: t(`title.${page}`) }}
+      actions={canDelete && deleteButton}
+    >
+      {problems.map((problem) => (
+        <ProblemText key={problem}>{problem}</ProblemText>
+      ))}
+      <div class="rule-editor">
+        <div class="rule-form">{props.children}</div>
+        {props.preview}
+      </div>
+    </Page>
+  );
+}
+
+/** Puts a name into the draft only if it is free, because the name identifies the rule. */
+export function RuleNameField(props: { open: OpenItem<Rule>; label: string; help?: string }) {
+  const { item, path, rename } = props.open;
+  const { rules } = useRuleContext();
+  const [typed, setTyped] = useState<{ text: string; nameInDraft: string }>();
+  const text = typed?.nameInDraft === item.name ? typed.text : item.name;
+  const findProblem = (name: string) => {
+    if (!name) return t("nameMissing");
+    return rules.some((rule) => rule !== item && rule.name === name) ? t("nameTaken") : "";
+  };
+  const onChange = (text = "") => {
+    const name = findProblem(text.trim()) ? item.name : text.trim();
+    setTyped({ text, nameInDraft: name });
+    if (name !== item.name) rename(name);
+  };
+  return (
+    <TextField
+      label={props.label}
+      help={props.help}
+      path={[...path, "name"]}
+      problem={findProblem(text.trim())}
+      maxLength={80}
+      value={text}
+      onChange={onChange}
+    />
+  );
+}
+
+export function RuleSwitch(props: { path: DocumentPath; label: string; hideLabel?: boolean }) {
+  const { document } = useAdmin();
+  const { path, ...labels } = props;
+  return (
+    <SwitchField
+      {...labels}
+      value={!document.get<boolean>([...path, "disabled"])}
+      onChange={(isOn) => document.set([...path, "disabled"], isOn ? undefined : true)}
+    />
+  );
+}
+
+interface VisitorTextFieldProps {
+  label: string;
+  textPath: DocumentPath;
+  /** Where the server reports problems, if not at the text. */
+  path?: DocumentPath;
+  multiline?: boolean;
+  /** Whether the server fills in the visitor's name. */
+  canUseName?: boolean;
+}
+
+/** A required text in several languages. */
+export function VisitorTextField(props: VisitorTextFieldProps) {
+  const { label, textPath, path = textPath, multiline = false, canUseName } = props;
+  const { document } = useAdmin();
+  const text = document.get<LocalizedText>(textPath) ?? {};
+  const isRefusedAsEmpty = Object.keys(text).length === 0 && document.problemsAt(path).length > 0;
+  return (
+    <LocalizedTextField
+      {...{ label, path, multiline }}
+      help={canUseName && t.parts("nameHelp", { placeholder: <code>{"{name}"}</code> })}
+      problem={isRefusedAsEmpty ? t("textMissing") : ""}
+      value={text}
+      onChange={(changed) => document.set(textPath, changed ?? {})}
+    />
+  );
+}
+
+interface AddMenuProps<Value> {
+  label: string;
+  options: { value: Value; label: string }[];
+  add(value: Value): void;
+}
+
+/** A button that unfolds what can be added. Afterwards the new field has the focus. */
+export function AddMenu<Value extends string>({ label, options, add }: AddMenuProps<Value>) {
+  const [isOpen, setOpen] = useState(false);
+  const menu = useRef<HTMLDivElement>(null);
+  const earlierControls = useRef<Element[] | undefined>(undefined);
+  const listControls = () => [
+    ...(menu.current?.parentElement?.querySelectorAll<HTMLElement>("input, textarea, select") ??
+      []),
+  ];
+  useEffect(() => {
+    const earlier = earlierControls.current;
+    if (!earlier) return;
+    earlierControls.current = undefined;
+    const added = listControls().find((control) => !earlier.includes(control));
+    (added ?? menu.current?.querySelector("button"))?.focus();
+  });
+  const choose = (value: Value) => {
+    earlierControls.current = listControls();
+    setOpen(false);
+    add(value);
+  };
+  return (
+    <div ref={menu} class="add-menu" hidden={options.length === 0}>
+      <button
+        type="button"
+        class="secondary"
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <PlusIcon /> {label}
+      </button>
+      <ul hidden={!isOpen}>
+        {options.map((option) => (
+          <li key={option.value}>
+            <button type="button" onClick={() => choose(option.value)}>
+              {option.label}
+            </button>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}

@@ -1,0 +1,164 @@
+// The invitations that the widget shows by itself: their list, and the form of one.
+
+import type { InvitationResultJson } from "@frontdesk/client/admin";
+import { useState } from "preact/hooks";
+import { useAdmin } from "../admin-store";
+import { Card, DurationField, EmptyState, FieldRow, NumberField, Page, SwitchField } from "../kit";
+import { useAdminCall } from "../use-admin-call";
+import { ConditionFields } from "./condition-fields";
+import { EditorPage, RuleNameField, RuleSwitch, VisitorTextField } from "./form-parts";
+import { describeTotals, GreetingResults } from "./greeting-results";
+import { AddButton, ItemRow, useListedRules } from "./list-parts";
+import {
+  type ConditionName,
+  findActionValue,
+  type LocalizedText,
+  PAGE_CONDITIONS,
+  type Rule,
+  uniqueName,
+} from "./rule-document";
+import { GreetingIcon } from "./rule-icons";
+import { describeRule, textForStaff } from "./rule-sentences";
+import { inPageLanguage } from "./rule-templates";
+import { t } from "./texts";
+import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
+import { VisitorPreview } from "./visitor-preview";
+
+const VARIANTS = ["a", "b", "c", "d"] as const;
+
+type Variant = (typeof VARIANTS)[number];
+
+type Invitation = Partial<Record<Variant, LocalizedText>> & { nothing?: string };
+
+const invitationOf = (rule: Rule) => findActionValue<Invitation>(rule.do, "invite") ?? {};
+
+export function GreetingsPage({ rest }: { rest: string }) {
+  const open = useOpenItem("rules", "greetings", rest);
+  const results = useAdminCall("GetRuleCounts", {}, [rest]).data?.invitations ?? [];
+  if (!open) return <GreetingList results={results} />;
+  const result = results.find(({ rule }) => rule === open.item.name);
+  return <GreetingForm key={rest} open={open} result={result} />;
+}
+
+function GreetingList({ results }: { results: InvitationResultJson[] }) {
+  const site = useRuleContext();
+  const listed = useListedRules("greetings");
+  const addToDraft = useAddToDraft();
+  const add = () => {
+    // A new greeting must not inherit the counts of a deleted one.
+    const counted = results.map(({ rule = "" }) => ({ name: rule }));
+    const name = uniqueName(t("newGreeting"), [...site.rules, ...counted]);
+    const invite = { a: inPageLanguage(t("sample.greeting")) };
+    addToDraft({ rules: [{ name, on: "visit", after: "15s", do: [{ invite }] }] }, "rules");
+  };
+  return (
+    <Page
+      title={t("title.greetings")}
+      description={t("intro.greetings")}
+      actions={<AddButton label={t("addGreeting")} add={add} />}
+    >
+      <Card>
+        {listed.length === 0 ? (
+          <EmptyState title={t("empty.greetings")} Icon={GreetingIcon}>
+            {t("emptyHelp.greetings")}
+          </EmptyState>
+        ) : (
+          <ul class="rule-rows">
+            {listed.map(({ rule, path }) => (
+              <ItemRow
+                key={rule.name}
+                route={`greetings/${rule.name}`}
+                path={path}
+                title={textForStaff(invitationOf(rule).a) || rule.name}
+                summary={describeRule(rule, site)}
+                figure={describeTotals(results.find((result) => result.rule === rule.name))}
+              >
+                <RuleSwitch path={path} label={t("isOnNamed", { name: rule.name })} hideLabel />
+              </ItemRow>
+            ))}
+          </ul>
+        )}
+      </Card>
+    </Page>
+  );
+}
+
+function GreetingForm(props: { open: OpenItem<Rule>; result: InvitationResultJson | undefined }) {
+  const { open, result } = props;
+  const { item: rule, path } = open;
+  const { document } = useAdmin();
+  const site = useRuleContext();
+  const [editedVariant, setEditedVariant] = useState<Variant>("a");
+  const invitation = invitationOf(rule);
+  const invitePath = [...path, "do", 0, "invite"];
+  const variants = VARIANTS.filter((variant) => variant === "a" || invitation[variant]);
+  const textField = (variant: Variant) => (
+    <div key={variant} onFocusIn={() => setEditedVariant(variant)}>
+      <VisitorTextField
+        label={variant === "a" ? t("text") : t("variant", { letter: variant.toUpperCase() })}
+        textPath={[...invitePath, variant]}
+        multiline
+      />
+    </div>
+  );
+  const pinned: ConditionName[] = ["page", "during", "visits"];
+  if (rule.on === "event") pinned.unshift("event");
+  const fieldPaths = [
+    ...["name", "after", "every"].map((member) => [member]),
+    ...Object.keys(rule.when ?? {}).map((name) => ["when", name]),
+    ...[...variants, "nothing"].map((variant) => ["do", 0, "invite", variant]),
+  ];
+  return (
+    <EditorPage
+      page="greetings"
+      title={rule.name}
+      description={describeRule(rule, site)}
+      {...{ path, fieldPaths }}
+      preview={<VisitorPreview invitation={invitation[editedVariant] ?? invitation.a ?? {}} />}
+    >
+      <Card>
+        {textField("a")}
+        <FieldRow>
+          <DurationField
+            label={t("showAfter")}
+            units={["s", "m"]}
+            {...document.bind<string>([...path, "after"])}
+          />
+          <DurationField
+            label={t("showAgainAfter")}
+            help={t("showAgainHelp")}
+            units={["d", "h"]}
+            {...document.bind<string>([...path, "every"])}
+          />
+        </FieldRow>
+        <RuleSwitch path={path} label={t("isOn")} />
+      </Card>
+      {result && <GreetingResults result={result} />}
+      <Card title={t("audience")} description={t("audienceHelp")}>
+        <ConditionFields {...{ rule, path, pinned }} allowed={[...PAGE_CONDITIONS, ...pinned]} />
+      </Card>
+      <Card title={t("compare")} description={t("compareHelp")}>
+        {!invitation.c && (
+          <SwitchField
+            label={t("trySecondText")}
+            value={invitation.b !== undefined}
+            onChange={(isOn) => document.set([...invitePath, "b"], isOn ? {} : undefined)}
+          />
+        )}
+        {variants.slice(1).map(textField)}
+        <NumberField
+          label={t("controlShare")}
+          help={t("controlShareHelp")}
+          path={[...invitePath, "nothing"]}
+          min={0}
+          max={90}
+          value={invitation.nothing ? Number.parseFloat(invitation.nothing) : undefined}
+          onChange={(share) =>
+            document.set([...invitePath, "nothing"], share ? `${share}%` : undefined)
+          }
+        />
+        <RuleNameField open={open} label={t("name")} help={t("greetingNameHelp")} />
+      </Card>
+    </EditorPage>
+  );
+}

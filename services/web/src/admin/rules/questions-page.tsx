@@ -1,0 +1,210 @@
+// Quick replies and surveys: the list of questions, and the form of one.
+
+import { PlusIcon } from "../admin-icons";
+import { useAdmin } from "../admin-store";
+import { Badge, Card, EmptyState, ListEditor, Page, SelectField } from "../kit";
+import { pageHref } from "../routing";
+import { ActionFields } from "./action-fields";
+import { EditorPage, VisitorTextField } from "./form-parts";
+import { AddButton, ItemRow, TemplateCard } from "./list-parts";
+import {
+  ANSWER_ACTIONS,
+  type Choice,
+  createSurveyRule,
+  findQuestionUsers,
+  pageOfRule,
+  QUESTION_KINDS,
+  type Question,
+  type RuleSections,
+  uniqueName,
+  withQuestionKind,
+} from "./rule-document";
+import { QuestionIcon } from "./rule-icons";
+import { describeRule, shorten, textForStaff } from "./rule-sentences";
+import { inPageLanguage, listQuestionTemplates } from "./rule-templates";
+import { t } from "./texts";
+import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
+import { VisitorPreview } from "./visitor-preview";
+
+const MAX_CHOICES = 10;
+const KIND_OPTIONS = QUESTION_KINDS.map((value) => ({ value, label: t(`kind.${value}`) }));
+
+const titleOf = (question: Question) => shorten(textForStaff(question.text)) || t("newQuestion");
+
+const isUnused = ({ rules, questions }: RuleSections) => rules.length + questions.length === 0;
+
+export function QuestionsPage({ rest }: { rest: string }) {
+  const open = useOpenItem("questions", "questions", rest);
+  return open ? <QuestionForm key={rest} open={open} /> : <QuestionList />;
+}
+
+function summarize({ kind, choices }: Question): string {
+  const labels = choices?.map(({ label }) => textForStaff(label)).join(" · ");
+  return labels || (KIND_OPTIONS.find(({ value }) => value === kind)?.label ?? kind);
+}
+
+function QuestionList() {
+  const site = useRuleContext();
+  const addToDraft = useAddToDraft();
+  const add = () => {
+    const name = uniqueName("question", site.questions, "-");
+    const text = inPageLanguage(t("sample.question"));
+    const choices = [{ name: "choice", label: {}, do: [{ message: {} }] }];
+    addToDraft({ questions: [{ name, kind: "choice", text, choices }] }, "questions");
+  };
+  return (
+    <Page
+      title={t("title.questions")}
+      description={t("intro.questions")}
+      actions={<AddButton label={t("addQuestion")} add={add} />}
+    >
+      <Card>
+        {site.questions.length === 0 ? (
+          <EmptyState title={t("empty.questions")} Icon={QuestionIcon}>
+            {t("emptyHelp.questions")}
+          </EmptyState>
+        ) : (
+          <ul class="rule-rows">
+            {site.questions.map((question, index) => (
+              <ItemRow
+                key={question.name}
+                route={`questions/${question.name}`}
+                path={["questions", index]}
+                title={titleOf(question)}
+                summary={summarize(question)}
+              >
+                {isUnused(findQuestionUsers(question.name, site)) && (
+                  <Badge tone="warning">{t("neverAsked")}</Badge>
+                )}
+              </ItemRow>
+            ))}
+          </ul>
+        )}
+      </Card>
+      <TemplateCard templates={listQuestionTemplates(site)} opens="questions" />
+    </Page>
+  );
+}
+
+function QuestionForm({ open }: { open: OpenItem<Question> }) {
+  const { item: question, path } = open;
+  const { document } = useAdmin();
+  const users = findQuestionUsers(question.name, useRuleContext());
+  const actionPaths = (owner: Choice | Question) => (owner.do ?? []).map((_, at) => ["do", at]);
+  const choicePaths = (question.choices ?? []).flatMap((choice, index) =>
+    [["label"], ...actionPaths(choice)].map((field) => ["choices", index, ...field]),
+  );
+  return (
+    <EditorPage
+      page="questions"
+      title={titleOf(question)}
+      path={path}
+      fieldPaths={[["text"], ["kind"], ...actionPaths(question), ...choicePaths]}
+      canDelete={isUnused(users)}
+      preview={<VisitorPreview message={question} />}
+    >
+      <Card>
+        <VisitorTextField label={t("question")} textPath={[...path, "text"]} multiline canUseName />
+        <SelectField
+          label={t("answerKind")}
+          path={[...path, "kind"]}
+          options={KIND_OPTIONS}
+          value={question.kind}
+          onChange={(kind = question.kind) => document.set(path, withQuestionKind(question, kind))}
+        />
+      </Card>
+      <QuestionUsersCard question={question} users={users} />
+      {question.kind === "choice" ? (
+        <ChoicesCard open={open} />
+      ) : (
+        <Card title={t("afterAnswer")}>
+          <ActionFields
+            path={[...path, "do"]}
+            allowed={ANSWER_ACTIONS}
+            askedQuestion={question.name}
+          />
+        </Card>
+      )}
+    </EditorPage>
+  );
+}
+
+function ChoicesCard({ open: { item: question, path } }: { open: OpenItem<Question> }) {
+  const { document } = useAdmin();
+  const choices = question.choices ?? [];
+  const createItem = (): Choice => ({
+    name: uniqueName("choice", choices, "-"),
+    label: {},
+    do: [{ message: {} }],
+  });
+  const choiceLabel = (index: number) => t("choiceNumber", { number: index + 1 });
+  return (
+    <Card title={t("choices")} description={t("choicesHelp")}>
+      <ListEditor
+        value={choices}
+        onChange={(changed) => document.set([...path, "choices"], changed)}
+        sortable
+        {...(choices.length < MAX_CHOICES && { createItem })}
+        addLabel={t("addChoice")}
+        itemLabel={(_, index) => choiceLabel(index)}
+        renderItem={(choice, index) => (
+          <div key={choice.name} class="choice-fields">
+            <VisitorTextField
+              label={choiceLabel(index)}
+              textPath={[...path, "choices", index, "label"]}
+            />
+            <ActionFields
+              path={[...path, "choices", index, "do"]}
+              allowed={ANSWER_ACTIONS}
+              askedQuestion={question.name}
+            />
+          </div>
+        )}
+      />
+    </Card>
+  );
+}
+
+function QuestionUsersCard({ question, users }: { question: Question; users: RuleSections }) {
+  const site = useRuleContext();
+  const addToDraft = useAddToDraft();
+  const askButton = (on: "started" | "closed") => {
+    const atStart = { on, do: [{ ask: question.name }] };
+    const content = on === "started" ? atStart : createSurveyRule(question.name, site.rules);
+    const rule = { name: t(`askOn.${on}`), ...content };
+    const add = () => addToDraft({ rules: [rule], questions: [question] }, "questions");
+    return (
+      <button type="button" class="secondary" onClick={add}>
+        <PlusIcon /> {rule.name}
+      </button>
+    );
+  };
+  return (
+    <Card
+      title={t("whenAsked")}
+      description={isUnused(users) ? t("neverAskedHelp") : t("inUseHelp")}
+    >
+      {isUnused(users) ? (
+        <div class="ask-buttons">
+          {askButton("started")}
+          {askButton("closed")}
+        </div>
+      ) : (
+        <ul class="question-users">
+          {users.rules.map((rule) => (
+            <li key={rule.name}>
+              <a href={pageHref(`${pageOfRule(rule)}/${rule.name}`)}>{describeRule(rule, site)}</a>
+            </li>
+          ))}
+          {users.questions.map((other) => (
+            <li key={`question ${other.name}`}>
+              <a href={pageHref(`questions/${other.name}`)}>
+                {t("afterQuestion", { question: titleOf(other) })}
+              </a>
+            </li>
+          ))}
+        </ul>
+      )}
+    </Card>
+  );
+}

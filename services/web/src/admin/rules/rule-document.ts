@@ -1,0 +1,247 @@
+// The sections `rules` and `questions` of the site's document, and what each trigger allows. The
+// forms change single members, so everything that they do not know stays as it is. Pure.
+
+export type LocalizedText = Record<string, string>;
+
+export type RuleAction = string | Record<string, unknown>;
+
+export interface Rule {
+  name: string;
+  on: string;
+  after?: string | undefined;
+  every?: string | undefined;
+  disabled?: boolean | undefined;
+  when?: Record<string, unknown> | undefined;
+  do?: RuleAction[] | undefined;
+}
+
+export interface Choice {
+  name: string;
+  label?: LocalizedText | undefined;
+  do?: RuleAction[] | undefined;
+}
+
+export interface Question {
+  name: string;
+  kind: string;
+  text?: LocalizedText | undefined;
+  choices?: Choice[] | undefined;
+  do?: RuleAction[] | undefined;
+}
+
+export interface RuleSections {
+  rules: Rule[];
+  questions: Question[];
+}
+
+/** Everything that a rule can refer to. */
+export interface RuleContext extends RuleSections {
+  queues: { name: string; title?: string }[];
+  calendars: { name: string }[];
+}
+
+export const ACTION_KINDS = [
+  "message",
+  "ask",
+  "tag",
+  "priority",
+  "queue",
+  "notify",
+  "close",
+] as const;
+
+export type ActionKind = (typeof ACTION_KINDS)[number];
+
+export const ANSWER_ACTIONS = ACTION_KINDS.filter((kind) => kind !== "notify");
+const AFTER_END_ACTIONS = ["message", "ask", "tag"] as const;
+
+export const QUESTION_KINDS = [
+  "choice",
+  "stars",
+  "score",
+  "email",
+  "phone",
+  "text",
+  "code",
+] as const;
+
+export const PAGE_CONDITIONS = ["page", "language", "during", "outside"] as const;
+const CHAT_CONDITIONS = [
+  ...PAGE_CONDITIONS,
+  "queue",
+  "tag",
+  "served",
+  "channel",
+  "attributes",
+] as const;
+const OWN_CONDITIONS = [
+  "text",
+  "question",
+  "answer",
+  "score",
+  "rating",
+  "by",
+  "visits",
+  "event",
+] as const;
+
+export type ConditionName = (typeof CHAT_CONDITIONS | typeof OWN_CONDITIONS)[number];
+
+interface TriggerAbilities {
+  conditions: readonly ConditionName[];
+  actions: readonly ActionKind[];
+  /** Absent if the trigger has no delay. */
+  delay?: "optional" | "required";
+}
+
+export const CHAT_TRIGGERS = {
+  started: { conditions: ["text", ...CHAT_CONDITIONS], actions: ACTION_KINDS },
+  message: { conditions: ["text", ...CHAT_CONDITIONS], actions: ACTION_KINDS },
+  answered: {
+    conditions: ["question", "answer", "score", ...CHAT_CONDITIONS],
+    actions: ACTION_KINDS,
+  },
+  late: { conditions: CHAT_CONDITIONS, actions: ACTION_KINDS, delay: "optional" },
+  unanswered: {
+    conditions: CHAT_CONDITIONS,
+    actions: [...AFTER_END_ACTIONS, "notify", "close"],
+    delay: "required",
+  },
+  closed: { conditions: ["by", ...CHAT_CONDITIONS], actions: AFTER_END_ACTIONS },
+  rated: { conditions: ["rating", ...CHAT_CONDITIONS], actions: AFTER_END_ACTIONS },
+  hand: { conditions: [], actions: ACTION_KINDS },
+} satisfies Record<string, TriggerAbilities>;
+
+export type ChatTrigger = keyof typeof CHAT_TRIGGERS;
+
+export function isChatTrigger(trigger: string): trigger is ChatTrigger {
+  return Object.hasOwn(CHAT_TRIGGERS, trigger);
+}
+
+export function isConditionName(name: string): name is ConditionName {
+  return [...CHAT_CONDITIONS, ...OWN_CONDITIONS].includes(name as ConditionName);
+}
+
+export function isActionKind(kind: string): kind is ActionKind {
+  return ACTION_KINDS.includes(kind as ActionKind);
+}
+
+export function abilitiesOf(trigger: string): TriggerAbilities {
+  return isChatTrigger(trigger) ? CHAT_TRIGGERS[trigger] : { conditions: [], actions: [] };
+}
+
+export function splitAction(action: RuleAction): [kind: string, value?: unknown] {
+  return typeof action === "string" ? [action] : (Object.entries(action)[0] ?? [""]);
+}
+
+export function findActionValue<Value>(actions: RuleAction[] | undefined, kind: string) {
+  return actions?.map(splitAction).find(([other]) => other === kind)?.[1] as Value | undefined;
+}
+
+export type RulePage = "greetings" | "replies" | "rules";
+
+/** The page that lists the rule. */
+export function pageOfRule({ on, do: actions = [] }: Rule): RulePage {
+  if (on === "visit" || on === "event") return "greetings";
+  const isOneMessage = actions.length === 1 && findActionValue(actions, "message") !== undefined;
+  return on === "hand" && isOneMessage ? "replies" : "rules";
+}
+
+/** Drops the delay and the conditions that the new trigger does not have. Keeps typed actions. */
+export function withTrigger(rule: Rule, on: string): Rule {
+  const { conditions, delay } = abilitiesOf(on);
+  const { after, when = {}, ...rest } = rule;
+  const kept = Object.entries(when).filter(
+    ([name]) => !isConditionName(name) || conditions.includes(name),
+  );
+  const newAfter = delay && (after ?? (delay === "required" ? "2m" : undefined));
+  return {
+    ...rest,
+    on,
+    ...(newAfter && { after: newAfter }),
+    ...(kept.length > 0 && { when: Object.fromEntries(kept) }),
+  };
+}
+
+/** Keeps name and text. Choices belong to the kind `choice`, and actions to the other kinds. */
+export function withQuestionKind(question: Question, kind: string): Question {
+  const { choices, do: actions, ...rest } = question;
+  if (kind === "choice") return { ...rest, kind, choices: choices ?? [{ name: "choice" }] };
+  return { ...rest, kind, ...(actions && { do: actions }) };
+}
+
+export interface NumberRange {
+  min?: number | undefined;
+  max?: number | undefined;
+}
+
+/** Reads `2..`, `..3`, `2..4` and `5`. */
+export function parseRange(range: unknown): NumberRange {
+  const [min = "", max = min] = String(range ?? "").split("..");
+  return { min: min ? Number(min) : undefined, max: max ? Number(max) : undefined };
+}
+
+export function formatRange({ min, max }: NumberRange): string | undefined {
+  if (min === max) return min === undefined ? undefined : String(min);
+  return `${min ?? ""}..${max ?? ""}`;
+}
+
+/** People type a part of an address. The server expects a pattern for the whole address. */
+export function toPagePattern(text: string): string {
+  return text.includes("*") ? text : `*${text}*`;
+}
+
+/** The wanted name, or the same with the lowest number that makes it unique. */
+export function uniqueName(wanted: string, items: readonly { name: string }[], separator = " ") {
+  let name = wanted;
+  for (let number = 2; items.some((item) => item.name === name); number++)
+    name = `${wanted}${separator}${number}`;
+  return name;
+}
+
+/** The text in this language, otherwise in English, otherwise in any. */
+export function pickText(text: LocalizedText | undefined, language: string): string {
+  return text?.[language] ?? text?.en ?? Object.values(text ?? {})[0] ?? "";
+}
+
+/** The rules and questions that ask a question, or that wait for its answer. */
+export function findQuestionUsers(name: string, { rules, questions }: RuleSections): RuleSections {
+  const asks = (owner: { do?: RuleAction[] | undefined }) =>
+    owner.do?.map(splitAction).some(([kind, value]) => kind === "ask" && value === name);
+  const waits = ({ when }: Rule) => Array.isArray(when?.question) && when.question.includes(name);
+  return {
+    rules: rules.filter((rule) => asks(rule) || waits(rule)),
+    questions: questions.filter(
+      (question) => question.name !== name && (asks(question) || question.choices?.some(asks)),
+    ),
+  };
+}
+
+/**
+ * A rule that asks a question after a chat. A newer question replaces an open one, so a second
+ * survey waits for the answer to the first.
+ */
+export function createSurveyRule(question: string, rules: readonly Rule[]): Omit<Rule, "name"> {
+  const first = rules
+    .filter(({ on, disabled }) => on === "closed" && !disabled)
+    .map((rule) => findActionValue<string>(rule.do, "ask"))
+    .find((asked) => asked !== undefined && asked !== question);
+  const ask = [{ ask: question }];
+  if (first) return { on: "answered", when: { question: [first] }, do: ask };
+  return { on: "closed", when: { served: true }, do: ask };
+}
+
+/** Appends a template. Its rules get free names, and use the site's questions of the same name. */
+export function withTemplate(site: RuleSections, template: RuleSections): RuleSections {
+  const rules = [...site.rules];
+  for (const rule of template.rules) rules.push({ ...rule, name: uniqueName(rule.name, rules) });
+  const isNew = ({ name }: Question) => site.questions.every((other) => other.name !== name);
+  return { rules, questions: [...site.questions, ...template.questions.filter(isNew)] };
+}
+
+/** Exchanges a rule with its neighbour on the same page. */
+export function withRuleMoved(rules: readonly Rule[], rule: Rule, step: -1 | 1): Rule[] {
+  const listed = rules.filter((other) => pageOfRule(other) === pageOfRule(rule));
+  const neighbour = listed[listed.indexOf(rule) + step] ?? rule;
+  return rules.map((other) => (other === rule ? neighbour : other === neighbour ? rule : other));
+}

@@ -1,0 +1,35 @@
+import { describe, expect, it } from "vitest";
+import type { Rule, RuleContext } from "./rule-document";
+import { describeRule } from "./rule-sentences";
+
+const site: RuleContext = {
+  rules: [],
+  questions: [{ name: "email", kind: "email", text: { de: "Adresse?", en: "Your address?" } }],
+  queues: [{ name: "sales", title: "Sales team" }],
+  calendars: [],
+};
+
+describe("describeRule", () => {
+  it.each<[Omit<Rule, "name">, string]>([
+    [
+      { on: "late", after: "2m", do: [{ ask: "email" }, "notify"] },
+      "When nobody takes a chat for 2 minutes: ask “Your address?” and alert the supervisors.",
+    ],
+    [
+      { on: "message", when: { text: ["price", "offer"] }, do: [{ queue: "sales" }] },
+      "When the visitor writes, if the message contains “price” or “offer”: move the chat to “Sales team”.",
+    ],
+    [
+      { on: "rated", when: { rating: "..2", served: false }, do: [{ tag: "unhappy" }] },
+      "When the visitor rates a chat, if the rating is 2 or less and no agent has had the chat: add the tag “unhappy”.",
+    ],
+    [
+      { on: "visit", after: "15s", when: { page: ["*/cart*"] }, do: [{ invite: {} }] },
+      "After 15 seconds on a page, if the page is “…/cart…”: show the greeting.",
+    ],
+    [{ on: "due", when: { agreed: 1 }, do: [{ mail: "x" }] }, "due, if agreed: mail."],
+    [{ on: "started" }, "When a chat starts: …."],
+  ])("describes %j", (rule, sentence) => {
+    expect(describeRule({ name: "a rule", ...rule }, site)).toBe(sentence);
+  });
+});

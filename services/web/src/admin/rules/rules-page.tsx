@@ -1,0 +1,145 @@
+// The rules that act in chats: their list, and the form of one.
+
+import { DownIcon, UpIcon } from "../admin-icons";
+import { useAdmin } from "../admin-store";
+import { Card, DurationField, EmptyState, FieldRow, Page, SelectField } from "../kit";
+import { ItemButton } from "../kit/list-fields";
+import { ActionFields } from "./action-fields";
+import { ConditionFields } from "./condition-fields";
+import { EditorPage, RuleNameField, RuleSwitch } from "./form-parts";
+import { AddButton, ItemRow, TemplateCard, useListedRules } from "./list-parts";
+import {
+  abilitiesOf,
+  CHAT_TRIGGERS,
+  findActionValue,
+  isChatTrigger,
+  type LocalizedText,
+  type Rule,
+  withRuleMoved,
+  withTrigger,
+} from "./rule-document";
+import { RuleIcon } from "./rule-icons";
+import { describeRule } from "./rule-sentences";
+import { inPageLanguage, listRuleTemplates } from "./rule-templates";
+import { describeFirings, type RuleTrial, RuleTrialCard, useRuleTrial } from "./rule-trial";
+import { t } from "./texts";
+import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
+import { VisitorPreview } from "./visitor-preview";
+
+export function RulesPage({ rest }: { rest: string }) {
+  const open = useOpenItem("rules", "rules", rest);
+  const trial = useRuleTrial(useListedRules("rules").length > 0);
+  return open ? <RuleForm key={rest} open={open} trial={trial} /> : <RuleList trial={trial} />;
+}
+
+function RuleList({ trial }: { trial: RuleTrial }) {
+  const { document } = useAdmin();
+  const site = useRuleContext();
+  const listed = useListedRules("rules");
+  const addToDraft = useAddToDraft();
+  const add = () => {
+    const message = inPageLanguage(t("sample.message"));
+    addToDraft({ rules: [{ name: t("newRule"), on: "started", do: [{ message }] }] }, "rules");
+  };
+  const moveButton = (rule: Rule, step: -1 | 1) => (
+    <ItemButton
+      label={t(step < 0 ? "moveUp" : "moveDown", { name: rule.name })}
+      onClick={() => document.set(["rules"], withRuleMoved(site.rules, rule, step))}
+    >
+      {step < 0 ? <UpIcon /> : <DownIcon />}
+    </ItemButton>
+  );
+  return (
+    <Page
+      title={t("title.rules")}
+      description={t("intro.rules")}
+      actions={<AddButton label={t("addRule")} add={add} />}
+    >
+      <Card>
+        {listed.length === 0 ? (
+          <EmptyState title={t("empty.rules")} Icon={RuleIcon}>
+            {t("emptyHelp.rules")}
+          </EmptyState>
+        ) : (
+          <ul class="rule-rows">
+            {listed.map(({ rule, path }) => (
+              <ItemRow
+                key={rule.name}
+                route={`rules/${rule.name}`}
+                path={path}
+                title={rule.name}
+                summary={describeRule(rule, site)}
+                figure={describeFirings(trial, rule)}
+              >
+                {listed.length > 1 && moveButton(rule, -1)}
+                {listed.length > 1 && moveButton(rule, 1)}
+                <RuleSwitch path={path} label={t("isOnNamed", { name: rule.name })} hideLabel />
+              </ItemRow>
+            ))}
+          </ul>
+        )}
+      </Card>
+      <TemplateCard templates={listRuleTemplates(site)} opens="rules" />
+    </Page>
+  );
+}
+
+const TRIGGER_OPTIONS = Object.keys(CHAT_TRIGGERS)
+  .filter(isChatTrigger)
+  .map((value) => ({ value, label: t(`trigger.${value}`) }));
+
+function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
+  const { item: rule, path } = open;
+  const { document } = useAdmin();
+  const site = useRuleContext();
+  const { conditions, actions, delay } = abilitiesOf(rule.on);
+  const asked = findActionValue<string>(rule.do, "ask");
+  const text = findActionValue<LocalizedText>(rule.do, "message");
+  const shown = site.questions.find(({ name }) => name === asked) ?? (text && { text });
+  const fieldPaths = [
+    ...["name", "on", ...(delay ? ["after"] : [])].map((member) => [member]),
+    ...Object.keys(rule.when ?? {}).map((name) => ["when", name]),
+    ...(rule.do ?? []).map((_, index) => ["do", index]),
+  ];
+  return (
+    <EditorPage
+      page="rules"
+      title={rule.name}
+      description={describeRule(rule, site)}
+      {...{ path, fieldPaths }}
+      preview={<VisitorPreview message={shown} />}
+    >
+      <Card>
+        <RuleNameField open={open} label={t("name")} help={t("ruleNameHelp")} />
+        <RuleSwitch path={path} label={t("isOn")} />
+      </Card>
+      <Card title={t("when")}>
+        <FieldRow>
+          <SelectField
+            label={t("trigger")}
+            path={[...path, "on"]}
+            options={TRIGGER_OPTIONS}
+            value={rule.on}
+            onChange={(on = rule.on) => document.set(path, withTrigger(rule, on))}
+          />
+          {delay && (
+            <DurationField
+              label={t("after")}
+              help={delay === "optional" && t("afterOptionalHelp")}
+              {...document.bind<string>([...path, "after"])}
+            />
+          )}
+        </FieldRow>
+      </Card>
+      {conditions.length > 0 && (
+        <Card title={t("onlyIf")} description={t("onlyIfHelp")}>
+          <ConditionFields rule={rule} path={path} allowed={conditions} />
+        </Card>
+      )}
+      <Card title={t("then")}>
+        <ActionFields path={[...path, "do"]} allowed={actions} />
+      </Card>
+      {rule.on !== "hand" && <RuleTrialCard trial={trial} rule={rule} />}
+    </EditorPage>
+  );
+}

@@ -1,0 +1,66 @@
+// Shows a greeting, a message or a question in the real widget.
+
+import { useState } from "preact/hooks";
+import { TEXTS_LANGUAGE } from "../../staff/page-language";
+import { WidgetPreview } from "../../widget/preview-frame";
+import { useAdmin } from "../admin-store";
+import { languageName } from "../kit/languages";
+import { type LocalizedText, pickText, type Question } from "./rule-document";
+import { t } from "./texts";
+
+const SAMPLE_VISITOR_NAME = "Emma";
+
+interface VisitorPreviewProps {
+  invitation?: LocalizedText;
+  /** A question, or a plain message if it has no kind. */
+  message?: Partial<Question> | undefined;
+}
+
+export function VisitorPreview({ invitation, message }: VisitorPreviewProps) {
+  const {
+    texts,
+    team_picture: teamPicture,
+    ...appearance
+  } = useAdmin().document.draft.widget ?? {};
+  const [chosen, setChosen] = useState(TEXTS_LANGUAGE);
+  const languages = Object.keys(invitation ?? message?.text ?? {});
+  const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);
+  const show = (text: LocalizedText | undefined) => pickText(text, language) || "…";
+  const choices = message?.choices?.map(({ label }) => show(label));
+  const question = message && {
+    text: show(message.text).replaceAll("{name}", SAMPLE_VISITOR_NAME),
+    ...(message.kind && { kind: message.kind }),
+    ...(choices && { choices: [...choices, t("talkToPerson")] }),
+  };
+  return (
+    <section class="visitor-preview" data-open={!invitation}>
+      <div class="visitor-preview-heading">
+        <h2>{t("preview")}</h2>
+        {languages.length > 1 && (
+          <select
+            aria-label={t("previewLanguage")}
+            value={language}
+            onChange={(event) => setChosen(event.currentTarget.value)}
+          >
+            {languages.map((tag) => (
+              <option key={tag} value={tag}>
+                {languageName(tag)}
+              </option>
+            ))}
+          </select>
+        )}
+      </div>
+      {invitation || question ? (
+        <WidgetPreview
+          title={t("preview")}
+          document={{ appearance: { ...appearance, teamPicture }, texts }}
+          language={language}
+          invitation={invitation && show(invitation)}
+          question={question}
+        />
+      ) : (
+        <p>{t("previewNothing")}</p>
+      )}
+    </section>
+  );
+}
