@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 const ALLOWED_TOP_LEVEL_FOLDERS: [&str; 6] =
     [".ci", "charts", "loadtest", "proto", "services", "tests"];
 /// Allowed files at the top level.
-const ALLOWED_TOP_LEVEL_FILES: [&str; 22] = [
+const ALLOWED_TOP_LEVEL_FILES: [&str; 23] = [
     ".dockerignore",
     ".gitignore",
     ".npmrc",
