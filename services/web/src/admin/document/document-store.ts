@@ -158,6 +158,19 @@ export class DocumentStore {
     }
   }
 
+  /**
+   * Applies another document than the draft, in the place of `expectedVersion`. Gives the reasons
+   * if it has problems. Rejects with `HttpError`.
+   */
+  replaceSaved(document: SiteDocument, expectedVersion: number): Promise<string[]> {
+    return this.#inTurn(async () => {
+      const request = { document: JSON.stringify(document), prune: true, expectedVersion };
+      const { problems = [] } = await this.#host.call("ApplyConfiguration", request);
+      await this.#fetchVersion();
+      return problems.map(({ reason = "" }) => reason);
+    });
+  }
+
   /** One request runs at a time, so that an older answer never replaces a newer one. */
   #inTurn<Result>(request: () => Promise<Result>): Promise<Result> {
     const result = this.#lastRequest.then(request, request);

@@ -2,23 +2,18 @@
 
 import type { ConfigurationVersionJson } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
-import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { Avatar } from "../../ui/avatar";
 import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
 import { ChangeList } from "../document/change-list";
 import type { SiteDocument } from "../document/site-document";
 import { Badge, Card, LoadFailure, Page } from "../kit";
+import { describeTime } from "../kit/dates";
 import { t } from "../texts";
 import { useAdminCall } from "../use-admin-call";
 import { RestoreDialog } from "./restore-dialog";
 
 const PAGE_SIZE = 20;
-
-const timeFormat = new Intl.DateTimeFormat(PAGE_LANGUAGE, {
-  dateStyle: "medium",
-  timeStyle: "short",
-});
 
 export function HistoryPage() {
   const { document } = useAdmin();
@@ -79,7 +74,7 @@ function VersionEntry({ entry, isOldest, opensAtFirst }: VersionEntryProps) {
           <span class="disclosure-title">
             <strong>{authorName || (version === 1 ? t("firstVersion") : t("operator"))}</strong>
             <span class="muted">
-              {t("version", { version })} · {createdAt && timeFormat.format(Date.parse(createdAt))}
+              {t("version", { version })} · {describeTime(createdAt)}
             </span>
           </span>
           {version === document.version && <Badge tone="good">{t("inForce")}</Badge>}

@@ -27,12 +27,10 @@ export function RestoreDialog({ version, earlier, close }: RestoreDialogProps) {
   const restored = withCurrentAccounts(earlier, saved);
   const [problems, setProblems] = useState<string[]>([]);
   const restore = async () => {
-    const request = { document: JSON.stringify(restored), prune: true, expectedVersion };
-    const response = await admin.call("ApplyConfiguration", request);
-    setProblems((response.problems ?? []).map(({ reason = "" }) => reason));
-    if (response.problems?.length) return false;
+    const reasons = await admin.document.replaceSaved(restored, expectedVersion);
+    setProblems(reasons);
+    if (reasons.length > 0) return false;
     admin.document.discard();
-    await admin.document.refresh();
     admin.showToast(t("restored", { version }));
     return true;
   };

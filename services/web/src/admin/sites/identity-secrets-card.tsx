@@ -1,0 +1,94 @@
+// The secrets with which a shop vouches for its signed-in customers. Changes apply at once.
+
+import type { IdentitySecretJson } from "@frontdesk/client/admin";
+import { useState } from "preact/hooks";
+import { useAdmin } from "../admin-store";
+import { Badge, Card, ConfirmDialog, LoadFailure, SwitchField } from "../kit";
+import { describeTime } from "../kit/dates";
+import { useAdminCall } from "../use-admin-call";
+import { SecretDialog } from "./secret-dialog";
+import { t } from "./texts";
+
+/** A day is enough to put the new secret into the shop. */
+const EXPIRE_OTHERS_IN = "86400s";
+
+export function IdentitySecretsCard() {
+  const admin = useAdmin();
+  const list = useAdminCall("ListIdentitySecrets", {});
+  const secrets = list.data?.identitySecrets;
+  const [isCreating, setCreating] = useState(false);
+  const [expiresOthers, setExpiresOthers] = useState(false);
+  const [secret, setSecret] = useState<string>();
+  const [removing, setRemoving] = useState<IdentitySecretJson>();
+  const create = async () => {
+    const request = expiresOthers ? { expireOthersIn: EXPIRE_OTHERS_IN } : {};
+    setSecret((await admin.attempt(() => admin.call("CreateIdentitySecret", request)))?.secret);
+    list.reload();
+  };
+  const remove = async () => {
+    await admin.attempt(() => admin.call("RemoveIdentitySecret", { secretId: removing?.id }));
+    list.reload();
+  };
+  const createButton = (
+    <button type="button" class="secondary" onClick={() => setCreating(true)}>
+      {t("createSecret")}
+    </button>
+  );
+  return (
+    <Card title={t("secrets")} description={t("secretsHelp")} actions={createButton}>
+      <LoadFailure {...list} />
+      {secrets && (
+        <ul class="row-list">
+          {secrets.map((entry) => (
+            <SecretRow key={entry.id} entry={entry} remove={() => setRemoving(entry)} />
+          ))}
+        </ul>
+      )}
+      {isCreating && (
+        <ConfirmDialog
+          title={t("createSecret")}
+          confirmLabel={t("create")}
+          confirm={create}
+          close={() => setCreating(false)}
+        >
+          <p>{t("createSecretText")}</p>
+          {secrets && (
+            <SwitchField label={t("expireOthers")} value={expiresOthers} onChange={setExpiresOthers} />
+          )}
+        </ConfirmDialog>
+      )}
+      {secret && !isCreating && (
+        <SecretDialog label={t("secret")} secret={secret} close={() => setSecret(undefined)} />
+      )}
+      {removing && (
+        <ConfirmDialog
+          title={t("removeSecretTitle")}
+          confirmLabel={t("remove")}
+          danger
+          confirm={remove}
+          close={() => setRemoving(undefined)}
+        >
+          <p>{t("removeSecretText")}</p>
+        </ConfirmDialog>
+      )}
+    </Card>
+  );
+}
+
+function SecretRow({ entry, remove }: { entry: IdentitySecretJson; remove(): void }) {
+  const { createdAt, expiresAt, tokenKeyRemoved } = entry;
+  return (
+    <li>
+      <span class="row-text">
+        <strong>{t("createdAt", { time: describeTime(createdAt) })}</strong>
+        <span class="muted">
+          {expiresAt ? t("validUntil", { time: describeTime(expiresAt) }) : t("validUntilRemoved")}
+        </span>
+      </span>
+      {tokenKeyRemoved && <Badge tone="bad">{t("noLongerWorks")}</Badge>}
+      <button type="button" class="secondary danger" onClick={remove}>
+        {t("remove")}
+      </button>
+    </li>
+  );
+}
