@@ -1,14 +1,18 @@
 // All settings pages, in the order of the navigation.
 
 import type { ComponentType } from "preact";
-import { PersonIcon } from "../ui/icons";
-import { HistoryIcon } from "./admin-icons";
+import { ClockIcon, PersonIcon } from "../ui/icons";
+import { GlobeIcon, HistoryIcon, HomeIcon, PaletteIcon } from "./admin-icons";
 import type { DocumentPath } from "./document/document-path";
 import type { SiteDocument } from "./document/site-document";
 import { HistoryPage } from "./history/history-page";
 import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
+import { QueuesPage } from "./queues/queues-page";
 import { RULE_PAGES } from "./rules/rule-page-list";
+import { SitesPage } from "./sites/sites-page";
+import { StartPage } from "./start/start-page";
 import { t } from "./texts";
+import { WidgetPage } from "./widget/widget-page";
 
 export interface AdminPage {
   /** The page's address after `#/`. */
@@ -24,8 +28,8 @@ export interface AdminPage {
 }
 
 export const ADMIN_PAGES: readonly AdminPage[] = [
-  // start
-  // widget
+  { path: "start", title: () => t("page.start"), Icon: HomeIcon, View: StartPage },
+  { path: "widget", title: () => t("page.widget"), Icon: PaletteIcon, View: WidgetPage },
 
   {
     path: "people",
@@ -35,12 +39,24 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
     sections: ["agents"],
   },
 
-  // queues
+  {
+    path: "queues",
+    title: () => t("page.queues"),
+    Icon: ClockIcon,
+    View: QueuesPage,
+    sections: ["queues", "calendars", "default_queue"],
+  },
 
   ...RULE_PAGES,
 
   // reports
 
-  // sites
+  {
+    path: "sites",
+    title: () => t("page.sites"),
+    Icon: GlobeIcon,
+    View: SitesPage,
+    sections: ["title", "origins"],
+  },
   { path: "history", title: () => t("page.history"), Icon: HistoryIcon, View: HistoryPage },
 ];

@@ -42,7 +42,11 @@ export function CalendarCard({ calendar, index }: { calendar: DocumentCalendar; 
       {problem && <ProblemText>{problem.reason}</ProblemText>}
       <WeekEditor path={[...path, "week"]} />
       <FieldRow>
-        <SelectField label={common("field.zone")} options={zones} {...document.bind<string>([...path, "zone"])} />
+        <SelectField
+          label={common("field.zone")}
+          options={zones}
+          {...document.bind<string>([...path, "zone"])}
+        />
         {users.length > 0 && <WhenClosedField calendarName={calendar.name} />}
       </FieldRow>
       <Holidays path={[...path, "holidays"]} />
@@ -64,7 +68,8 @@ function WhenClosedField({ calendarName }: { calendarName: string }) {
   const queues = document.draft.queues ?? [];
   const [first, ...others] = queues.filter(({ hours }) => hours === calendarName);
   const policy = first?.when_closed;
-  const isShared = typeof policy !== "object" && others.every((queue) => isSameJson(queue.when_closed, policy));
+  const isShared =
+    typeof policy !== "object" && others.every((queue) => isSameJson(queue.when_closed, policy));
   const options = [
     { value: "", label: common("value.form") },
     { value: "callback", label: common("value.callback") },
@@ -76,7 +81,12 @@ function WhenClosedField({ calendarName }: { calendarName: string }) {
       if (hours === calendarName) document.set(["queues", index, "when_closed"], chosen);
   };
   return (
-    <SelectField label={common("field.when_closed")} options={options} value={isShared ? policy : "differs"} onChange={choose} />
+    <SelectField
+      label={common("field.when_closed")}
+      options={options}
+      value={isShared ? policy : "differs"}
+      onChange={choose}
+    />
   );
 }
 
@@ -108,7 +118,14 @@ function Holidays({ path }: { path: DocumentPath }) {
         </ul>
       )}
       <form class="input-with-button" onSubmit={add}>
-        <TextField type="date" label={t("holidayDate")} hideLabel required value={date} onChange={setDate} />
+        <TextField
+          type="date"
+          label={t("holidayDate")}
+          hideLabel
+          required
+          value={date}
+          onChange={setDate}
+        />
         <button type="submit" class="secondary">
           {t("addHoliday")}
         </button>

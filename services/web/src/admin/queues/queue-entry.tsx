@@ -85,7 +85,10 @@ function QueueFields({ queue, index }: QueueProps) {
     <>
       <TextField {...setting<string>("title")} placeholder={queue.name} maxLength={80} />
       <FieldRow>
-        <SelectField {...setting<string>("hours")} options={[{ value: "", label: t("alwaysOpen") }, ...hours]} />
+        <SelectField
+          {...setting<string>("hours")}
+          options={[{ value: "", label: t("alwaysOpen") }, ...hours]}
+        />
         {policyField("hours")}
       </FieldRow>
       <FieldRow>
@@ -121,7 +124,11 @@ function AssignmentFields({ index }: { index: number }) {
     ...AGENT_SELECTIONS.map((value) => ({ value, label: common(`value.${value}`) })),
   ];
   return (
-    <details class="more-settings" open={isOpen || hasProblem} onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details
+      class="more-settings"
+      open={isOpen || hasProblem}
+      onToggle={(event) => setOpen(event.currentTarget.open)}
+    >
       <summary>{t("assignment")}</summary>
       <div class="stack">
         <FieldRow>
@@ -170,7 +177,11 @@ function QueueActions({ queue, index }: QueueProps) {
   if (queue.name === defaultQueueName(document.draft)) return null;
   return (
     <div class="section-actions">
-      <button type="button" class="secondary" onClick={() => document.set(["default_queue"], queue.name)}>
+      <button
+        type="button"
+        class="secondary"
+        onClick={() => document.set(["default_queue"], queue.name)}
+      >
         {t("makeDefault")}
       </button>
       <button type="button" class="secondary danger" onClick={() => setAsking(true)}>

@@ -38,7 +38,11 @@ export function QueuesPage() {
       {calendars.map((calendar, index) => (
         <CalendarCard key={calendar.name} {...{ calendar, index }} />
       ))}
-      <Card title={common("field.queues")} description={t("queuesHelp")} actions={addButton("queue")}>
+      <Card
+        title={common("field.queues")}
+        description={t("queuesHelp")}
+        actions={addButton("queue")}
+      >
         <ul class="disclosure-list">
           {queues.map((queue, index) => (
             <QueueEntry key={queue.name} {...{ queue, index }} isNew={queue.name === addedQueue} />
@@ -46,7 +50,11 @@ export function QueuesPage() {
         </ul>
       </Card>
       {calendars.length > 0 && (
-        <Card title={t("otherHours")} description={t("otherHoursHelp")} actions={addButton("calendar")} />
+        <Card
+          title={t("otherHours")}
+          description={t("otherHoursHelp")}
+          actions={addButton("calendar")}
+        />
       )}
       {adding && <NameDialog kind={adding} add={add} close={() => setAdding(undefined)} />}
     </Page>
@@ -82,7 +90,12 @@ function NameDialog({ kind, add, close }: NameDialogProps) {
     return true;
   };
   return (
-    <FormDialog title={t(`add.${kind}`)} submitLabel={common("add")} canSubmit={title !== ""} {...{ submit, close }}>
+    <FormDialog
+      title={t(`add.${kind}`)}
+      submitLabel={common("add")}
+      canSubmit={title !== ""}
+      {...{ submit, close }}
+    >
       <TextField
         label={common("field.title")}
         placeholder={t(`example.${kind}`)}

@@ -82,16 +82,32 @@ export function DayRow({ name, path, closedValue, children }: DayRowProps) {
       document.set([...path, index], formatShift(from, to || MINUTES_PER_DAY));
     return (
       <div key={index} class="day-shift">
-        <TimeInput label={t("opensAt", { day })} minutes={start} onChange={(from) => change(from, end)} {...description} />
+        <TimeInput
+          label={t("opensAt", { day })}
+          minutes={start}
+          onChange={(from) => change(from, end)}
+          {...description}
+        />
         <span aria-hidden="true">–</span>
-        <TimeInput label={t("closesAt", { day })} minutes={end} onChange={(to) => change(start, to)} {...description} />
+        <TimeInput
+          label={t("closesAt", { day })}
+          minutes={end}
+          onChange={(to) => change(start, to)}
+          {...description}
+        />
         {index > 0 && (
-          <ItemButton label={common("removeItem", { name: day })} onClick={() => document.set([...path, index], undefined)}>
+          <ItemButton
+            label={common("removeItem", { name: day })}
+            onClick={() => document.set([...path, index], undefined)}
+          >
             <CloseIcon />
           </ItemButton>
         )}
         {index === 0 && next && (
-          <ItemButton label={t("addShift", { day })} onClick={() => document.set(path, [...shifts, next])}>
+          <ItemButton
+            label={t("addShift", { day })}
+            onClick={() => document.set(path, [...shifts, next])}
+          >
             <PlusIcon />
           </ItemButton>
         )}
@@ -107,7 +123,11 @@ export function DayRow({ name, path, closedValue, children }: DayRowProps) {
       />
       <DayPicture shifts={shifts} />
       <div class="day-shifts">
-        {shifts.length > 0 ? shifts.map(renderShift) : <span class="muted">{common("closed")}</span>}
+        {shifts.length > 0 ? (
+          shifts.map(renderShift)
+        ) : (
+          <span class="muted">{common("closed")}</span>
+        )}
       </div>
       <div class="day-button">{children}</div>
       {notes}

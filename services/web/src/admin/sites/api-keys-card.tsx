@@ -93,7 +93,13 @@ function NewKeyDialog({ create, close }: NewKeyDialogProps) {
       canSubmit={Boolean(bot?.trim() && scopes) && !isBusy}
       {...{ submit, close }}
     >
-      <TextField label={t("botName")} help={t("botNameHelp")} maxLength={80} value={bot} onChange={setBot} />
+      <TextField
+        label={t("botName")}
+        help={t("botNameHelp")}
+        maxLength={80}
+        value={bot}
+        onChange={setBot}
+      />
       <CheckboxGroup
         label={t("scopes")}
         help={t("scopesHelp")}

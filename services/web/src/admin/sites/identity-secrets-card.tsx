@@ -53,7 +53,11 @@ export function IdentitySecretsCard() {
         >
           <p>{t("createSecretText")}</p>
           {secrets && (
-            <SwitchField label={t("expireOthers")} value={expiresOthers} onChange={setExpiresOthers} />
+            <SwitchField
+              label={t("expireOthers")}
+              value={expiresOthers}
+              onChange={setExpiresOthers}
+            />
           )}
         </ConfirmDialog>
       )}

@@ -10,7 +10,8 @@ export type SetupStep = (typeof SETUP_STEPS)[number];
 
 export function findDoneSteps(document: SiteDocument, status: SetupStatusJson): SetupStep[] {
   const people = (document.agents ?? []).filter(({ bot, disabled }) => !bot && !disabled);
-  const isSampleAccount = ({ email }: { email: string }) => email.endsWith(`@${status.site}.example`);
+  const isSampleAccount = ({ email }: { email: string }) =>
+    email.endsWith(`@${status.site}.example`);
   const isGreeting = (rule: unknown) =>
     ["visit", "event"].includes(`${getAtPath(rule, ["on"])}`) && !getAtPath(rule, ["disabled"]);
   const isDone: Record<SetupStep, boolean | undefined> = {

@@ -52,7 +52,12 @@ function Steps({ status }: { status: SetupStatusJson }) {
     >
       <ul class="disclosure-list setup-steps">
         {SETUP_STEPS.map((step) => (
-          <Step key={step} {...{ step, status }} isDone={done.includes(step)} isNext={step === next} />
+          <Step
+            key={step}
+            {...{ step, status }}
+            isDone={done.includes(step)}
+            isNext={step === next}
+          />
         ))}
       </ul>
     </Card>

@@ -22,7 +22,11 @@ async function shrinkPicture(file: File, longestSide: number): Promise<string | 
   image.src = URL.createObjectURL(file);
   try {
     await image.decode();
-    for (let scale = Math.min(1, longestSide / Math.max(image.width, image.height)); ; scale *= 0.7) {
+    for (
+      let scale = Math.min(1, longestSide / Math.max(image.width, image.height));
+      ;
+      scale *= 0.7
+    ) {
       const canvas = document.createElement("canvas");
       canvas.width = Math.ceil(image.width * scale);
       canvas.height = Math.ceil(image.height * scale);
@@ -69,7 +73,10 @@ export function PictureField(props: PictureFieldProps) {
           {imageId ? t("replacePicture") : t("choosePicture")}
         </button>
         {imageId && (
-          <ItemButton label={common("removeItem", { name: label })} onClick={() => onChange(undefined)}>
+          <ItemButton
+            label={common("removeItem", { name: label })}
+            onClick={() => onChange(undefined)}
+          >
             <TrashIcon />
           </ItemButton>
         )}
