@@ -9,11 +9,14 @@ use std::collections::BTreeMap;
 const MAX_PATH_BYTES: usize = 200;
 /// Aliases can make a short text expand to a huge tree. Its problems then get no paths.
 const MAX_ALIAS_EVENTS: usize = 5_000;
+/// A valid document has at most 9 levels. Each level takes much of the stack.
+const MAX_TREE_DEPTH: usize = 12;
 
 /// Before the call, `field` is empty or a key of the value at the problem's position. It stays so
 /// if the text is no valid YAML.
 pub(super) fn add_field_paths(text: &str, problems: &mut [SiteConfigProblem]) {
     let options = serde_saphyr::options! {
+        budget: serde_saphyr::budget! { max_depth: MAX_TREE_DEPTH },
         alias_limits: serde_saphyr::alias_limits! { max_total_replayed_events: MAX_ALIAS_EVENTS },
     };
     let Ok(tree) = serde_saphyr::from_str_with_options::<DocumentTree>(text, options) else {
