@@ -85,7 +85,7 @@ async fn staff_sees_unsent_text_only_if_the_site_allows_it() {
 
     let file = server.data_folder().join("desk.yaml");
     std::fs::write(&file, "widget: { show_typing_text: true }").expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
     assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "my draft");
     assert_eq!(type_text(&mut visitor, &mut agent, &id, &"€".repeat(900)).await, "€".repeat(166));
     assert_eq!(type_text(&mut agent, &mut visitor, &id, "my draft").await, "");
