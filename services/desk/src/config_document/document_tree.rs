@@ -1,10 +1,11 @@
 //! A document as a tree that keeps the order and the positions of its values. It is written as
 //! YAML or JSON, and it finds the path of the field at a position.
 
-use serde::de::{Error, MapAccess, SeqAccess, Visitor};
+use serde::de::{Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use serde_saphyr::Spanned;
+use std::borrow::Cow;
 use std::fmt;
 
 /// A list of plain values stays on one line up to this length.
@@ -135,17 +136,32 @@ fn quote_text(text: &str) -> String {
         match c {
             '"' | '\\' => quoted.extend(['\\', c]),
             '\n' => quoted.push_str("\\n"),
-            '\0'..='\u{1f}'
-            | '\u{7f}'..='\u{9f}'
-            | '\u{2028}'
-            | '\u{2029}'
-            | '\u{feff}'
-            | '\u{fffe}'
-            | '\u{ffff}' => quoted.push_str(&format!("\\u{:04x}", u32::from(c))),
+            _ if c < ' ' || is_unprintable_in_yaml(c) => quoted.push_str(&unicode_escape(c)),
             _ => quoted.push(c),
         }
     }
     quoted + "\""
+}
+
+/// JSON allows these characters without an escape.
+fn is_unprintable_in_yaml(c: char) -> bool {
+    matches!(
+        c,
+        '\u{7f}'..='\u{9f}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}'
+    )
+}
+
+fn unicode_escape(c: char) -> String {
+    format!("\\u{:04x}", u32::from(c))
+}
+
+/// Makes JSON acceptable to the YAML parser. Other texts stay as they are.
+pub(super) fn escape_json_for_yaml(text: &str) -> Cow<'_, str> {
+    if !text.contains(is_unprintable_in_yaml) || serde_json::from_str::<IgnoredAny>(text).is_err() {
+        return text.into();
+    }
+    let escape = |c| if is_unprintable_in_yaml(c) { unicode_escape(c) } else { c.to_string() };
+    text.chars().map(escape).collect()
 }
 
 impl<'de> Deserialize<'de> for DocumentTree {

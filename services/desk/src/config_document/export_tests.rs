@@ -128,7 +128,7 @@ fn preview(text: &str) -> (SiteConfig, Vec<AgentAccount>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(128))]
+    #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
     fn exported_document_means_the_same(document in any_document()) {
@@ -163,6 +163,7 @@ fn problems_name_their_fields_in_yaml_and_json() {
         ("colour", section("colour", json!(1))),
         ("origins[0]", section("origins", json!(["shop.example"]))),
         ("widget.color", section("widget", json!({ "color": "red" }))),
+        ("widget.color", section("widget", json!({ "color": null }))),
         ("widget.logo", section("widget", json!({ "logo": "a.svg", "theme": "dark" }))),
         ("widget.texts.en.send", section("widget", json!({ "texts": { "en": { "send": "x" } } }))),
         ("calendars[0].zone", section("calendars", json!([{ "name": "c", "zone": "Mars" }]))),

@@ -51,7 +51,7 @@ fn parse_config_document(text: &str) -> Result<SiteConfigDocument, Vec<SiteConfi
         let reason = format!("the document is longer than {MAX_DOCUMENT_BYTES} bytes");
         return Err(vec![SiteConfigProblem { line: 1, column: 1, field: String::new(), reason }]);
     }
-    serde_saphyr::from_str(text).map_err(|error| {
+    serde_saphyr::from_str(&document_tree::escape_json_for_yaml(text)).map_err(|error| {
         let location = error.location();
         let (line, column) = location.map_or((1, 1), |at| (at.line(), at.column()));
         // Only the first line: the others repeat the position and the surrounding text.
@@ -68,7 +68,7 @@ fn finish_problems(text: &str, mut problems: Vec<SiteConfigProblem>) -> Vec<Site
     for problem in &mut problems {
         problem.reason = history::shorten_line(&problem.reason, MAX_REASON_BYTES);
     }
-    field_paths::add_field_paths(text, &mut problems);
+    field_paths::add_field_paths(&document_tree::escape_json_for_yaml(text), &mut problems);
     problems
 }
 

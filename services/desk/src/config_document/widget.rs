@@ -6,7 +6,7 @@ use super::document_check::DocumentChecker;
 use super::yaml_format::without_position;
 use frontdesk_core::site_images::ImageId;
 use frontdesk_core::widget_settings::{WidgetPosition, WidgetSettings, WidgetTheme};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
 use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
@@ -36,6 +36,7 @@ type YamlWidgetTexts = BTreeMap<String, Spanned<BTreeMap<String, Spanned<String>
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, expecting = "the settings of the widget")]
 pub(super) struct YamlWidget {
+    #[serde(deserialize_with = "deserialize_color")]
     color: Option<Spanned<String>>,
     position: Option<WidgetPosition>,
     theme: Option<WidgetTheme>,
@@ -44,6 +45,15 @@ pub(super) struct YamlWidget {
     /// By language and key.
     texts: YamlWidgetTexts,
     show_typing_text: bool,
+}
+
+/// Without quotes, YAML reads `#7a1fa2` as a comment. That must not pass as "no colour".
+fn deserialize_color<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Spanned<String>>, D::Error> {
+    let Spanned { value, referenced, defined } =
+        Spanned::<Option<String>>::deserialize(deserializer)?;
+    Ok(Some(Spanned::new(value.unwrap_or_default(), referenced, defined)))
 }
 
 pub(super) fn check_and_convert_widget(
