@@ -22,7 +22,7 @@ ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.sta
     # Debian keeps PgBouncer and the server programs of PostgreSQL off the path.
     "PATH": ":".join([os.environ["PATH"], "/usr/sbin", *sorted(glob.glob("/usr/lib/postgresql/*/bin"))[::-1]]),
 }
-ACCOUNT_OPTIONS = ["--output", "json", "--extra-agents", "4"]
+USUAL_EXTRA_AGENTS = 4
 NEVER_MS = str(24 * 3600 * 1000)
 
 
@@ -148,10 +148,14 @@ class Deployment:
         return [push["event"] for push in json.loads(http_get(url, token))["events"]]
 
 
+def account_options(extra_agents):
+    return ["--output", "json", "--extra-agents", str(extra_agents)]
+
+
 class OneProcess(Deployment):
-    def __init__(self, stage, name="server", env=None):
+    def __init__(self, stage, name="server", env=None, agents=USUAL_EXTRA_AGENTS):
         self.data = stage.folder / name
-        command = [FRONTDESK, "dev", "--data", self.data, "--listen", "127.0.0.1:0", *ACCOUNT_OPTIONS]
+        command = [FRONTDESK, "dev", "--data", self.data, "--listen", "127.0.0.1:0", *account_options(agents)]
         process, self.ready, self.accounts_file = stage.start_until_ready(command, name, env)
         self.targets = [self.ready["listen"]]
         log = stage.folder / f"{name}.log"
@@ -161,11 +165,11 @@ class OneProcess(Deployment):
 class Cluster(Deployment):
     """`frontdesk cluster up` with three voters. It restarts nothing: the row is the operator."""
 
-    def __init__(self, stage, name="cluster", gateways=2, owners=1):
+    def __init__(self, stage, name="cluster", gateways=2, owners=1, agents=USUAL_EXTRA_AGENTS):
         self.stage, self.data = stage, stage.folder / name
         command = [FRONTDESK, "cluster", "up", "--data", self.data, "--base-port", 0, "--restart-delay-ms", NEVER_MS]
         command += ["--gateways", gateways, "--sessions", owners, "--queueing", owners, "--routing", owners]
-        command += ["--desks", owners, *ACCOUNT_OPTIONS]
+        command += ["--desks", owners, *account_options(agents)]
         _, self.ready, self.accounts_file = stage.start_until_ready(command, name)
         self.targets, self.settings_file = self.ready["gateways"], Path(self.ready["settings"])
         self.processes = {entry["name"]: entry for entry in json.loads((self.data / "processes.json").read_text())}

@@ -62,12 +62,16 @@ def sample_process(deployment, name):
     }
 
 
+def count_agents(stage):
+    return max(4, stage.options.rate // MESSAGES_PER_SECOND_AND_AGENT)
+
+
 def play_long_run(stage, deployment):
     seconds, rate = stage.options.minutes * 60, stage.options.rate
     scenario = SCENARIO.format(
         seconds=seconds,
         chats_per_second=rate / MESSAGES_PER_CHAT,
-        agents=max(4, rate // MESSAGES_PER_SECOND_AND_AGENT),
+        agents=count_agents(stage),
         messages=MESSAGES_PER_CHAT,
         message_bytes=max(128, min(2_000, TEXT_BYTES_PER_SECOND // rate)),
     )
@@ -100,9 +104,9 @@ def compare_samples(samples):
 
 def hour_one_process(stage):
     """an hour of work, one process"""
-    return play_long_run(stage, OneProcess(stage))
+    return play_long_run(stage, OneProcess(stage, agents=count_agents(stage)))
 
 
 def hour_cluster(stage):
     """an hour of work, cluster"""
-    return play_long_run(stage, Cluster(stage))
+    return play_long_run(stage, Cluster(stage, agents=count_agents(stage)))
