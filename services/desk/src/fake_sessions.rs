@@ -13,9 +13,9 @@ use frontdesk_core::statistics::RecordBuilder;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_to_proto;
 use frontdesk_rpc::{
-    ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationOwner, ConversationPageStart,
-    ConversationSummaryPage, EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
-    ScannedEventPage, Sessions, StatisticsRecordPage,
+    ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner,
+    ConversationPageStart, ConversationSummaryPage, EventPage, EventPageQuery, GatewayAttachReply,
+    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -171,6 +171,17 @@ impl Sessions for FakeSessions {
         _: u32,
     ) -> Result<ConversationSummaryPage, ApiError> {
         Ok(cut_short_page(self.conversations_changed_since(page_start)))
+    }
+
+    /// The newest two, as if they were large.
+    async fn list_conversation_summaries(
+        &self,
+        _: Option<SiteId>,
+        _: ConversationFilter,
+        _: u32,
+    ) -> Result<Vec<ConversationSummary>, ApiError> {
+        let start = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
+        Ok(self.conversations_changed_since(start).into_iter().rev().take(2).collect())
     }
 
     async fn list_visitor_conversation_summaries(

@@ -86,3 +86,28 @@ async fn todays_counts_are_cached_for_ten_seconds() {
     tokio::time::advance(Duration::from_secs(10)).await;
     assert_eq!(arrivals().await, 4);
 }
+
+#[tokio::test]
+async fn trial_of_rules_reports_when_it_read_only_the_newest_conversations() {
+    let folder = tempfile::tempdir().unwrap();
+    let desk = Arc::new(start_desk(folder.path()).await);
+    desk.ensure_dev_site().await.unwrap();
+    let sessions = Arc::new(FakeSessions::default());
+    let statistics = StatisticsService::new(desk, sessions.clone(), sessions.clock.clone());
+    let visitor = VisitorId::from_uuid(Uuid::now_v7());
+    let ids = [1, 2, 3].map(|minute| {
+        sessions.clock.0.store(minute * MINUTE_MS, Ordering::Relaxed);
+        sessions.start_conversation(visitor, "").to_string()
+    });
+    for (first_minute, is_partial) in [(1, true), (2, false)] {
+        let request = v1::TryRulesRequest {
+            document: "rules: [{ name: all, on: started, do: [{ tag: new }] }]".into(),
+            from: Some(timestamp_to_proto(Timestamp::from_millis(first_minute * MINUTE_MS))),
+            prune: false,
+        };
+        let tried = statistics.try_rules(&demo_site_id(), request).await.unwrap();
+        assert_eq!((tried.conversation_count, tried.is_partial), (2, is_partial));
+        let examples = tried.rules[0].examples.iter().map(|example| &example.conversation_id);
+        assert_eq!(examples.collect::<Vec<_>>(), [&ids[2], &ids[1]]);
+    }
+}

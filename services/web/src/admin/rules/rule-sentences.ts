@@ -30,13 +30,12 @@ export function textForStaff(text: unknown): string {
 export function shorten(text: string): string {
   const characters = [...text];
   if (characters.length <= MAX_QUOTE_LENGTH) return text;
-  return `${characters
-    .slice(0, MAX_QUOTE_LENGTH - 1)
-    .join("")
-    .trimEnd()}…`;
+  const start = characters.slice(0, MAX_QUOTE_LENGTH).join("");
+  return `${start.replace(/[\s,.]+\S{0,15}$/, "")}…`;
 }
 
-const quote = (text: string) => t("quoted", { text: shorten(text) });
+/** The sentence around a quotation brings its own full stop. */
+const quote = (text: string) => t("quoted", { text: shorten(text).replace(/[.。]$/, "") });
 
 const durationInWords = (duration: unknown) =>
   describeDuration(parseDuration(String(duration)) ?? 0, PAGE_LANGUAGE);

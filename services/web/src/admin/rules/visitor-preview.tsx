@@ -30,7 +30,7 @@ export function VisitorPreview({ invitation, message }: VisitorPreviewProps) {
   const question = message && {
     text: show(message.text).replaceAll("{name}", SAMPLE_VISITOR_NAME),
     ...(message.kind && { kind: message.kind }),
-    ...(choices && { choices: [...choices, t("talkToPerson")] }),
+    ...(choices && { choices }),
   };
   return (
     <section class="visitor-preview" data-open={!invitation}>
