@@ -10,7 +10,7 @@ use super::limits::{MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
 use super::questions::{GivenAnswer, QuestionPart};
 use super::rule_state::FiredRule;
 use super::state::{Conversation, ConversationPhase};
-use crate::ids::{ClientMsgId, QueueId};
+use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::principal::Participant;
 use crate::rules::{
     ANYTHING_ELSE, PERSON_CHOICE, Question, QuestionKind, Rule, RuleAction, RuleActionKind,
@@ -18,6 +18,9 @@ use crate::rules::{
 };
 use crate::time::Timestamp;
 use std::sync::Arc;
+
+/// The id of a rule's message is this and the position of its event, so no other message has it.
+const RULE_MESSAGE_PREFIX: &str = "rule-";
 
 /// The origin of an action.
 #[derive(Clone, Copy)]
@@ -36,6 +39,12 @@ pub(super) struct RuleReaction<'a> {
     engine: Option<&'a RuleEngine>,
     now: Timestamp,
     events: Vec<Event>,
+}
+
+pub(super) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
+    id.as_str()
+        .strip_prefix(RULE_MESSAGE_PREFIX)
+        .is_some_and(|number| number.parse() == Ok(seq.get()))
 }
 
 fn find_macro<'r>(engine: Option<&'r RuleEngine>, name: &str) -> Option<&'r Rule> {
@@ -241,9 +250,8 @@ impl<'a> RuleReaction<'a> {
 }
 
 impl Conversation {
-    /// The message id contains the position of the event, so no other message can have it.
     fn event_for_rule_message(&self, text: Arc<str>, part: Option<QuestionPart>) -> EventBody {
-        let id = format!("rule-{}", self.head_seq.next());
+        let id = format!("{RULE_MESSAGE_PREFIX}{}", self.head_seq.next());
         let client_msg_id = id.parse().expect("a word and a number are a valid id");
         let question = part.map(Box::new);
         EventBody::Message { client_msg_id, text, attachments: Vec::new(), question }

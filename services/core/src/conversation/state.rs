@@ -8,10 +8,11 @@ use super::event::{
 use super::guests::InvolvedStaff;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
 use super::recent_messages::RecentMessageIds;
+use super::rule_reaction::is_rule_message_id;
 use super::rule_state::RuleState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
-use crate::principal::{Audience, Participant, ParticipantKind};
+use crate::principal::{Audience, Participant};
 use crate::skills::Skills;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -167,9 +168,9 @@ impl Conversation {
         if event.body.audience() == Audience::Public {
             self.public_head_seq = event.seq;
         }
-        // The system never repeats a message, and must not push out the ids of those who do.
+        // A rule never repeats a message, and must not push out the ids of clients, which do.
         if let Some(id) = event.body.client_msg_id()
-            && event.by.kind != ParticipantKind::System
+            && !is_rule_message_id(id, event.seq)
         {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }

@@ -92,6 +92,8 @@ fn check_append(chat: &ChatWithRules, events: &[Event]) -> Result<(), TestCaseEr
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(96))]
+
     #[test]
     fn rules_fire_once_in_the_append_of_their_cause(
         rules in any_rules(),

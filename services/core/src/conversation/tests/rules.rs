@@ -58,6 +58,14 @@ fn rules_react_only_to_the_visitor_and_only_once() {
 }
 
 #[test]
+fn messages_of_rules_do_not_hide_a_repeated_message() {
+    let rules = vec![keyword_rule("a", vec![message_action("b"); MAX_RECENT_MESSAGE_IDS])];
+    let mut chat = ChatWithRules::start(rules, None);
+    chat.run_command(&visitor_origin(), &send_command("m", "a"));
+    assert!(chat.run_command(&visitor_origin(), &send_command("m", "a")).is_empty());
+}
+
+#[test]
 fn rule_without_an_effect_leaves_no_event() {
     let mut chat = ChatWithRules::start(vec![keyword_rule("tax", vec![tag_action("tax")])], None);
     assert_eq!(chat.send_as_visitor("tax"), ["tax", "rule tax", "tags tax"]);
