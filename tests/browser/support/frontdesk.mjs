@@ -16,9 +16,9 @@ const STOP_TIMEOUT_MS = 15_000;
  * when it is ready, and with `log`, `stop`, `ctl`, `apply` and `killAndRestart`. The last one sends
  * SIGKILL and starts the program again on the same port and data.
  */
-export async function startFrontdesk({ settings, listen = "127.0.0.1:0" } = {}) {
+export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAgents = 0 } = {}) {
   const data = await mkdtemp(path.join(tmpdir(), "frontdesk-browser-"));
-  const extraArgs = [];
+  const extraArgs = ["--extra-agents", String(extraAgents)];
   if (settings) {
     const file = path.join(data, "frontdesk.toml");
     await writeFile(file, settings);

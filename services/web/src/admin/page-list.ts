@@ -8,6 +8,7 @@ import type { SiteDocument } from "./document/site-document";
 import { HistoryPage } from "./history/history-page";
 import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
 import { QueuesPage } from "./queues/queues-page";
+import { REPORTS_PAGE } from "./reports/reports-page";
 import { RULE_PAGES } from "./rules/rule-page-list";
 import { SitesPage } from "./sites/sites-page";
 import { StartPage } from "./start/start-page";
@@ -49,7 +50,7 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
 
   ...RULE_PAGES,
 
-  // reports
+  REPORTS_PAGE,
 
   {
     path: "sites",

@@ -93,9 +93,14 @@ function BoardHeader({ store }: { store: BoardStore }) {
         {t("console")}
       </a>
       {store.isSupervisor && (
-        <a class="secondary" href="../admin/">
-          {t("settings")}
-        </a>
+        <>
+          <a class="secondary" href="../admin/#/reports">
+            {t("reports")}
+          </a>
+          <a class="secondary" href="../admin/">
+            {t("settings")}
+          </a>
+        </>
       )}
       <LanguageChooser />
       <div class="agent-identity">

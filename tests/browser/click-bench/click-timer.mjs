@@ -1,0 +1,59 @@
+// Measures a click inside the page, so that the way to the browser and back does not count.
+
+const TIMEOUT_MS = 120_000;
+
+/** Runs in each page before its scripts. */
+export function countOpenRequests() {
+  const { fetch } = globalThis;
+  globalThis.openRequests = new Set();
+  globalThis.fetch = (...args) => {
+    const answer = fetch(...args);
+    globalThis.openRequests.add(answer);
+    answer
+      .then((response) => response.clone().arrayBuffer())
+      .catch(() => {})
+      .finally(() => globalThis.openRequests.delete(answer));
+    return answer;
+  };
+}
+
+/** Runs in the page. Leaves the times of the next click in `clickTimes`. */
+function watchNextClick({ shows, loads, timeoutMs }) {
+  if (document.querySelector(shows)) throw new Error(`${shows} is there before the click`);
+  const earlierRequests = new Set(globalThis.openRequests);
+  const isLoaded = () =>
+    document.querySelector(loads ?? shows) &&
+    [...globalThis.openRequests].every((request) => earlierRequests.has(request));
+  // A task that an animation frame queues runs after that frame is painted.
+  const paintWhen = (condition) =>
+    new Promise((resolve) => {
+      const check = () => {
+        if (!condition()) return requestAnimationFrame(check);
+        const { port1, port2 } = new MessageChannel();
+        port1.onmessage = () => resolve(performance.now());
+        port2.postMessage(null);
+      };
+      requestAnimationFrame(check);
+    });
+  globalThis.clickTimes = new Promise((resolve, reject) => {
+    setTimeout(() => reject(new Error(`the click did not show ${loads ?? shows}`)), timeoutMs);
+    const measure = async ({ timeStamp }) => {
+      const paintedAt = await paintWhen(() => document.querySelector(shows));
+      // Preact starts its effects, and with them the requests, after the paint.
+      await new Promise((resolve) => setTimeout(resolve));
+      const loadedAt = isLoaded() ? paintedAt : await paintWhen(isLoaded);
+      resolve({ paintMs: paintedAt - timeStamp, loadMs: loadedAt - timeStamp });
+    };
+    addEventListener("click", measure, { capture: true, once: true });
+  });
+}
+
+/**
+ * Clicks `target`. `paintMs` runs from the input to the first painted frame in which the selector
+ * `shows` matches. `loadMs` also waits for the selector `loads` and for new HTTP requests.
+ */
+export async function timeClick(page, { target, shows, loads }) {
+  await page.evaluate(watchNextClick, { shows, loads, timeoutMs: TIMEOUT_MS });
+  await page.locator(target).first().click();
+  return page.evaluate(() => globalThis.clickTimes);
+}

@@ -1,0 +1,188 @@
+// Tests that the page Reports and its CSV files have the figures of `frontdesk ctl statistics`.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { Agent, Frontdesk } from "@frontdesk/client/staff";
+import { expectAccessible, saveScreenshot } from "./support/browser.mjs";
+import { setUpFixture } from "./support/fixture.mjs";
+import { signInOnPage } from "./support/user-actions.mjs";
+
+/** Its hours and days differ from those of UTC and of this machine. */
+const TIME_ZONE = "Asia/Kathmandu";
+const FORMULA_TAG = "=1+1;ä";
+const DOCUMENT = `
+queues: [{ name: general }, { name: orders, title: "Orders, returns" }]
+questions: [{ name: nps, kind: score, text: { en: "Would you recommend us?" } }]
+rules: [{ name: survey, on: rated, do: [{ ask: nps }] }]
+`;
+/** The columns of `ctl` in the order of the page's columns. */
+const CTL_COLUMNS = [
+  "arrivals",
+  "served",
+  "abandoned",
+  "unserved",
+  "first_response_p50_s",
+  "handling_mean_s",
+  "rating",
+  "rated",
+  "nps",
+  "nps_answers",
+];
+/** The labels of the page, in the order of its buttons. `row` is a line of `ctl`. */
+const LABELS = {
+  day: (row) => row.day,
+  hour_of_day: (row) => `${row.hour_of_day}:00`,
+  queue: (row) => (row.queue === "orders" ? "Orders, returns" : row.queue),
+  agent: (row) => row.agent_name || "No agent",
+  tag: (row) => row.tag || "No tag",
+};
+let frontdesk;
+let supervisor;
+let openUsers;
+
+setUpFixture(async (fixture) => {
+  ({ frontdesk, openUsers } = fixture);
+  await frontdesk.apply(DOCUMENT);
+  await recordChats();
+  [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
+  await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/supervisor/`);
+  await supervisor.page.getByRole("link", { name: "Reports" }).click();
+});
+
+/** One visitor gives up. Alex serves three, who answer the survey. */
+async function recordChats() {
+  const { listen, site, siteKey } = frontdesk;
+  const clients = [];
+  const startChat = (queue) => {
+    clients.push(new Frontdesk(listen, { siteKey, storage: "none" }));
+    return clients.at(-1).start({ text: "Hello", queue });
+  };
+  try {
+    await (await startChat("general")).close().stored;
+    const { email, password } = frontdesk.agents.find(({ role }) => role === "agent");
+    const agent = new Agent(listen, { site, email, password });
+    clients.push(agent);
+    const agentChats = agent.chats();
+    for (const [queue, tags, stars, score] of [
+      ["general", ["refund", FORMULA_TAG], 5, 9],
+      ["orders", ["refund"], 2, 6],
+      ["orders", [], 3, 0],
+    ]) {
+      const chat = await startChat(queue);
+      const { value: agentChat } = await agentChats.next();
+      await agentChat.setTags(tags);
+      await agentChat.send("Done").stored;
+      await agentChat.close().stored;
+      await chat.rate(stars).stored;
+      await answerScore(chat, score);
+    }
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+async function answerScore(chat, score) {
+  for await (const { message } of chat.events())
+    if (message?.ask) return chat.answer(String(score)).stored;
+}
+
+function parseCsv(text, separator) {
+  const cell = new RegExp(`(?:^|${separator})(?:"((?:[^"]|"")*)"|([^${separator}]*))`, "g");
+  const parseLine = (line) =>
+    [...line.matchAll(cell)].map(([, quoted, plain]) => quoted?.replaceAll('""', '"') ?? plain);
+  assert.ok(text.endsWith("\r\n"));
+  return text.slice(0, -2).split("\r\n").map(parseLine);
+}
+
+const toNumbers = (cells) => cells.map((cell) => (cell === "" ? undefined : Number(cell)));
+
+/** The figures of `ctl`, by the label that the page gives to their group. */
+async function readCtlFigures(dimension) {
+  const args = ["--from", "1d", "--time-zone", TIME_ZONE, "--by", dimension, "--format", "csv"];
+  // A line that begins with an empty cell would lose it.
+  const csv = (await frontdesk.ctl("statistics", ...args)).replaceAll("\n,", '\n"",');
+  const [names, ...lines] = parseCsv(csv, ",");
+  const rows = lines.map((cells) => Object.fromEntries(names.map((name, i) => [name, cells[i]])));
+  return new Map(
+    rows.map((row) => [LABELS[dimension](row), toNumbers(CTL_COLUMNS.map((name) => row[name]))]),
+  );
+}
+
+async function downloadCsv(page) {
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: /CSV/ }).click();
+  const text = await readFile(await (await download).path(), "utf8");
+  assert.equal(text[0], "\ufeff");
+  return text.slice(1);
+}
+
+async function groupBy(page, dimension) {
+  await page.locator(".report .segments label").nth(Object.keys(LABELS).indexOf(dimension)).click();
+}
+
+/** The number in a cell of the page's table, such as "2 min 5 s" or "+33". */
+function parseShownFigure(text) {
+  if (text === "–") return undefined;
+  const [, minutes = 0, rest] = /^(?:(\d+) min ?)?(.*?)(?: s)?$/.exec(text);
+  return minutes * 60 + Number(rest);
+}
+
+test("the totals count the chats, the stars and the NPS", async () => {
+  const totals = supervisor.page.locator(".report-total");
+  await totals.first().waitFor();
+  const [chats, , , stars, nps] = await totals.allInnerTexts();
+  assert.deepEqual([chats, stars, nps], ["4", "3.3", "-33"]);
+});
+
+for (const dimension of Object.keys(LABELS)) {
+  test(`table and CSV by ${dimension} have the figures of ctl`, async () => {
+    const { page } = supervisor;
+    await groupBy(page, dimension);
+    const [, ...lines] = parseCsv(await downloadCsv(page), ",");
+    const figures = lines.map(([label, ...cells]) => [label, toNumbers(cells)]);
+    const withChats = figures.filter(([, [chats]]) => chats > 0);
+    assert.deepEqual(new Map(withChats), await readCtlFigures(dimension));
+
+    const shownRows = await page
+      .locator(".report-table tbody tr")
+      .evaluateAll((rows) => rows.map(({ cells }) => [...cells].map((cell) => cell.textContent)));
+    const round = (value, column) =>
+      value && Number(value.toFixed(CTL_COLUMNS[column] === "rating" ? 1 : 0));
+    assert.deepEqual(
+      shownRows.map(([, ...cells]) => cells.map(parseShownFigure)),
+      figures.map(([, values]) => values.map(round)),
+    );
+  });
+}
+
+test("plots name their extremes, and the page is accessible", async () => {
+  const { page } = supervisor;
+  await groupBy(page, "agent");
+  await page.getByRole("img", { name: "Chats. Highest: Alex · 3. Lowest: No agent · 1." }).waitFor();
+  await expectAccessible(supervisor);
+  await saveScreenshot(page, "reports-by-agent");
+});
+
+test("chosen days are checked, and a period without chats says so", async () => {
+  const { page } = supervisor;
+  await page.getByLabel("Period").selectOption("Choose days");
+  await page.getByLabel("Last day").fill("2020-01-31");
+  await page.getByText("Choose a period of 1 to 366 days.").waitFor();
+  await page.getByLabel("First day").fill("2020-01-01");
+  await page.getByText("No chats in this period").waitFor();
+  assert.deepEqual(supervisor.problems, []);
+});
+
+test("a German file has semicolons and decimal commas, and no formula", async () => {
+  const [user] = await openUsers(1);
+  await signInOnPage(user, frontdesk, "supervisor", `${frontdesk.listen}/admin/`);
+  await user.page.evaluate(() => localStorage.setItem("frontdesk.language", '"de"'));
+  await user.page.getByRole("link", { name: "Reports" }).click();
+  await user.page.reload();
+  await groupBy(user.page, "tag");
+  const csv = await downloadCsv(user.page);
+  assert.match(csv, /^Schlagwort;Chats;/);
+  assert.match(csv, /\r\nrefund;2;2;0;0;[\d,]+;[\d,]+;3,5;2;0;2\r\n/);
+  assert.ok(csv.includes(`\r\n"'${FORMULA_TAG}";1;`), csv);
+});
