@@ -15,27 +15,18 @@ interface AgentTableProps {
   board: BoardPush;
 }
 
-/** Thousands of rows that change every second would be useless. */
-const MAX_AGENT_ROWS = 200;
-
 const AGENT_COLUMNS = [t("agent"), t("status"), t("since"), t("chats"), t("slots")];
 
 export function AgentTable({ store, board }: AgentTableProps) {
-  const sortedAgents = sortAgentsByStatus(board);
-  const agents = sortedAgents.slice(0, MAX_AGENT_ROWS);
   return (
     <BoardTable
       name="agents"
       title={t("agents")}
       columns={AGENT_COLUMNS}
       emptyText={t("nobodySignedIn")}
-      rows={agents.map((agent) => (
+      rows={sortAgentsByStatus(board).map((agent) => (
         <AgentRow key={agent.state?.agent?.id} store={store} agent={agent} />
       ))}
-      footerText={
-        sortedAgents.length > agents.length &&
-        t("moreAgents", { count: sortedAgents.length - agents.length })
-      }
     />
   );
 }

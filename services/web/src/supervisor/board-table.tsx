@@ -2,6 +2,7 @@
 // filters the list of conversations.
 
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { t } from "./texts";
 
 interface BoardTableProps {
@@ -18,6 +19,9 @@ interface BoardTableProps {
   footerText?: string | false | undefined;
 }
 
+/** The board changes every second, and hundreds of rows would delay clicks meanwhile. */
+const ROWS_PER_STEP = 50;
+
 export function BoardTable({
   name,
   title,
@@ -27,6 +31,8 @@ export function BoardTable({
   headerTools,
   footerText,
 }: BoardTableProps) {
+  const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
+  const hiddenCount = rows.length - rowCount;
   const heading = <h2 id={name}>{title}</h2>;
   return (
     <section class={`board-table ${name}`} aria-labelledby={name}>
@@ -53,9 +59,20 @@ export function BoardTable({
                 ))}
               </tr>
             </thead>
-            <tbody>{rows}</tbody>
+            <tbody>{rows.slice(0, rowCount)}</tbody>
           </table>
         </section>
+      )}
+      {hiddenCount > 0 && (
+        <p class="table-footer">
+          <button
+            type="button"
+            class="secondary"
+            onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}
+          >
+            {t("showMore", { count: hiddenCount })}
+          </button>
+        </p>
       )}
       {footerText && <p class="muted table-footer">{footerText}</p>}
     </section>
