@@ -30,7 +30,10 @@ export function defaultPeriodChoice(): PeriodChoice {
 
 function listTimeZones() {
   const names = new Set([BROWSER_TIME_ZONE, "UTC", ...Intl.supportedValuesOf("timeZone")]);
-  return [...names].map((value) => ({ value, label: value.replaceAll("_", " ") }));
+  return [...names].map((value) => ({
+    value,
+    label: value.replaceAll("_", " ").replaceAll("/", " / "),
+  }));
 }
 
 export function PeriodFields(props: PeriodChoice & { onChange(choice: PeriodChoice): void }) {

@@ -22,7 +22,8 @@ interface PlotProps {
 const MAX_BARS = 8;
 const BAR_ROW_HEIGHT = 38;
 const MAX_BAR_LABEL_LENGTH = 26;
-const MAX_AXIS_LABELS = 4;
+/** Narrow plots show every second one. */
+const MAX_AXIS_LABELS = 8;
 
 const percent = (share: number) => `${(share * 100).toFixed(2)}%`;
 
@@ -55,7 +56,7 @@ export function ReportPlot({ figure, groups, isOverTime }: ReportPlotProps) {
       }),
     };
   return (
-    <figure class="report-plot" data-unit={unit}>
+    <figure class="report-plot">
       <figcaption>
         <strong>{title}</strong>
         <span class="muted">
@@ -98,7 +99,13 @@ function TimePlot(props: PlotProps & { onPoint(index: number | undefined): void 
           <line class="plot-line" x1={middle} y1={y(value)} x2={x(index + 1.5)} y2={y(next)} />
         )}
         {index % labelInterval === 0 && (
-          <text x={middle} y="100%" dy="19" text-anchor="middle">
+          <text
+            class={index % (2 * labelInterval) === 0 ? undefined : "minor-label"}
+            x={middle}
+            y="100%"
+            dy="19"
+            text-anchor="middle"
+          >
             {shortLabel}
           </text>
         )}
