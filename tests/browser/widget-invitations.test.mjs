@@ -20,6 +20,7 @@ widget:
   position: left
   texts: { en: { greetingTitle: Ahoy }, sv: { greetingTitle: Hej } }
 calendars: [{ name: never, zone: UTC, holidays: { 2020-01-01: ["09:00-10:00"] } }]
+queues: [{ name: general }]
 agents: [{ email: agent@demo.example, name: Alex, capacity: 30 }]
 rules:
   - { name: closed, on: visit, when: { during: never }, do: [{ invite: { a: { en: Closed } } }] }

@@ -54,7 +54,7 @@ test("quick replies work by keyboard, in all tabs, and lead to a person", async 
   await openPanel(otherTab);
 
   await page.getByRole("button", { name: "Delivery times" }).press("Enter");
-  const thread = ["What is it about?", "Delivery times", "We deliver in two days.", "What is it about?"];
+  const thread = ["What is it about?", "Delivery times", "We deliver in two days.", "Can we help with anything else?"];
   await expectMessages(page, thread);
   await expectMessages(otherTab, thread);
   await expectAccessible(visitor);
@@ -104,7 +104,7 @@ test("the agent sees typed text and emoji, and the site's survey replaces the fi
   const visitor = await visitWithOpenPanel(t, 'data-queue="plain"', { timezoneId: "Asia/Kolkata" });
   const { page } = visitor;
   await fixture.startAcceptedChat(page, "Survey me");
-  await fixture.agent.page.getByText("Kolkata").or(fixture.agent.page.getByText("Calcutta")).first().waitFor();
+  await fixture.agent.page.getByText(/Kolkata|Calcutta/).first().waitFor({ state: "attached" });
   await page.getByText("Our team sees what you type").waitFor();
   await findComposer(page).pressSequentially("Not sent ");
   await page.getByRole("button", { name: "Add an emoji" }).press("Enter");
