@@ -309,10 +309,17 @@ export abstract class StaffStore extends ObservableStore {
     this.client.outbox.removeEntry(entryId);
   }
 
-  /** Connects again, with the session's current token and the account's current name. */
-  reconnect(): void {
+  /**
+   * Changes the own account without a connection, and then connects with the new name or token.
+   * The server would answer a new password by signing the open connection out.
+   */
+  async changeOwnAccount(change: () => Promise<unknown>): Promise<void> {
     this.client.disconnect();
-    this.client.connect();
+    try {
+      await change();
+    } finally {
+      if (this.session.isSignedIn) this.client.connect();
+    }
   }
 
   signOut(): void {

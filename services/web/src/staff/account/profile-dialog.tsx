@@ -38,13 +38,15 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
   };
   const save = async () => {
     const request = { name, picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined };
-    await postToGateway("agent/profile", request, messageDecoder({}), await session.getToken());
+    const token = await session.getToken();
+    await store.changeOwnAccount(() =>
+      postToGateway("agent/profile", request, messageDecoder({}), token),
+    );
     if (hasNewPicture) {
       store.ownPictureChangedAt = Date.now();
       // Replaces the browser's cached copy, which the page would show after a reload.
       void fetch(pictureUrl.replace(/\?.*/, ""), { cache: "reload" }).catch(() => undefined);
     }
-    store.reconnect();
     store.showToast(t("profileSaved"));
   };
   return (
@@ -104,9 +106,7 @@ function PasswordDialog({ store, close }: ProfileDialogProps) {
   const [newPassword, setNewPassword] = useState("");
   const { problem, run } = useSubmission();
   const save = async () => {
-    await store.session.changePassword(oldPassword, newPassword);
-    // The server is about to close all connections with the previous token.
-    store.reconnect();
+    await store.changeOwnAccount(() => store.session.changePassword(oldPassword, newPassword));
     store.showToast(t("passwordChanged"));
   };
   return (
