@@ -421,6 +421,11 @@ async fn only_allowed_pages_may_call_api_routes() {
             "{path}"
         );
         assert_eq!(preflight.header("access-control-allow-credentials"), "", "{path}");
+        // Any page may read the look of the widget and its images.
+        let public_paths = ["/v1/widget/", "/v1/images/"];
+        if method == Method::GET && public_paths.iter().any(|start| path.starts_with(start)) {
+            continue;
+        }
         let body = serde_json::json!({
             "siteKey": SITE_KEY, "site": "demo", "email": AGENT_EMAIL, "password": PASSWORD,
         });

@@ -17,7 +17,7 @@ use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use tonic::Code;
 use tonic::transport::Channel;
 
-const REQUESTS_OF_READ: [&str; 7] = [
+const REQUESTS_OF_READ: [&str; 8] = [
     "hello",
     "refresh_token",
     "subscribe",
@@ -25,9 +25,10 @@ const REQUESTS_OF_READ: [&str; 7] = [
     "get_history",
     "list_conversations",
     "list_team",
+    "list_macros",
 ];
-const CALLS_OF_CONFIGURE: [&str; 4] =
-    ["ApplyConfiguration", "ExplainQueueChoice", "ListAgents", "ListQueues"];
+const CALLS_OF_CONFIGURE: [&str; 5] =
+    ["ApplyConfiguration", "ExplainQueueChoice", "GetConfiguration", "ListAgents", "ListQueues"];
 
 async fn connect_admin(fixture: &PermissionFixture) -> AdminServiceClient<Channel> {
     let url = fixture.server.base_url().to_owned();
