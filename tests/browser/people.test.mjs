@@ -121,6 +121,7 @@ test("the agent blocks the visitor, and the supervisor lifts the block", async (
 
   await supervisor.page.getByRole("main").getByRole("link", { name: "People" }).click();
   await supervisor.page.getByText("Insults").waitFor();
+  await supervisor.page.getByText("Blocked by Kim N. until").waitFor();
   await expectGoodPage(supervisor, "list");
   await click(supervisor, "Unblock Mallory");
   await supervisor.page.getByText("Nobody is blocked.").waitFor();

@@ -252,13 +252,15 @@ pub(crate) async fn authenticate_token(
         .token_issuer
         .verify(token, shared.now())
         .map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
-    let (principal, generation) = (verified.principal, verified.generation);
+    let (mut principal, generation) = (verified.principal, verified.generation);
     if let Some(agent) = principal.agent_id() {
         let call = shared.deps.desk.find_agent_account(&principal.site, agent);
-        with_deadline(CALL_DEADLINE, "desk", call)
+        let account = with_deadline(CALL_DEADLINE, "desk", call)
             .await?
             .filter(|account| account_accepts_token(account, &principal, generation))
             .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
+        // The token keeps the name from the time of the sign-in.
+        principal.name = account.profile.name.clone();
     }
     if is_api_key_revoked(shared, &principal.site, &verified.basis).await? {
         return Err(ApiError::Unauthenticated("the API key was revoked".into()));
