@@ -304,7 +304,7 @@ impl Conversation {
         if tags.iter().any(|t| t.trim().is_empty() || t.len() > MAX_TAG_BYTES) {
             return Err(CommandError::Invalid("a tag is empty or too long"));
         }
-        Ok(if tags == self.tags { vec![] } else { vec![EventBody::TagsChanged { tags }] })
+        Ok(if *tags == *self.tags { vec![] } else { vec![EventBody::TagsChanged { tags }] })
     }
 
     fn events_for_offer(

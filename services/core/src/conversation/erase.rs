@@ -39,7 +39,7 @@ impl Conversation {
         self.page = Arc::from("");
         self.contact_details = None;
         self.transfer_note = None;
-        self.tags.clear();
+        self.tags = Box::default();
         self.preview = Arc::from("");
         if let Some(rating) = &mut self.rating {
             rating.1 = Arc::from("");

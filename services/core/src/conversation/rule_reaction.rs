@@ -281,7 +281,7 @@ impl Conversation {
 
     fn event_for_added_tag(&self, tag: &Arc<str>) -> Option<EventBody> {
         let position = self.tags.binary_search(tag).err().filter(|_| self.tags.len() < MAX_TAGS)?;
-        let mut tags = self.tags.clone();
+        let mut tags = self.tags.to_vec();
         tags.insert(position, tag.clone());
         Some(EventBody::TagsChanged { tags })
     }

@@ -89,7 +89,7 @@ pub struct Conversation {
     pub(super) rule_state: Option<Box<RuleState>>,
     pub(super) extra_priority_minutes: i32,
     pub(super) last_agent: Option<Participant>,
-    pub(super) tags: Vec<Arc<str>>,
+    pub(super) tags: Box<[Arc<str>]>,
     pub(super) rating: Option<Box<(u8, Arc<str>)>>,
     pub(super) preview: Arc<str>,
     pub(super) started_at: Timestamp,
@@ -142,7 +142,7 @@ impl Conversation {
             involved_staff: None,
             rule_state: None,
             last_agent: None,
-            tags: Vec::new(),
+            tags: Box::default(),
             rating: None,
             preview: Arc::from(""),
             started_at: event.at,
@@ -247,7 +247,7 @@ impl Conversation {
                     Some(Box::new((to_agent.clone(), event.at + TRANSFER_RESERVATION_TIME)));
                 self.excluded_agents.retain(|agent| Some(*agent) != to_agent.agent_id());
             }
-            EventBody::TagsChanged { tags } => self.tags.clone_from(tags),
+            EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
             EventBody::Closed { .. } => {
                 self.phase = ConversationPhase::Closed { at: event.at };
                 self.transfer_skills = None;

@@ -95,7 +95,7 @@ impl Conversation {
             guests: self.involved_staff().guests().to_vec(),
             attention_requests: self.unanswered_attention_requests(),
             last_agent: self.last_agent.clone(),
-            tags: self.tags.clone(),
+            tags: self.tags.to_vec(),
             attributes: self.attributes.clone(),
             customer: self.customer.clone(),
             language: self.language.clone(),

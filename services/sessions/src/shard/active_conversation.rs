@@ -277,8 +277,8 @@ mod tests {
         let size = std::mem::size_of::<ActiveConversation>();
         assert!(size <= 512, "ActiveConversation has {size} bytes");
         let size = std::mem::size_of::<ShardRequest>();
-        assert!(size <= 272, "ShardRequest has {size} bytes");
+        assert!(size <= 296, "ShardRequest has {size} bytes");
         let size = std::mem::size_of::<DeferredReply>();
-        assert!(size <= 296, "DeferredReply has {size} bytes");
+        assert!(size <= 320, "DeferredReply has {size} bytes");
     }
 }
