@@ -9,19 +9,22 @@ import {
   expectStyle,
   findFirstMessageField,
   openPanel,
+  PIXEL,
+  postAsStaff,
   setUpWidgetFixture,
   startChat,
 } from "./support/widget-fixture.mjs";
 
 const PURPLE = "rgb(122, 31, 162)";
-const DESK = `
+const describeDesk = (imageId) => `
 widget:
+  logo: "${imageId}"
+  team_picture: "${imageId}"
   color: "#7a1fa2"
   position: left
   texts: { en: { greetingTitle: Ahoy }, sv: { greetingTitle: Hej } }
 calendars: [{ name: never, zone: UTC, holidays: { 2020-01-01: ["09:00-10:00"] } }]
 queues: [{ name: general }]
-agents: [{ email: agent@demo.example, name: Alex, capacity: 30 }]
 rules:
   - { name: closed, on: visit, when: { during: never }, do: [{ invite: { a: { en: Closed } } }] }
   - name: cart
@@ -45,7 +48,22 @@ rules:
 `;
 const VARIANT_B = "Not sure about the size? Ask us, we answer in a minute.";
 
-const fixture = setUpWidgetFixture(DESK);
+const fixture = setUpWidgetFixture("queues: [{ name: general }]", applyDesk, { hasAgent: false });
+
+async function applyDesk() {
+  const { frontdesk } = fixture;
+  const { imageId } = await postAsStaff(frontdesk, "supervisor", "/v1/admin/UploadImage", { content: PIXEL });
+  await frontdesk.apply(describeDesk(imageId));
+}
+
+/** A page with the content security policy that WIDGET.md recommends. */
+function addStrictPage(options) {
+  const chat = fixture.frontdesk.listen;
+  const policy = `default-src 'none'; script-src ${chat}; connect-src ${chat} ${chat.replace("http", "ws")};
+    img-src blob: data: ${chat}; require-trusted-types-for 'script'`;
+  const headers = { "Content-Security-Policy": policy.replace(/\s+/g, " ") };
+  return fixture.shop.addPage({ ...options, headers });
+}
 
 /** Records the widget's counts, and how often it has confirmed an invitation with the server. */
 function watchWidget(chance) {
@@ -83,12 +101,13 @@ const listStoredKeys = () => [localStorage, sessionStorage].flatMap(Object.keys)
 
 test("the site chooses colour, side and texts, and the page's tag wins", async (t) => {
   const { shop } = fixture;
-  const visitor = await fixture.visit(t, shop.addPage({ html: 'lang="sv"' }));
+  const visitor = await fixture.visit(t, addStrictPage({ html: 'lang="sv"' }));
   const { page } = visitor;
   await expectStyle(page.locator(".launcher"), "backgroundColor", PURPLE);
   await expectStyle(page.locator(".launcher"), "left", "0px");
   await openPanel(page);
   await page.getByRole("heading", { name: "Hej" }).waitFor();
+  for (const picture of ["img.logo", "img.team-picture"]) await page.locator(picture).waitFor();
 
   const head = "<style>frontdesk-chat { --frontdesk-accent: rgb(1, 2, 3) }</style>";
   await page.goto(shop.addPage({ head, body: shop.tag('data-position="right"') }));
@@ -124,7 +143,7 @@ test("the launcher waits a moment for its colour, and works without the document
 });
 
 test("an invitation comes after its time on the page, and is the chat's first line", async (t) => {
-  const visitor = await visitWithFakeClock(t, fixture.shop.addPage(), 0.5);
+  const visitor = await visitWithFakeClock(t, addStrictPage(), 0.5);
   const { page } = visitor;
   const sockets = [];
   page.on("websocket", (socket) => sockets.push(socket));

@@ -21,7 +21,7 @@ agents: [{ email: agent@demo.example, name: Alex, capacity: 30 }]
 `;
 
 /** Returns an object that has `frontdesk`, `browser`, `shop` and `agent` once the tests run. */
-export function setUpWidgetFixture(desk, prepare) {
+export function setUpWidgetFixture(desk, prepare, { hasAgent = true } = {}) {
   const fixture = {
     /** Opens the address in a new browser profile, which closes with the test. */
     async visit(t, address, { initScript, ...options } = {}) {
@@ -48,13 +48,34 @@ export function setUpWidgetFixture(desk, prepare) {
   };
   setUpFixture(async ({ frontdesk, browser, openUsers }) => {
     Object.assign(fixture, { frontdesk, browser, shop: await startShop(frontdesk) });
-    [[fixture.agent]] = await Promise.all([openUsers(1), frontdesk.apply(desk)]);
-    await signIn(fixture.agent, frontdesk, "agent");
-    await setStatusOnline(fixture.agent);
+    [[fixture.agent]] = await Promise.all([openUsers(hasAgent ? 1 : 0), frontdesk.apply(desk)]);
+    if (hasAgent) {
+      await signIn(fixture.agent, frontdesk, "agent");
+      await setStatusOnline(fixture.agent);
+    }
     await prepare?.();
   });
   after(() => fixture.shop?.stop());
   return fixture;
+}
+
+/** A PNG file of one orange pixel, in Base64. */
+export const PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAIAAACQd1PeAAAADElEQVR4nGP4v5QBAARLAaU/Dnq2AAAAAElFTkSuQmCC";
+
+/** Signs in with the account of this role, and posts JSON to the path. */
+export async function postAsStaff(frontdesk, role, path, body) {
+  const post = async (to, json, headers) => {
+    const response = await fetch(frontdesk.listen + to, {
+      method: "POST",
+      headers: { "Content-Type": "application/json", ...headers },
+      body: JSON.stringify(json),
+    });
+    assert.ok(response.ok, `${to}: ${response.status}`);
+    return response.json();
+  };
+  const { email, password } = frontdesk.agents.find((account) => account.role === role);
+  const { token } = await post("/v1/agent/sign-in", { site: frontdesk.site, email, password });
+  return post(path, body, { Authorization: `Bearer ${token}` });
 }
 
 export const openPanel = (page) => page.locator("frontdesk-chat .launcher").click();

@@ -11,9 +11,11 @@ import { needsDefaultSurvey } from "./visitor-lines";
 
 export function OpenQuestion({ store, chat }: ChatViewProps) {
   const { question, loaded } = chat.state;
-  if (!loaded) return null;
-  if (!question && !needsDefaultSurvey(chat.state)) return null;
-  return <AnswerableQuestion key={question?.seq} store={store} chat={chat} />;
+  const isAsked = loaded && (question !== undefined || needsDefaultSurvey(chat.state));
+  // The element is always there: the thread only watches the height of children that it began with.
+  return (
+    <div>{isAsked && <AnswerableQuestion key={question?.seq} store={store} chat={chat} />}</div>
+  );
 }
 
 function AnswerableQuestion({ store, chat }: ChatViewProps) {

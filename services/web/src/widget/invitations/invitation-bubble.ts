@@ -34,7 +34,7 @@ export class InvitationBubble {
     host.addStyles(styles);
     // A screen reader only announces changes of a region that was there before.
     this.#region.setAttribute("role", "status");
-    this.#region.onkeydown = ({ key }) => key === "Escape" && this.#dismiss();
+    this.#region.addEventListener("keydown", ({ key }) => key === "Escape" && this.#dismiss());
     host.launcher.after(this.#region);
   }
 
