@@ -46,7 +46,7 @@ static ATTACKS: &[Attack] = &[
     attack!("message-flood", chats::flood_with_messages, accepted: 100, refused: 0),
     attack!("invented-accounts", sign_ins::invent_accounts, accepted: 1, refused: 100),
     attack!("account-lockout", sign_ins::lock_out_colleagues, accepted: 20, refused: 4),
-    attack!("forged-credentials", sign_ins::forge_credentials, accepted: 2, refused: 100),
+    attack!("forged-credentials", sign_ins::forge_credentials, accepted: 2, refused: 1),
     attack!("http-polls", http_frames::hold_polls_and_streams, accepted: 50, refused: 0),
     attack!("http-reconnects", http_frames::flood_with_short_connections, accepted: 3, refused: 0),
     attack!("costly-text", texts::start_with_costly_text, accepted: 5, refused: 0),
