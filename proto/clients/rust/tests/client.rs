@@ -13,7 +13,7 @@ use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
     ConversationState, Cursor, Done, Error, ErrorCode, Hello, MarkRead, Ping, SendMessage, Sent,
-    Typing,
+    StartConversation, Typing,
 };
 
 fn new_session(fake: &FakeGateway) -> ClientSession {
@@ -101,6 +101,29 @@ async fn every_transport_carries_requests_answers_and_pushes() {
         };
         tokio::join!(serve, talk);
     }
+}
+
+#[tokio::test]
+async fn events_of_a_repeated_start_may_arrive_again_before_its_answer() {
+    let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
+    let mut client = new_session(&fake);
+    let start = StartConversation { conversation_id: "c".into(), ..StartConversation::default() };
+    client.queue_request(Request::Start(start)).unwrap();
+    let serve = async {
+        let (mut peer, _) = fake.accept_with_welcome().await;
+        let (id, _) = peer.next_request().await.unwrap();
+        peer.send_push(message_event_frame("c", 1, 0, "")).await;
+        peer.send_answer(id, error_frame(ErrorCode::Unavailable, true, "c")).await;
+        peer.next_request().await.unwrap();
+        peer.send_push(message_event_frame("c", 1, 0, "")).await;
+        peer.send_push(message_event_frame("c", 2, 1, "")).await;
+        peer
+    };
+    let talk = async {
+        assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
+        assert_eq!(next_event_with_violations(&mut client).await, (2, vec![]));
+    };
+    let (_peer, ()) = tokio::join!(serve, talk);
 }
 
 #[tokio::test]

@@ -94,6 +94,11 @@ impl ClientSession {
             self.event_trackers.insert(conversation.clone(), Default::default());
         }
         let Some(tracker) = self.event_trackers.get_mut(conversation) else { return };
+        // The events that a repeated request brings again may arrive before its answer.
+        if event.seq <= tracker.last_seen_seq() && self.pending_requests.is_replaying(conversation)
+        {
+            tracker.allow_repeats();
+        }
         let check = tracker.check_event(event.seq, push.previous_seq);
         if check.should_deliver {
             tracker.set_last_event_time(event.at);
@@ -126,12 +131,9 @@ impl ClientSession {
 
     /// Behind some answers events come again that were seen already.
     fn allow_repeated_events(&mut self, pending: &PendingRequest) {
-        let was_repeated = pending.was_repeated;
         let conversation = match &pending.frame.request {
             Some(Request::Subscribe(r)) => r.cursor.as_ref().map(|c| &c.conversation_id),
-            Some(Request::Start(r)) if was_repeated => Some(&r.conversation_id),
-            Some(Request::AcceptOffer(r)) if was_repeated => Some(&r.conversation_id),
-            _ => None,
+            _ => pending.replayed_conversation(),
         };
         if let Some(tracker) = conversation.and_then(|id| self.event_trackers.get_mut(id)) {
             match &pending.frame.request {

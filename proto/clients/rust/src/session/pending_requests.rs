@@ -25,7 +25,7 @@ pub(super) struct PendingRequest {
     pub(super) frame: ClientFrame,
     pub(super) initiator: RequestInitiator,
     /// It was sent more than once, on this connection or an earlier one.
-    pub(super) was_repeated: bool,
+    was_repeated: bool,
     refusal_count: u32,
 }
 
@@ -34,6 +34,15 @@ impl PendingRequest {
     pub(super) fn subscribed_conversation(&self) -> Option<String> {
         let Some(Request::Subscribe(subscribe)) = &self.frame.request else { return None };
         Some(subscribe.cursor.as_ref()?.conversation_id.clone())
+    }
+
+    /// The conversation whose events the server sends again because this request was repeated.
+    pub(super) fn replayed_conversation(&self) -> Option<&String> {
+        match self.frame.request.as_ref().filter(|_| self.was_repeated)? {
+            Request::Start(start) => Some(&start.conversation_id),
+            Request::AcceptOffer(accept) => Some(&accept.conversation_id),
+            _ => None,
+        }
     }
 }
 
@@ -99,6 +108,10 @@ impl PendingRequests {
 
     pub(super) fn find_request(&self, id: u32) -> Option<&PendingRequest> {
         self.requests.get(&id)
+    }
+
+    pub(super) fn is_replaying(&self, conversation: &String) -> bool {
+        self.requests.values().any(|pending| pending.replayed_conversation() == Some(conversation))
     }
 
     /// The frame to send now: a message names the one before it that has no answer
