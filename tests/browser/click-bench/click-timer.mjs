@@ -3,7 +3,7 @@
 const TIMEOUT_MS = 120_000;
 
 /** Runs in each page before its scripts. */
-export function countOpenRequests() {
+function countOpenRequests() {
   const { fetch } = globalThis;
   globalThis.openRequests = new Set();
   globalThis.fetch = (...args) => {
@@ -49,11 +49,27 @@ function watchNextClick({ shows, loads, timeoutMs }) {
 }
 
 /**
- * Clicks `target`. `paintMs` runs from the input to the first painted frame in which the selector
- * `shows` matches. `loadMs` also waits for the selector `loads` and for new HTTP requests.
+ * Prepares a page that has not loaded yet. The result clicks `target` and returns three times:
+ *
+ * - `paintMs`: from the input to the first painted frame in which the selector `shows` matches.
+ * - `loadMs`: the same, but it also waits for the selector `loads` and for new HTTP requests.
+ * - `cpuMs`: the CPU time of the page's main thread until then, with that of the measurement.
  */
-export async function timeClick(page, { target, shows, loads }) {
-  await page.evaluate(watchNextClick, { shows, loads, timeoutMs: TIMEOUT_MS });
-  await page.locator(target).first().click();
-  return page.evaluate(() => globalThis.clickTimes);
+export async function createClickTimer({ context, page }) {
+  await context.addInitScript(countOpenRequests);
+  const devTools = await context.newCDPSession(page);
+  await devTools.send("Performance.enable", { timeDomain: "threadTicks" });
+  const readCpuMs = async () => {
+    const { metrics } = await devTools.send("Performance.getMetrics");
+    return metrics.find(({ name }) => name === "TaskDuration").value * 1_000;
+  };
+  return async ({ target, shows, loads }) => {
+    await page.evaluate(watchNextClick, { shows, loads, timeoutMs: TIMEOUT_MS });
+    const element = page.locator(target).first();
+    await element.hover();
+    const cpuBeforeMs = await readCpuMs();
+    await element.click();
+    const times = await page.evaluate(() => globalThis.clickTimes);
+    return { ...times, cpuMs: (await readCpuMs()) - cpuBeforeMs };
+  };
 }

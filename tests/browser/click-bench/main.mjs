@@ -6,7 +6,7 @@ import { launchBrowser, openPage } from "../support/browser.mjs";
 import { startFrontdesk } from "../support/frontdesk.mjs";
 import { signInOnPage } from "../support/user-actions.mjs";
 import { BusyDesk, countExtraAgents } from "./busy-desk.mjs";
-import { countOpenRequests, timeClick } from "./click-timer.mjs";
+import { createClickTimer } from "./click-timer.mjs";
 import { clickInConsole, clickInSettings, clickOnBoard } from "./typical-clicks.mjs";
 
 const MAX_PAINT_P95_MS = 100;
@@ -20,7 +20,10 @@ const PAGES = [
 ];
 
 const { values } = parseArgs({
-  options: { chats: { type: "string", default: "10000" }, rounds: { type: "string", default: "20" } },
+  options: {
+    chats: { type: "string", default: "10000" },
+    rounds: { type: "string", default: "20" },
+  },
 });
 const [chatCount, roundCount] = [Number(values.chats), Number(values.rounds)];
 if (!(chatCount >= 100 && roundCount >= 1))
@@ -29,13 +32,13 @@ if (!(chatCount >= 100 && roundCount >= 1))
 /** Returns the times of each kind of click. */
 async function measurePage(browser, frontdesk, { path, role, ready, clickRound }) {
   const user = await openPage(browser, { viewport: { width: 1280, height: 800 } });
-  await user.context.addInitScript(countOpenRequests);
+  const timeClick = await createClickTimer(user);
   await signInOnPage(user, frontdesk, role, `${frontdesk.listen}/${path}/`);
   await user.page.locator(ready).first().waitFor({ timeout: 120_000 });
   const times = new Map();
   const click = async (name, description) => {
     const key = `${path}: ${name}`;
-    times.set(key, [...(times.get(key) ?? []), await timeClick(user.page, description)]);
+    times.set(key, [...(times.get(key) ?? []), await timeClick(description)]);
   };
   for (let round = 0; round < roundCount; round += 1) await clickRound(user.page, click, round);
   for (const problem of user.problems) console.error(`${path}: ${problem}`);
@@ -55,7 +58,7 @@ function printTimes(times) {
     const [paint, load] = ["paintMs", "loadMs"].map((kind) =>
       [0.5, 0.95].map((share) => percentile(samples, kind, share)),
     );
-    printLine(name, [...paint, ...load]);
+    printLine(name, [...paint, ...load, percentile(samples, "cpuMs", 0.5)]);
     return paint[1] > MAX_PAINT_P95_MS ? [name] : [];
   });
 }
@@ -71,7 +74,7 @@ try {
   await desk.fill(chatCount);
   desk.startTraffic(TRAFFIC_ROUND_MS);
   browser = await launchBrowser();
-  printLine("click (ms)", ["painted p50", "p95", "loaded p50", "p95"]);
+  printLine("click (ms)", ["painted p50", "p95", "loaded p50", "p95", "CPU p50"]);
   const slowClicks = [];
   for (const page of PAGES)
     slowClicks.push(...printTimes(await measurePage(browser, frontdesk, page)));
