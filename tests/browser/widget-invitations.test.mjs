@@ -204,9 +204,11 @@ test("an event invites once, a dismissal lasts for the visit, and visits are cou
   await expectNoInvitationAfter(page, 1_000);
 
   await page.clock.fastForward("31:00");
+  await loadPage(page, address);
   await page.getByRole("button", { name: "Welcome back" }).press("Escape");
+  await expectNoInvitationAfter(page, "31:00");
   await callWidget(page, "track", "trial");
   await expectNoInvitationAfter(page, 1_000);
-  assert.deepEqual(await page.evaluate(() => counts), ["trial a shown", "back a shown"]);
+  assert.deepEqual(await page.evaluate(() => counts), ["back a shown"]);
   assert.deepEqual(visitor.problems, []);
 });

@@ -258,7 +258,7 @@ test("the field is usable after one round trip", async (t) => {
   // Neither file is answered before both are asked for, and nothing else is ever answered.
   const revalidations = [];
   shop.intercept = (request, response) => {
-    if (request.headers["if-none-match"]) revalidations.push(response);
+    if (request.url.startsWith("/chat/widget/") && request.headers["if-none-match"]) revalidations.push(response);
     if (revalidations.length === 2) for (const held of revalidations.splice(0)) held.writeHead(304).end();
     return true;
   };
