@@ -1,0 +1,175 @@
+// A shop owner sets up a greeting, rules, questions and a canned reply in forms, and visitors see
+// the result.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { setUpFixture } from "./support/fixture.mjs";
+import { openWidget, signInOnPage, submitStartForm } from "./support/user-actions.mjs";
+
+/** No form can create its condition on attributes. */
+const HANDWRITTEN_RULE = {
+  name: "Gold customers",
+  on: "started",
+  when: { attributes: { plan: ["gold"] } },
+  do: [{ priority: "5m" }, { tag: "gold" }],
+};
+
+let frontdesk;
+let owner;
+let visitor;
+let page;
+
+setUpFixture(async (fixture) => {
+  ({ frontdesk } = fixture);
+  const options = { reducedMotion: "reduce", viewport: { width: 1280, height: 900 } };
+  [owner, visitor] = await fixture.openUsers(2, options);
+  ({ page } = owner);
+  await frontdesk.apply(JSON.stringify({ queues: [{ name: "general" }], rules: [HANDWRITTEN_RULE] }));
+  await signInOnPage(owner, frontdesk, "supervisor", `${frontdesk.listen}/admin/`);
+});
+
+const click = (name) => page.getByRole("main").getByRole("button", { name }).click();
+const textbox = (name) => page.getByRole("textbox", { name, exact: true });
+const preview = () => page.frameLocator(".visitor-preview iframe");
+const goToPage = (name) => page.getByRole("navigation").getByRole("link", { name }).click();
+
+async function save() {
+  const bar = page.getByRole("region", { name: "Unsaved changes" });
+  await bar.getByRole("button", { name: "Save", exact: true }).click();
+  await bar.waitFor({ state: "hidden" });
+}
+
+async function readSavedRule(name) {
+  const { rules } = JSON.parse(await frontdesk.ctl("config", "get", "--output", "json"));
+  return rules.find((rule) => rule.name === name);
+}
+
+async function checkAppearance(name) {
+  await expectAccessible(owner);
+  await saveScreenshot(page, `admin-${name}`);
+}
+
+test("a greeting reaches a visitor, and its results come back", async () => {
+  await goToPage("Greetings");
+  await click("Add greeting");
+  await textbox("Text").fill("Looking for a lamp?");
+  await preview().getByText("Looking for a lamp?").first().waitFor();
+  const delay = page.getByRole("spinbutton", { name: "Show after" });
+  assert.equal(await delay.inputValue(), "15");
+  await delay.fill("1");
+  await textbox("Pages").fill("/demo");
+  await textbox("Pages").press("Enter");
+  await save();
+
+  await retryUntilPassing(async () => {
+    const answer = await fetch(`${frontdesk.listen}/v1/widget/${frontdesk.siteKey}`);
+    assert.equal((await answer.json()).invitations?.length, 1);
+  });
+  await visitor.page.goto(frontdesk.demo);
+  await visitor.page.getByRole("button", { name: "Looking for a lamp?" }).click();
+  await submitStartForm(visitor, "Emmy", "I want a refund");
+  await retryUntilPassing(async () => {
+    await goToPage("Rules");
+    await goToPage("Greetings");
+    await page.getByText("shown: 1 · clicks: 1 · chats: 1").waitFor({ timeout: 2_000 });
+  }, 40_000);
+
+  await page.getByRole("link", { name: "Looking for a lamp?" }).click();
+  await page.getByRole("switch", { name: "Try a second text" }).check();
+  await textbox("Text B").fill("Any questions?");
+  await page.getByRole("spinbutton", { name: "Visitors who see no greeting" }).fill("20");
+  await save();
+  assert.deepEqual(await readSavedRule("Greeting"), {
+    name: "Greeting",
+    on: "visit",
+    after: "1s",
+    when: { page: ["*/demo*"] },
+    do: [{ invite: { a: { en: "Looking for a lamp?" }, b: { en: "Any questions?" }, nothing: "20%" } }],
+  });
+  await checkAppearance("greeting");
+});
+
+test("a new rule is tried on past chats, and a problem stands at its field", async () => {
+  await goToPage("Rules");
+  await click("Add rule");
+  await textbox("Name").fill(HANDWRITTEN_RULE.name);
+  await page.getByText("Another rule, greeting or canned reply has this name.").waitFor();
+  await textbox("Name").fill("Refunds");
+  await page.getByLabel("The rule runs when").selectOption("the visitor writes");
+  await click("Add condition");
+  await click("Words in the message");
+  await retryUntilPassing(async () =>
+    assert.ok(await textbox("Words in the message").evaluate((field) => field.matches(":focus"))),
+  );
+  await page.keyboard.type("refund\n");
+  await page.getByText("Would have fired once in the last 30 days").waitFor();
+  await page.getByRole("list", { name: "Newest examples" }).getByText("Emmy").waitFor();
+
+  await click("Add action");
+  await click("Add a tag");
+  await page.getByRole("button", { name: "Save", exact: true }).click();
+  await retryUntilPassing(async () =>
+    assert.equal(await textbox("Add a tag").getAttribute("aria-invalid"), "true"),
+  );
+  await checkAppearance("rule");
+  await textbox("Add a tag").fill("refund");
+  await save();
+  await goToPage("Rules");
+  await page.getByText(/^When the visitor writes, if the message contains “refund”: send/).waitFor();
+});
+
+test("the server accepts every template", async () => {
+  for (const [name, count] of [
+    ["Rules", 4],
+    ["Questions", 2],
+  ]) {
+    for (let left = count; left > 0; left--) {
+      await goToPage(name);
+      await page.getByRole("heading", { name, level: 1, exact: true }).waitFor();
+      const templates = page.locator(".rule-templates button");
+      assert.equal(await templates.count(), left);
+      await templates.first().click();
+      await page.locator(".rule-editor").waitFor();
+    }
+  }
+  await save();
+  await goToPage("Rules");
+  await page.getByText("Would have fired").first().waitFor();
+  await saveScreenshot(page, "admin-rules");
+});
+
+test("a changed quick reply answers a visitor", async () => {
+  await goToPage("Questions");
+  await page.getByRole("link", { name: /How can we help/ }).click();
+  await textbox("Button 2").fill("Shipping");
+  await textbox("Send a message").first().fill("Shipping is free.");
+  await preview().getByText("Shipping", { exact: true }).waitFor();
+  await checkAppearance("question");
+  await save();
+
+  // Changes reach chats within 2 s, so the first visitor may come too early.
+  await retryUntilPassing(async () => {
+    await visitor.page.evaluate(() => [localStorage.clear(), sessionStorage.clear()]);
+    await openWidget(visitor, frontdesk.demo);
+    await submitStartForm(visitor, "Paul", "Hello");
+    const choice = visitor.page.getByRole("button", { name: "Shipping", exact: true });
+    await choice.click({ timeout: 8_000 });
+  }, 40_000);
+  await visitor.page.getByRole("log").getByText("Shipping is free.").waitFor();
+});
+
+test("a canned reply is saved, and the handwritten rule is untouched", async () => {
+  await goToPage("Canned replies");
+  await click("Add canned reply");
+  await textbox("Shortcut").fill("thanks");
+  await textbox("Text").fill("Thank you, {name}!");
+  await preview().getByText("Thank you, Emma!").first().waitFor();
+  await save();
+  await goToPage("Canned replies");
+  await page.getByText("Used 0 times in the last 30 days").waitFor();
+  const message = { en: "Thank you, {name}!" };
+  assert.deepEqual(await readSavedRule("thanks"), { name: "thanks", on: "hand", do: [{ message }] });
+  assert.deepEqual(await readSavedRule(HANDWRITTEN_RULE.name), HANDWRITTEN_RULE);
+  assert.deepEqual([...owner.problems, ...visitor.problems], []);
+});
