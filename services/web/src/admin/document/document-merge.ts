@@ -42,7 +42,9 @@ function mergeValues(versions: Versions<unknown>, path: NamedPath, choose: Choos
   const { base, mine, theirs } = versions;
   if (isSameJson(mine, base) || isSameJson(mine, theirs)) return theirs;
   if (isSameJson(theirs, base)) return mine;
-  if (isJsonObject(mine) && isJsonObject(theirs)) {
+  // The server leaves out a section whose last setting is gone. An absent item was removed.
+  const absent = typeof path.at(-1) === "object" ? undefined : {};
+  if (isJsonObject(mine ?? absent) && isJsonObject(theirs ?? absent) && isJsonObject(base ?? {})) {
     const members = memberNames(theirs, mine).map((name) => {
       const values = mapVersions(versions, (parent) => getAtPath(parent, [name]));
       return [name, mergeValues(values, [...path, name], choose)] as const;

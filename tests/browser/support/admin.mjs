@@ -1,0 +1,37 @@
+// Actions of a supervisor on the settings pages.
+
+import { signInOnPage } from "./user-actions.mjs";
+
+export async function signInToAdmin(user, frontdesk) {
+  await signInOnPage(user, frontdesk, "supervisor", frontdesk.admin);
+  await user.page.getByRole("heading", { level: 1, name: "Welcome" }).waitFor();
+}
+
+export async function openAdminPage({ page }, name) {
+  await page.getByRole("navigation").getByRole("link", { name, exact: true }).click();
+  await page.getByRole("heading", { level: 1, name }).waitFor();
+}
+
+export function saveBar({ page }) {
+  return page.getByRole("region", { name: "Unsaved changes" });
+}
+
+export function clickSave(user) {
+  return saveBar(user).getByRole("button", { name: "Save", exact: true }).click();
+}
+
+export async function saveDraft(user) {
+  await clickSave(user);
+  await saveBar(user).waitFor({ state: "detached" });
+}
+
+/** Opens a row that hides its content, such as a queue or a step, and returns it. */
+export async function openEntry({ page }, title) {
+  const entry = page.locator(".disclosure-list > li", {
+    has: page.locator("summary", { hasText: title }),
+  });
+  await entry.waitFor();
+  if ((await entry.locator("> details[open]").count()) === 0)
+    await entry.locator("> details > summary").click();
+  return entry;
+}
