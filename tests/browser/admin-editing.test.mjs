@@ -94,7 +94,7 @@ test("a mistake stands at its field, and nothing is saved", async () => {
   const field = sam.page.getByLabel("Longest wait", { exact: true });
   const notes = sam.page.locator(`[id="${await field.getAttribute("aria-describedby")}"]`);
   assert.equal(await field.getAttribute("aria-invalid"), "true");
-  assert.match(await notes.innerText(), /30s to 7days/);
+  assert.match(await notes.innerText(), /between 30 seconds and 7 days/);
   await expectAccessible(sam);
   await saveScreenshot(sam.page, "editing-mistake");
   assert.equal(await frontdesk.ctl("config", "get"), before);

@@ -46,13 +46,15 @@ setUpFixture(async ({ frontdesk, openUsers }) => {
   await signInToAdmin(owner, frontdesk);
 });
 
+/** Preact runs its effects in a timer after the frame. */
+const nextFrame = (page) =>
+  page.evaluate(() => new Promise((done) => requestAnimationFrame(() => setTimeout(done))));
+
 /** Waits until the page has the answers to its requests, also to those that an answer causes. */
 function waitForData(page) {
-  const nextFrame = () =>
-    page.evaluate(() => new Promise((done) => requestAnimationFrame(() => setTimeout(done))));
   return retryUntilPassing(async () => {
-    for (let round = 0; round < 3; round += 1) {
-      await nextFrame();
+    for (let round = 0; round < 2; round += 1) {
+      await nextFrame(page);
       assert.equal(pendingRequests, 0);
     }
   });
@@ -65,9 +67,13 @@ async function findPageProblems(page, name, width) {
   await page.setViewportSize({ width, height });
   for (const colorScheme of ["dark", "light"]) {
     await page.emulateMedia({ colorScheme });
-    await waitForData(page);
+    // The widget follows the scheme by an event, which comes with the next frame.
+    await nextFrame(page);
     await saveScreenshot(page, `admin-${name}-${width}-${colorScheme}`);
-    const found = await findAccessibilityProblems(page);
+    // The schemes differ only in their colours.
+    const rules =
+      colorScheme === "dark" ? { runOnly: ["color-contrast", "link-in-text-block"] } : {};
+    const found = await findAccessibilityProblems(page, rules);
     problems.push(...found.map((problem) => `${name} ${colorScheme}: ${problem}`));
   }
   const pageWidth = await page.evaluate(() => document.documentElement.scrollWidth);

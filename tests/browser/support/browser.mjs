@@ -83,10 +83,13 @@ export async function saveScreenshot(page, name) {
 }
 
 /** Accessibility problems found by axe-core, with rule and element. */
-export async function findAccessibilityProblems(page) {
-  await page.evaluate(axe.source);
+export async function findAccessibilityProblems(page, options = {}) {
+  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
   // The content security policy does not apply to code that the test evaluates.
-  const { violations } = await page.evaluate(() => globalThis.axe.run());
+  const violations = await page.evaluate(async (options) => {
+    // The other results are large, and slow to copy out of the page.
+    return (await globalThis.axe.run({ resultTypes: ["violations"], ...options })).violations;
+  }, options);
   return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.target}`));
 }
 

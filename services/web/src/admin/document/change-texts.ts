@@ -3,7 +3,9 @@
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { describeDuration, parseDuration } from "../kit/durations";
 import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
+import { calendarTitle } from "../queues/calendar-title";
 import { describeDate, isDate, isWeekday, weekdayName } from "../queues/opening-hours";
+import { t as ruleText } from "../rules/texts";
 import { t } from "../texts";
 import { itemName, type NamedPath, type NamedStep } from "./document-changes";
 import { type DocumentPath, getAtPath, isJsonObject } from "./document-path";
@@ -11,13 +13,13 @@ import { queueTitle, type SiteDocument } from "./site-document";
 
 const IMAGE_MEMBERS: readonly unknown[] = ["logo", "team_picture"];
 const QUEUE_MEMBERS: readonly unknown[] = ["queue", "queues", "default_queue"];
+const CALENDAR_MEMBERS: readonly unknown[] = ["hours", "during", "outside"];
 /** The members whose values are words of the document's format. */
 const WORD_MEMBERS = /^(when_.*|position|theme|role|acceptance|agent_selection)$/;
 
 function describeMember(name: string): string {
   if (isWeekday(name)) return weekdayName(name, PAGE_LANGUAGE);
   if (isDate(name)) return describeDate(name, PAGE_LANGUAGE);
-  // "on" and "do" of a rule look like languages too.
   if (VISITOR_LANGUAGES.includes(name)) return languageName(name);
   return t.optional(`field.${name}`) ?? name.replaceAll("_", " ");
 }
@@ -32,6 +34,7 @@ export function describePlace(path: NamedPath, document: SiteDocument): string {
     if (typeof step === "string") return describeMember(step);
     if ("order" in step) return t("order");
     if (path[0] === "queues") return describeQueue(step.item, document);
+    if (path[0] === "calendars") return calendarTitle(step.item);
     return document.agents?.find(({ email }) => email === step.item)?.name ?? step.item;
   };
   return path.map(describeStep).join(" › ");
@@ -63,11 +66,20 @@ export function describeValue(
     return typeof member === "string" && isDate(member) ? t("closed") : t("none");
   }
   if (isJsonObject(value)) {
+    // A text in one language, or a greeting with one variant, needs no label.
+    const [only = "", ...others] = Object.keys(value);
+    if (others.length === 0 && VISITOR_LANGUAGES.includes(only)) return `“${value[only]}”`;
+    if (others.length === 0 && member === "invite")
+      return describeValue(value[only], only, document);
     const describeEntry = ([name, child]: [string, unknown]) =>
       `${describeMember(name)}: ${describeValue(child, name, document)}`;
     return Object.entries(value).map(describeEntry).join(" · ");
   }
   const text = String(value);
+  if (CALENDAR_MEMBERS.includes(member)) return calendarTitle(text);
+  if (member === "on")
+    return ruleText.optional(`trigger.${text}`) ?? t.optional(`value.${text}`) ?? text;
+  if (member === "kind") return ruleText.optional(`kind.${text}`) ?? text;
   if (QUEUE_MEMBERS.includes(member)) return describeQueue(text, document);
   if (typeof member === "string" && WORD_MEMBERS.test(member))
     return t.optional(`value.${text}`) ?? text;

@@ -115,10 +115,15 @@ describe("mergeDocuments with any edits", { timeout: 60_000 }, () => {
         const winners = conflicts.length > 0 ? [values[side]] : Object.values(values);
         const places = [base, result, values.mine, values.theirs].flatMap((map) => [...map.keys()]);
         const isLost = (place: string) =>
-          winners.some((winner) => ![base.get(place), result.get(place)].includes(winner.get(place)));
+          winners.some(
+            (winner) => ![base.get(place), result.get(place)].includes(winner.get(place)),
+          );
         const isInvented = (place: string) =>
           ![values.mine.get(place), values.theirs.get(place)].includes(result.get(place));
-        expect({ lost: places.filter(isLost), invented: places.filter(isInvented) }).toEqual({ lost: [], invented: [] });
+        expect({ lost: places.filter(isLost), invented: places.filter(isInvented) }).toEqual({
+          lost: [],
+          invented: [],
+        });
       }),
       { numRuns: 300 },
     );

@@ -12,6 +12,7 @@ import {
   parsePath,
   setAtPath,
 } from "./document-path";
+import { describeProblem } from "./problem-texts";
 import type { SiteDocument } from "./site-document";
 
 type DocumentMethod = "GetConfiguration" | "ApplyConfiguration";
@@ -167,7 +168,7 @@ export class DocumentStore {
       const request = { document: JSON.stringify(document), prune: true, expectedVersion };
       const { problems = [] } = await this.#host.call("ApplyConfiguration", request);
       await this.#fetchVersion();
-      return problems.map(({ reason = "" }) => reason);
+      return problems.map(({ reason = "" }) => describeProblem(reason));
     });
   }
 
@@ -193,7 +194,7 @@ export class DocumentStore {
     }
     this.problems = (response.problems ?? []).map(({ field = "", reason = "" }) => ({
       field,
-      reason,
+      reason: describeProblem(reason),
     }));
     if (this.problems.length > 0) return false;
     this.#state = { version: response.version ?? version, saved: draft, draft: this.draft };

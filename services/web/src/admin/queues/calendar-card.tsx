@@ -10,15 +10,11 @@ import { Card, FieldRow, ProblemText, SelectField, TextField } from "../kit";
 import { FieldGroup } from "../kit/field";
 import { ItemButton } from "../kit/list-fields";
 import { t as common } from "../texts";
+import { calendarTitle } from "./calendar-title";
 import { describeDate, isDate } from "./opening-hours";
-import { MAIN_CALENDAR, removeCalendar } from "./queue-edits";
+import { removeCalendar } from "./queue-edits";
 import { t } from "./texts";
 import { DayRow, WeekEditor } from "./week-editor";
-
-export function calendarTitle(name: string): string {
-  if (name === MAIN_CALENDAR) return common("field.calendars");
-  return name.charAt(0).toUpperCase() + name.slice(1).replaceAll("-", " ");
-}
 
 export function CalendarCard({ calendar, index }: { calendar: DocumentCalendar; index: number }) {
   const { document } = useAdmin();

@@ -23,7 +23,7 @@ export function weekdayName(day: Weekday, language: string): string {
 }
 
 export function describeDate(date: string, language: string): string {
-  const format = new Intl.DateTimeFormat(language, { dateStyle: "long", timeZone: "UTC" });
+  const format = new Intl.DateTimeFormat(language, { dateStyle: "medium", timeZone: "UTC" });
   return format.format(Date.parse(date));
 }
 

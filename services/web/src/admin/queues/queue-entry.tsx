@@ -14,7 +14,7 @@ import {
   TextField,
 } from "../kit";
 import { t as common } from "../texts";
-import { calendarTitle } from "./calendar-card";
+import { calendarTitle } from "./calendar-title";
 import { defaultQueueName } from "./queue-edits";
 import { t } from "./texts";
 
