@@ -92,6 +92,7 @@ test("a mistake stands at its field, and nothing is saved", async () => {
   await clickSave(sam);
   await saveBar(sam).getByRole("link", { name: "Queues › general › Longest wait" }).click();
   const field = sam.page.getByLabel("Longest wait", { exact: true });
+  await field.and(sam.page.locator(":focus")).waitFor();
   const notes = sam.page.locator(`[id="${await field.getAttribute("aria-describedby")}"]`);
   assert.equal(await field.getAttribute("aria-invalid"), "true");
   assert.match(await notes.innerText(), /between 30 seconds and 7 days/);

@@ -170,7 +170,9 @@ test("the test chat reaches the console, which opens without a second sign-in", 
   const step = await openEntry(owner, "Try a test chat");
   const opening = owner.context.waitForEvent("page");
   await step.getByRole("link", { name: "Open the console" }).click();
-  await (await opening).getByRole("link", { name: "Settings" }).waitFor();
+  const consoleTab = await opening;
+  await consoleTab.getByRole("link", { name: "Settings" }).waitFor();
+  await consoleTab.close();
   await step.getByRole("button", { name: "Write as a visitor" }).click();
   await submitStartForm({ page: step.frameLocator("iframe") }, "Sam", "Just testing");
   await colleague.page.locator(".offer", { hasText: "Just testing" }).waitFor();

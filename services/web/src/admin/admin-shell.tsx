@@ -7,7 +7,7 @@ import { Avatar } from "../ui/avatar";
 import { BoardIcon, ChatIcon, CloseIcon, LeaveIcon } from "../ui/icons";
 import { MenuIcon } from "./admin-icons";
 import { AdminContext, type AdminStore, describeFailure, useAdmin } from "./admin-store";
-import { SaveBar } from "./document/save-bar";
+import { focusFirstProblem, SaveBar } from "./document/save-bar";
 import { ConfirmDialog } from "./kit";
 import { ItemButton } from "./kit/list-fields";
 import { ADMIN_PAGES, type AdminPage } from "./page-list";
@@ -35,6 +35,7 @@ function SupervisorShell() {
     if (!main.current?.contains(document.activeElement))
       main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
+    focusFirstProblem();
   }, [route.page, route.rest]);
   return (
     <div class="admin-shell">

@@ -92,7 +92,7 @@ describe("mergeDocuments with any edits", { timeout: 60_000 }, () => {
         ([key, value]) => [`${section.name}.${key}`, JSON.stringify(value)] as const,
       ),
     );
-    return new Map(entries);
+    return new Map<string, string>(entries);
   }
 
   it("returns the one side that has changed", () => {

@@ -13,13 +13,17 @@ import { ConflictDialog } from "./conflict-dialog";
 import { listChanges } from "./document-changes";
 import { parsePath } from "./document-path";
 
+export function focusFirstProblem(): void {
+  document.querySelector<HTMLElement>("main [aria-invalid=true]")?.focus();
+}
+
 export function SaveBar({ pages }: { pages: readonly AdminPage[] }) {
   const admin = useAdmin();
   const { saved, draft, conflict, isSaving } = admin.document;
   const [dialog, setDialog] = useState<"changes" | "conflict">();
   const [refusalCount, setRefusalCount] = useState(0);
   useEffect(() => {
-    if (refusalCount > 0) document.querySelector<HTMLElement>("main [aria-invalid=true]")?.focus();
+    if (refusalCount > 0) focusFirstProblem();
   }, [refusalCount]);
   const count = listChanges(saved, draft).length;
   useEffect(() => {
@@ -81,7 +85,14 @@ function ProblemList({ pages }: { pages: readonly AdminPage[] }) {
           const route = page?.routeOfPlace?.(path, draft) ?? page?.path;
           return (
             <li key={field + reason}>
-              {route ? <a href={pageHref(route)}>{place}</a> : <strong>{place}</strong>} {reason}
+              {route ? (
+                <a onClick={focusFirstProblem} href={pageHref(route)}>
+                  {place}
+                </a>
+              ) : (
+                <strong>{place}</strong>
+              )}{" "}
+              {reason}
             </li>
           );
         })}

@@ -1,6 +1,6 @@
 // One queue in the list, which opens to its settings.
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
 import { type DocumentQueue, queueTitle, type UnservedPolicy } from "../document/site-document";
@@ -35,10 +35,8 @@ const QUEUE_PREFIX = "queue:";
 export function QueueEntry({ queue, index, isNew }: QueueProps & { isNew: boolean }) {
   const { document } = useAdmin();
   const hasProblem = document.problemsAt(["queues", index]).length > 0;
-  const [isOpen, setOpen] = useState(isNew);
-  useEffect(() => {
-    if (hasProblem) setOpen(true);
-  }, [hasProblem]);
+  const [wantsOpen, setOpen] = useState(isNew);
+  const isOpen = wantsOpen || hasProblem;
   return (
     <li>
       <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>

@@ -12,6 +12,7 @@ export function TestChat({ widgetKey }: { widgetKey: string }) {
   const [isShown, setShown] = useState(false);
   const addWidget = (page: Window | null) => {
     if (!page) return;
+    page.frameElement?.scrollIntoView({ block: "start" });
     // A frame is only transparent if its colour scheme is that of the page around it.
     page.document.documentElement.style.colorScheme = "light dark";
     const script = page.document.createElement("script");
