@@ -149,13 +149,15 @@ test("a changed quick reply answers a visitor", async () => {
   await save();
 
   // Changes reach chats within 2 s, so the first visitor may come too early.
+  let timeout = 1_000;
   await retryUntilPassing(async () => {
     await visitor.page.evaluate(() => [localStorage.clear(), sessionStorage.clear()]);
     await openWidget(visitor, frontdesk.demo);
     await submitStartForm(visitor, "Paul", "Hello");
     const choice = visitor.page.getByRole("button", { name: "Shipping", exact: true });
-    await choice.click({ timeout: 8_000 });
-  }, 40_000);
+    timeout *= 2;
+    await choice.click({ timeout });
+  }, 60_000);
   await visitor.page.getByRole("log").getByText("Shipping is free.").waitFor();
 });
 

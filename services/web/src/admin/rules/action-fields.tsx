@@ -97,8 +97,12 @@ function ActionField(props: { action: RuleAction; path: DocumentPath; site: Rule
       return <SelectField {...field} options={options(site.questions, questionTitle)} />;
     case "queue":
       return <SelectField {...field} options={options(site.queues, queueTitle)} />;
-    case "tag":
-      return <TextField {...field} maxLength={64} />;
+    case "tag": {
+      const isRefusedAsEmpty = !value && document.problemsAt(path).length > 0;
+      return (
+        <TextField {...field} maxLength={64} problem={isRefusedAsEmpty ? t("textMissing") : ""} />
+      );
+    }
     case "priority":
       return <DurationField {...field} units={["m", "h"]} help={t("priorityHelp")} />;
     default: {

@@ -218,7 +218,7 @@ export function findQuestionUsers(name: string, { rules, questions }: RuleSectio
 }
 
 /**
- * A rule that asks a question after a chat. A newer question replaces an open one, so a second
+ * A rule that asks a question after a chat. Only one question can be open, so a second
  * survey waits for the answer to the first.
  */
 export function createSurveyRule(question: string, rules: readonly Rule[]): Omit<Rule, "name"> {

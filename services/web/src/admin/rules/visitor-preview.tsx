@@ -33,7 +33,7 @@ export function VisitorPreview({ invitation, message }: VisitorPreviewProps) {
     ...(choices && { choices }),
   };
   return (
-    <section class="visitor-preview" data-open={!invitation}>
+    <section class="visitor-preview" data-tall={message?.kind !== undefined}>
       <div class="visitor-preview-heading">
         <h2>{t("preview")}</h2>
         {languages.length > 1 && (
