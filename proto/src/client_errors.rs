@@ -81,6 +81,8 @@ pub enum CloseCode {
     ClientTooSlow,
     /// Nothing was heard in time: reconnect now.
     ClientSilent,
+    /// No Hello in time, as on a slow network: reconnect now.
+    HelloTimeout,
     /// Too many connections: reconnect later.
     TooManyConnections,
     /// Overloaded: reconnect later.
@@ -93,8 +95,6 @@ pub enum CloseCode {
     ProtocolError,
     /// A frame over the limit: do not reconnect.
     FrameTooLarge,
-    /// No Hello in time: do not reconnect.
-    HelloTimeout,
     /// Signed out: do not reconnect.
     SignedOut,
 }
@@ -106,13 +106,13 @@ impl CloseCode {
             Self::Draining => 4000,
             Self::ClientTooSlow => 4001,
             Self::ClientSilent => 4002,
+            Self::HelloTimeout => 4003,
             Self::TooManyConnections => 4100,
             Self::Overloaded => 4101,
             Self::TokenRefused => 4200,
             Self::TokenExpired => 4201,
             Self::ProtocolError => 4202,
             Self::FrameTooLarge => 4203,
-            Self::HelloTimeout => 4204,
             Self::SignedOut => 4205,
         }
     }

@@ -9,7 +9,7 @@ use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
 use tokio::time::{MissedTickBehavior, interval};
 
-const NO_HELLO_CLOSE_CODE: u32 = 4204;
+const NO_HELLO_CLOSE_CODE: u32 = 4003;
 const NO_PONG_CLOSE_CODE: u16 = 4002;
 const TOO_SLOW_CLOSE_CODE: u16 = 4001;
 

@@ -142,7 +142,7 @@ async fn close_codes_that_mean_reconnect_now() {
     let site = ConformanceSite::start().await;
     assert_only_packages_pass(async |client| {
         let mut trial = Trial::start(&site, client).await?;
-        for code in [4000, 4001, 4002, 4077, 4200, 4201] {
+        for code in [4000, 4001, 4002, 4003, 4077, 4200, 4201] {
             close_and_wait_for_return(&mut trial, code).await?;
         }
         trial.finish().await
@@ -185,7 +185,7 @@ async fn close_codes_that_mean_stay_away() {
         }
     };
     assert_only_packages_pass(async |client| {
-        let codes = [4202, 4203, 4204, 4205, 4277];
+        let codes = [4202, 4203, 4205, 4277];
         try_join_all(codes.map(|code| close_with(client, code))).await.map(drop)
     })
     .await;

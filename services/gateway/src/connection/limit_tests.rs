@@ -48,7 +48,7 @@ async fn connections_per_person_and_hello_time_are_limited() {
     second.send_request(1, Request::Hello(v1::Hello { token, ..Default::default() })).await;
     assert_eq!(second.wait_for_close_code().await, Some(4100));
     let mut silent = TestClient::connect(&fixture, true).await;
-    assert_eq!(silent.wait_for_close_code().await, Some(4204));
+    assert_eq!(silent.wait_for_close_code().await, Some(4003));
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ function reconnectDelayMs(code: number, attempt: number, random: () => number): 
 }
 
 describe("decideReconnect", () => {
-  it.each([4000, 4001, 4002, 4099])(
+  it.each([4000, 4001, 4002, 4003, 4099])(
     "%d: retries within a second, after any number of attempts",
     (code) => {
       for (const attempt of [0, 3, 20]) {
@@ -43,7 +43,6 @@ describe("decideReconnect", () => {
   it.each([
     [4202, "protocol"],
     [4203, "protocol"],
-    [4204, "protocol"],
     [4205, "signed-out"],
     [4299, "protocol"],
   ])("%d: stops because of %s", (code, reason) => {
