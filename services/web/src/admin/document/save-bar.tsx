@@ -32,7 +32,9 @@ export function SaveBar({ pages }: { pages: readonly AdminPage[] }) {
   if (count === 0) return null;
   const save = async () => {
     if (isSaving) return;
-    if (await admin.document.save()) admin.showToast(t("saved"));
+    admin.showToast(undefined);
+    // Saving may come across a colleague's change, whose notice must stay.
+    if (await admin.document.save()) admin.showToast(`${t("saved")} ${admin.toastText ?? ""}`);
     else if (admin.document.conflict) setDialog("conflict");
     else setRefusalCount(refusalCount + 1);
   };
