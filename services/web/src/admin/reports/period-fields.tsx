@@ -1,6 +1,6 @@
 // The choice of a report's period and time zone.
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { SelectField, TextField } from "../kit";
 import {
   listDays,
@@ -28,8 +28,8 @@ export function defaultPeriodChoice(): PeriodChoice {
   return { preset: "7", period: periodOfPreset("7", BROWSER_TIME_ZONE, Date.now()) };
 }
 
-function listTimeZones() {
-  const names = new Set([BROWSER_TIME_ZONE, "UTC", ...Intl.supportedValuesOf("timeZone")]);
+function listTimeZones(others: string[]) {
+  const names = new Set([BROWSER_TIME_ZONE, "UTC", ...others]);
   return [...names].map((value) => ({
     value,
     label: value.replaceAll("_", " ").replaceAll("/", " / "),
@@ -38,7 +38,9 @@ function listTimeZones() {
 
 export function PeriodFields(props: PeriodChoice & { onChange(choice: PeriodChoice): void }) {
   const { preset, period, onChange } = props;
-  const [timeZones] = useState(listTimeZones);
+  const [timeZones, setTimeZones] = useState(() => listTimeZones([]));
+  // Four hundred options would delay the first paint of the page.
+  useEffect(() => setTimeZones(listTimeZones(Intl.supportedValuesOf("timeZone"))), []);
   const choose = (preset: PeriodChoice["preset"], timeZone: string) =>
     onChange({
       preset,
