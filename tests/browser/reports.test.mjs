@@ -95,7 +95,9 @@ function parseCsv(text, separator) {
   return text.slice(0, -2).split("\r\n").map(parseLine);
 }
 
-const toNumbers = (cells) => cells.map((cell) => (cell === "" ? undefined : Number(cell)));
+/** Rounds to the digits of the page's file, because `ctl` may print 1.1179999999999999 seconds. */
+const toNumbers = (cells) =>
+  cells.map((cell) => (cell === "" ? undefined : Number(Number(cell).toFixed(4))));
 
 /** The figures of `ctl`, by the label that the page gives to their group. */
 async function readCtlFigures(dimension) {
