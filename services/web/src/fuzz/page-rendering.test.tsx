@@ -43,7 +43,7 @@ const ATTRIBUTES = new Set(
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
   ).split(" "),
 );
-const OWN_LINKS = ["../console/", "../supervisor/", "../admin/"];
+const OWN_LINKS = ["../console/", "../supervisor/", "../admin/", "../admin/#/reports"];
 
 /** Renders a component, checks the result and returns it. */
 function renderToText(component: ComponentChild): string {
