@@ -75,7 +75,7 @@ impl<'a> ClusterAnnouncement<'a> {
         for account in self.agents {
             println!("  {account}");
         }
-        println!("  Settings       {}", self.settings.display());
+        println!("  Settings file  {}", self.settings.display());
         println!("  Processes      {}", self.processes.display());
         println!("  Logs           {}\n", self.data.join("logs").display());
         println!("  Press Ctrl-C to stop it.\n");
