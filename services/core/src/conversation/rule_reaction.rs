@@ -10,6 +10,7 @@ use super::limits::{MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
 use super::questions::{GivenAnswer, QuestionPart};
 use super::rule_state::FiredRule;
 use super::state::{Conversation, ConversationPhase};
+use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::principal::Participant;
 use crate::rules::{
@@ -141,7 +142,7 @@ impl<'a> RuleReaction<'a> {
         }
         let question = self.engine.and_then(|e| e.site_rules().find_question(&answer.question));
         let actions = question.map_or(&[][..], |q| q.actions_for_answer(&answer.input.value));
-        self.run_actions(ActionSource::Answer, actions);
+        self.run_answer_actions(actions);
         self.fire_rules(rules);
         if !self.conversation.is_in_quick_replies() || self.conversation.open_question().is_some() {
             return;
@@ -155,6 +156,21 @@ impl<'a> RuleReaction<'a> {
             }
             None => self.leave_quick_replies(),
         }
+    }
+
+    /// Leaving the quick replies ends an open question with choices, so the move precedes the ask.
+    fn run_answer_actions(&mut self, actions: &[RuleAction]) {
+        let position_of =
+            |kind: RuleActionKind| actions.iter().position(|action| action.action_kind() == kind);
+        let mut ordered = actions.to_vec();
+        if let Some(ask_at) = position_of(RuleActionKind::Ask)
+            && let Some(move_at) = position_of(RuleActionKind::MoveToQueue)
+            && ask_at < move_at
+            && self.conversation.is_in_quick_replies()
+        {
+            ordered[ask_at..=move_at].rotate_right(1);
+        }
+        self.run_actions(ActionSource::Answer, &ordered);
     }
 
     fn leave_quick_replies(&mut self) {
@@ -179,7 +195,12 @@ impl<'a> RuleReaction<'a> {
                 RuleAction::Notify => !self.conversation.is_closed(),
                 action => !self.events_for_action(source, action).is_empty(),
             };
+            // A visitor who has left contact details was promised an answer.
+            let ends_callback = rule.trigger == RuleTrigger::Late
+                && rule.actions.contains(&RuleAction::Close)
+                && self.conversation.contact_status == ContactStatus::Provided;
             if !self.conversation.has_fired_late_rule(&rule.name)
+                && !ends_callback
                 && rule.actions.iter().any(has_effect)
             {
                 self.append_event(source, rule_fired_event(rule, None));
@@ -235,7 +256,9 @@ impl<'a> RuleReaction<'a> {
                     .map(|q| conversation.event_for_ask(q, source))
             }
             RuleAction::Tag(tag) => conversation.event_for_added_tag(tag),
-            RuleAction::RaisePriority(minutes) => conversation.event_for_raised_priority(*minutes),
+            RuleAction::RaisePriority(minutes) => {
+                conversation.event_for_raised_priority(*minutes, source)
+            }
             RuleAction::MoveToQueue(queue) => return conversation.events_for_move(queue, source),
             RuleAction::Close => {
                 return conversation.events_for_close(match source {
@@ -286,12 +309,21 @@ impl Conversation {
         Some(EventBody::TagsChanged { tags })
     }
 
-    fn event_for_raised_priority(&self, minutes: u32) -> Option<EventBody> {
-        let added_minutes = i32::try_from(minutes).unwrap_or(i32::MAX);
-        let extra_priority_minutes = self
-            .extra_priority_minutes
-            .saturating_add(added_minutes)
-            .min(MAX_EXTRA_PRIORITY_MINUTES);
+    fn event_for_raised_priority(
+        &self,
+        minutes: u32,
+        source: ActionSource<'_>,
+    ) -> Option<EventBody> {
+        let minutes = i32::try_from(minutes).unwrap_or(i32::MAX);
+        let raised_minutes = match source {
+            // A visitor can repeat these causes, and would overtake everybody if they added up.
+            ActionSource::Answer
+            | ActionSource::Rule(RuleTrigger::Message | RuleTrigger::Answered) => {
+                self.extra_priority_minutes.max(minutes)
+            }
+            _ => self.extra_priority_minutes.saturating_add(minutes),
+        };
+        let extra_priority_minutes = raised_minutes.min(MAX_EXTRA_PRIORITY_MINUTES);
         (extra_priority_minutes != self.extra_priority_minutes && !self.is_closed())
             .then_some(EventBody::PriorityChanged { extra_priority_minutes })
     }

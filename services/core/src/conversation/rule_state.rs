@@ -4,6 +4,7 @@
 use super::event::{Event, EventBody, QueuedReason};
 use super::limits::QUICK_REPLY_PATIENCE;
 use super::questions::{AskedQuestion, QuestionPart};
+use super::rule_reaction::is_rule_message_id;
 use super::state::Conversation;
 use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, Seq};
@@ -40,6 +41,18 @@ pub(super) struct RuleState {
     open_question: Option<(Seq, AskedQuestion)>,
     /// Each fires once in a wait. Otherwise two rules could pass a conversation back and forth.
     fired_late_rules: Vec<Arc<str>>,
+}
+
+/// A macro counts as written when it fires. Otherwise its messages would undo its own `notify`.
+fn removes_flag(event: &Event) -> bool {
+    match &event.body {
+        EventBody::Message { client_msg_id, .. } => !is_rule_message_id(client_msg_id, event.seq),
+        EventBody::RuleFired(fired) => fired
+            .actions
+            .iter()
+            .any(|kind| matches!(kind, RuleActionKind::Message | RuleActionKind::Ask)),
+        _ => false,
+    }
 }
 
 impl Conversation {
@@ -89,7 +102,7 @@ impl Conversation {
 
     /// Must be called after `update_alarm_tracker`.
     pub(super) fn update_rule_state(&mut self, event: &Event) {
-        if matches!(event.body, EventBody::Message { .. }) && event.by.agent_id().is_some() {
+        if event.by.agent_id().is_some() && removes_flag(event) {
             self.alarm_tracker.flagged_by_rule = None;
         }
         match &event.body {

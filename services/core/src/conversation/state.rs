@@ -170,7 +170,7 @@ impl Conversation {
         }
         // A rule never repeats a message, and must not push out the ids of clients, which do.
         if let Some(id) = event.body.client_msg_id()
-            && !is_rule_message_id(id, event.seq)
+            && (event.by.id == self.visitor.id || !is_rule_message_id(id, event.seq))
         {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }

@@ -15,6 +15,8 @@ use serde::{Deserialize, Serialize};
 
 /// Time between two checks whether the agent who transferred a conversation is available.
 const AGENT_RECHECK_DELAY: Millis = Millis::from_secs(15);
+/// How long after the queue's last alarm for a lost visitor a chat in the quick replies ends.
+const LOST_IN_QUICK_REPLIES_DELAY: Millis = Millis::from_mins(5);
 
 /// An alarm rule of a queue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,9 +169,30 @@ impl ObservedConversation {
             Some(QuickReplyHold::Until(_)) => {
                 assessment.due_actions.push(DueAction::EndQuickReplies)
             }
-            Some(QuickReplyHold::UntilVisitorActs) | None => {}
+            Some(QuickReplyHold::UntilVisitorActs) => {
+                self.assess_loss_in_quick_replies(settings, now, &mut assessment)
+            }
+            None => {}
         }
         assessment
+    }
+
+    /// No agent ever gets such a chat, so it must end even if the queue keeps lost visitors.
+    fn assess_loss_in_quick_replies(
+        &self,
+        settings: &QueueAlarmSettings<'_>,
+        now: Timestamp,
+        assessment: &mut AlarmAssessment,
+    ) {
+        let kind = AlarmKind::VisitorLost;
+        let lost_rules = || settings.rules.iter().filter(|rule| rule.kind == kind);
+        if lost_rules().any(|rule| rule.actions.contains(&RuleAction::Close)) {
+            return;
+        }
+        let last_alarm = lost_rules().filter_map(|rule| rule.after).max().unwrap_or(Millis::ZERO);
+        let after = Millis::new(last_alarm.get() + LOST_IN_QUICK_REPLIES_DELAY.get());
+        let rule = AlarmRule { kind, after: Some(after), actions: vec![RuleAction::Close] };
+        self.assess_lost_visitor_alarm(&rule, after, now, assessment);
     }
 
     fn add_due_alarm(

@@ -5,9 +5,15 @@ use super::*;
 use crate::queue::{
     DueAction, ObservedConversation, PriorityAndWeight, QueueAlarmSettings, SiteQueues,
 };
-use crate::rules::RuleTrigger;
+use crate::rules::{RuleEngine, RuleTrigger};
 
 const CHOICES: &str = "1. hours\n2. tax\n3. order\n4. Talk to a person";
+const NO_ALARMS: QueueAlarmSettings<'static> = QueueAlarmSettings {
+    rules: &[],
+    answer_within: None,
+    return_transfer_after: None,
+    hours: None,
+};
 
 fn chat_in_quick_replies(first_message: Option<&str>) -> ChatWithRules {
     ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, "topic")], first_message)
@@ -22,14 +28,8 @@ fn is_queued(chat: &ChatWithRules) -> bool {
 }
 
 fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
-    let settings = QueueAlarmSettings {
-        rules: &[],
-        answer_within: None,
-        return_transfer_after: None,
-        hours: None,
-    };
     let observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(secs));
-    observed.assess_alarms(&settings, |_| true, at_secs(secs)).due_actions
+    observed.assess_alarms(&NO_ALARMS, |_| true, at_secs(secs)).due_actions
 }
 
 #[test]
@@ -157,4 +157,28 @@ fn erasure_removes_answers_and_keeps_scores() {
     let remains = format!("{:?} {:?}", chat.events, chat.conversation);
     assert!(!remains.contains("secret") && !remains.contains("email?"), "{remains}");
     assert_eq!(chat.episodes()[0].nps, Some(7));
+}
+
+#[test]
+fn question_of_a_choice_survives_its_move_to_a_queue() {
+    let mut chat = chat_in_quick_replies(None);
+    let mut rules = chat.engine.site_rules().clone();
+    rules.questions[0].choices[1].actions.insert(0, ask_action("topic"));
+    chat.engine = RuleEngine::new(Arc::new(rules), BTreeMap::new());
+    assert_eq!(chat.answer_question("tax")[..2], ["tax", "support: QuickReplies"]);
+    assert_eq!(chat.answer_question("hours"), ["hours", "9 to 5"]);
+}
+
+#[test]
+fn chat_in_quick_replies_ends_even_if_its_queue_keeps_lost_visitors() {
+    let mut chat = chat_in_quick_replies(None);
+    let mut observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(100));
+    observed.alarm_inputs.alarm_tracker.visitor_connection =
+        Some(VisitorConnection::Disconnected { since: at_secs(100) });
+    observed.connection_checked_at = Some(at_secs(400));
+    let due_actions = observed.assess_alarms(&NO_ALARMS, |_| true, at_secs(400)).due_actions;
+    let [DueAction::RaiseAlarm(alarm)] = &due_actions[..] else { panic!("{due_actions:?}") };
+    chat.now_secs = 400;
+    let events = chat.run_command(&Origin::System, &Command::RaiseAlarm(alarm.clone()));
+    assert_eq!(events, ["AlarmRaised", "closed VisitorLost"]);
 }

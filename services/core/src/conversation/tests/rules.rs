@@ -193,3 +193,48 @@ fn replay_finds_when_new_rules_would_have_fired() {
     let firings: Vec<_> = firings.iter().map(|firing| (&*firing.rule, firing.at)).collect();
     assert_eq!(firings, [("refund", at_secs(100)), ("late", at_secs(130)), ("bad", at_secs(210))]);
 }
+
+#[test]
+fn repeating_a_word_raises_the_priority_only_once() {
+    let rules = vec![keyword_rule("urgent", vec![RuleAction::RaisePriority(5)])];
+    let mut chat = ChatWithRules::start(rules, None);
+    assert_eq!(chat.send_as_visitor("urgent"), ["urgent", "rule urgent", "PriorityChanged"]);
+    assert_eq!(chat.send_as_visitor("urgent"), ["urgent"]);
+    assert_eq!(chat.conversation.summary().extra_priority_minutes, 5);
+}
+
+#[test]
+fn late_rule_does_not_end_a_request_for_a_callback() {
+    let rules = vec![
+        asking_rule(RuleTrigger::Started, "email"),
+        late_rule("give up", vec![RuleAction::Close]),
+    ];
+    let mut chat = ChatWithRules::start(rules.clone(), None);
+    assert_eq!(raise_long_wait(&mut chat), ["AlarmRaised", "rule give up", "closed ByRule"]);
+    let mut chat = ChatWithRules::start(rules, None);
+    chat.answer_question("a@b.example");
+    assert_eq!(raise_long_wait(&mut chat), ["AlarmRaised"]);
+}
+
+#[test]
+fn message_of_a_macro_does_not_undo_its_notify() {
+    let actions = vec![message_action("I will ask my lead."), RuleAction::Notify];
+    let rules = vec![
+        Rule::new("escalate", RuleTrigger::Hand, actions),
+        Rule::new("solved", RuleTrigger::Hand, vec![message_action("Done.")]),
+    ];
+    let mut chat = ChatWithRules::start(rules, None);
+    chat.assign_to_agent(ANN);
+    chat.run_command(&agent_origin(ANN), &macro_command("a", "escalate"));
+    assert!(chat.conversation.is_flagged_by_rule());
+    chat.run_command(&agent_origin(ANN), &macro_command("b", "solved"));
+    assert!(!chat.conversation.is_flagged_by_rule());
+}
+
+#[test]
+fn visitor_cannot_repeat_a_message_under_the_id_of_a_rule() {
+    let mut chat = ChatWithRules::start(vec![], None);
+    let command = send_command(&format!("rule-{}", chat.conversation.head_seq().next()), "a");
+    assert_eq!(chat.run_command(&visitor_origin(), &command), ["a"]);
+    assert!(chat.run_command(&visitor_origin(), &command).is_empty());
+}
