@@ -1,5 +1,6 @@
 //! Implements the trait `Desk` on top of a store.
 
+use crate::config_document::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
 use crate::known_networks::KnownNetworks;
@@ -46,6 +47,7 @@ const MAX_SEEN_ORIGINS: u32 = 32;
 pub struct DeskService {
     pub(crate) store: Arc<dyn DeskStore>,
     pub(crate) password_checker: PasswordChecker,
+    pub(crate) document_worker: DocumentWorker,
     sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
     sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
     accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
@@ -70,6 +72,7 @@ impl DeskService {
         Ok(Self {
             store,
             password_checker: PasswordChecker::new(settings).await?,
+            document_worker: DocumentWorker::default(),
             sites_by_id: ExpiringCache::new(keep_for),
             sites_by_widget_key: ExpiringCache::new(keep_for),
             accounts_by_id: ExpiringCache::new(keep_for),

@@ -17,6 +17,7 @@ use frontdesk_rpc::{
 use frontdesk_store::desk::Versioned;
 use frontdesk_store::site_setup::{ConfigChange, StoredConfigVersion};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use uuid::Uuid;
 
 /// What a valid document would store.
@@ -39,16 +40,21 @@ impl DeskService {
         author: Option<AuditAuthor>,
     ) -> Result<ApplySiteConfigResult, DeskError> {
         for _ in 0..MAX_COMMIT_ATTEMPTS {
-            let current = self.load_current_config(site, None).await?;
+            let current = Arc::new(self.load_current_config(site, None).await?);
             let version = current.history_entry.version.number;
             if let Some(expected) = options.expected_version.filter(|number| *number != version) {
                 return Err(DeskError::StaleVersion { expected, current: version });
             }
             let mut result = ApplySiteConfigResult { version, ..ApplySiteConfigResult::default() };
-            let plan = match check_text(text, options, &current) {
-                Ok((checked, kept_parts)) => {
+            let (text, base) = (text.to_owned(), current.clone());
+            let planned = self.document_worker.run_in_turn(move || {
+                let checked = check_text(&text, options, &base);
+                checked.map(|(checked, kept_parts)| (plan_change(checked, &base), kept_parts))
+            });
+            let plan = match planned.await? {
+                Ok((plan, kept_parts)) => {
                     result.kept_parts = kept_parts;
-                    plan_change(checked, &current)?
+                    plan?
                 }
                 Err(problems) => return Ok(ApplySiteConfigResult { problems, ..result }),
             };
@@ -75,7 +81,9 @@ impl DeskService {
         options: ApplyOptions,
     ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
         let current = self.load_current_config(site, None).await?;
-        Ok(check_text(text, options, &current).map(|(checked, _)| checked.site))
+        let text = text.to_owned();
+        let check = move || check_text(&text, options, &current).map(|(checked, _)| checked.site);
+        self.document_worker.run_in_turn(check).await
     }
 
     /// Returns `None` if another change came first.

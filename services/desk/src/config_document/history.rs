@@ -114,7 +114,10 @@ impl DeskService {
                 change: Some(unchanged),
                 ..v1::Configuration::default()
             }),
-            None => to_configuration(self.load_current_config(site, None).await?.history_entry),
+            None => {
+                let stored = self.load_current_config(site, None).await?.history_entry;
+                self.document_worker.run_in_turn(move || to_configuration(stored)).await?
+            }
         }
     }
 
@@ -124,7 +127,8 @@ impl DeskService {
         number: u32,
     ) -> Result<v1::Configuration, DeskError> {
         let stored = self.store.find_config_version(site, Some(number)).await?;
-        to_configuration(stored.ok_or(DeskError::NotFound("version"))?)
+        let stored = stored.ok_or(DeskError::NotFound("version"))?;
+        self.document_worker.run_in_turn(move || to_configuration(stored)).await?
     }
 
     pub(crate) async fn list_config_history(

@@ -11,6 +11,7 @@ mod calendars;
 mod change_lines;
 mod document_check;
 mod document_tree;
+mod document_worker;
 mod export;
 #[cfg(test)]
 mod export_tests;
@@ -35,6 +36,7 @@ mod yaml_format;
 pub use preview_config::{ConfigPreview, preview_config};
 
 pub(crate) use alarms::with_document_defaults;
+pub(crate) use document_worker::DocumentWorker;
 
 use document_check::CheckedDocument;
 use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
