@@ -3,6 +3,7 @@
 
 use crate::audit_log::SignInMethod;
 use crate::error::DeskError;
+use crate::login_throttle::{SignInThrottleKey, typed_account_name};
 use crate::metrics::{self, SignInOutcome};
 use crate::password_sign_in::RETRY_AFTER_OVERLOAD;
 use crate::refused_sign_ins::SignInRefusalReason;
@@ -31,7 +32,29 @@ impl DeskService {
             let account = self.check_password_and_sign_in(PasswordSignIn { site, ..attempt });
             return Ok(SitelessSignIn::SignedIn(Box::new(account.await?)));
         }
-        let mut accounts = self.find_accounts_with_password(&attempt, sites.len()).await?;
+        let email = validate::normalize_email(&attempt.email).unwrap_or_default();
+        let candidates = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
+        let candidates = candidates.map_err(DeskError::from)?;
+        let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
+        if let Err(retry_after) = admission {
+            if let Some(site) = self.find_site_that_knows_network(&attempt, &candidates) {
+                // The browser token may belong to an account of another site.
+                let attempt = PasswordSignIn { site, is_known_browser: false, ..attempt };
+                let account = self.check_password_and_sign_in(attempt).await?;
+                return Ok(SitelessSignIn::SignedIn(Box::new(account)));
+            }
+            metrics::count_sign_in(SignInOutcome::Throttled);
+            if self.login_throttle.mark_refusal_reported(&throttle_key) {
+                for (account, _) in candidates {
+                    let origin = attempt.origin.clone();
+                    self.audit_throttled_sign_in(account.site, account.email, origin);
+                }
+            }
+            return Err(ApiError::RateLimited { retry_after });
+        }
+        let mut accounts = self
+            .find_accounts_with_password(&attempt, candidates, &throttle_key, sites.len())
+            .await?;
         if accounts.len() > 1 {
             let title =
                 |site: &SiteId| sites.get(site).cloned().unwrap_or_else(|| site.to_string());
@@ -47,36 +70,35 @@ impl DeskService {
         Ok(SitelessSignIn::SignedIn(Box::new(account)))
     }
 
+    /// Strangers must not lock the owner out. Only the account that knows the network is tried, so
+    /// an account in one site gives no further guesses in another.
+    fn find_site_that_knows_network(
+        &self,
+        attempt: &PasswordSignIn,
+        candidates: &[(AgentAccount, String)],
+    ) -> Option<String> {
+        candidates.iter().find_map(|(account, _)| {
+            let name = typed_account_name(account.site.as_str(), &account.email);
+            self.known_networks.find_known_network(&name, &attempt.origin.client_address)?;
+            Some(account.site.to_string())
+        })
+    }
+
     /// A successful attempt counts for the throttle too. Otherwise a person with the same address
     /// in another site could set their own password to a guess, and try it without a limit.
     async fn find_accounts_with_password(
         &self,
         attempt: &PasswordSignIn,
+        candidates: Vec<(AgentAccount, String)>,
+        throttle_key: &SignInThrottleKey,
         site_count: usize,
     ) -> Result<Vec<AgentAccount>, ApiError> {
-        let email = validate::normalize_email(&attempt.email).unwrap_or_default();
-        let candidates = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
-        let candidates = candidates.map_err(DeskError::from)?;
-        let (throttle_key, admission) = self.begin_throttled_attempt(attempt);
-        if let Err(retry_after) = admission {
-            metrics::count_sign_in(SignInOutcome::Throttled);
-            if self.login_throttle.mark_refusal_reported(&throttle_key) {
-                for (account, _) in candidates {
-                    self.audit_throttled_sign_in(
-                        account.site,
-                        account.email,
-                        attempt.origin.clone(),
-                    );
-                }
-            }
-            return Err(ApiError::RateLimited { retry_after });
-        }
         let (mut candidates, mut accounts) = (candidates.into_iter(), Vec::new());
         for _ in 0..site_count.min(MAX_TRIED_ACCOUNTS as usize) {
             let (account, hash) = candidates.next().unzip();
             let Ok(matches) = self.password_checker.check_password(&attempt.password, hash).await?
             else {
-                self.login_throttle.take_back_attempt(&throttle_key);
+                self.login_throttle.take_back_attempt(throttle_key);
                 metrics::count_sign_in(SignInOutcome::Overloaded);
                 return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
             };
@@ -151,17 +173,34 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn stranger_cannot_lock_out_a_known_network() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        add_site_with_account(&desk, "one", "battery staple").await;
+        assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
+        let mut guess = password_sign_in("", EMAIL, "a wrong password");
+        guess.origin.client_address = "203.0.113.99".into();
+        let mut last_error = None;
+        for _ in 0..10 {
+            last_error = desk.sign_in_without_site(guess.clone()).await.err();
+        }
+        assert!(matches!(last_error, Some(ApiError::RateLimited { .. })), "{last_error:?}");
+        assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
+        desk.refused_sign_in_log.wait_for_writes().await;
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn account_in_another_site_gives_no_unlimited_guesses() {
         let temp = tempfile::tempdir().unwrap();
         let desk = start_desk(temp.path()).await;
         desk.ensure_dev_site().await.unwrap();
         desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
         add_site_with_account(&desk, "one", "battery staple").await;
-        let mut last_answer = Ok(String::new());
         for _ in 0..10 {
-            last_answer = sign_in(&desk, EMAIL, "battery staple").await;
+            assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
         }
-        assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })), "{last_answer:?}");
+        assert!(sign_in(&desk, EMAIL, "correct horse").await.is_err(), "demo was tried");
         desk.sign_in_with_password(password_sign_in("demo", EMAIL, "correct horse")).await.unwrap();
         desk.refused_sign_in_log.wait_for_writes().await;
     }
