@@ -58,7 +58,7 @@ impl DeskService {
         let action = AuditAction::CHANGE_PROFILE;
         self.write_audit_entry(account_change_audit_entry(account, action, author, details))
             .await?;
-        self.store.change_account_profile(account.clone()).await?;
+        self.store.change_account_name(account.clone()).await?;
         self.clear_caches();
         self.record_config_version(&account.site, account.into()).await;
         Ok(())

@@ -18,12 +18,12 @@ pub trait OwnAccountStore {
         limit: u32,
     ) -> Result<Vec<(AgentAccount, String)>, DeskStoreError>;
 
-    /// Replaces only the profile. It can therefore not undo that the account was disabled or got
-    /// another role meanwhile.
+    /// Replaces only the name. It can therefore not undo a supervisor's change that was stored
+    /// after `account` was read.
     ///
     /// # Errors
     /// `Missing` if the site has no such account with this token generation.
-    async fn change_account_profile(&self, account: AgentAccount) -> Result<(), DeskStoreError>;
+    async fn change_account_name(&self, account: AgentAccount) -> Result<(), DeskStoreError>;
 
     /// Replaces the account's previous link.
     ///

@@ -79,7 +79,7 @@ macro_rules! desk_conformance {
             one_of_concurrent_identity_bindings_succeeds,
             unbinding_removes_identities_and_revokes_tokens,
             accounts_with_email_are_found_in_all_sites,
-            profile_change_cannot_undo_a_disabling,
+            name_change_undoes_no_other_change,
             password_link_works_once,
             password_link_ends_with_its_generation,
             visitor_blocks_end_and_are_removed,

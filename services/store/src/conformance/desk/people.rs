@@ -51,16 +51,18 @@ pub async fn accounts_with_email_are_found_in_all_sites(subject: &mut dyn DeskSu
     assert_eq!(desk.list_accounts_with_email("a\0b", 9).await, Ok(Vec::new()));
 }
 
-pub async fn profile_change_cannot_undo_a_disabling(subject: &mut dyn DeskSubject) {
+pub async fn name_change_undoes_no_other_change(subject: &mut dyn DeskSubject) {
     let desk = subject.desk_store();
     add_sites(&*desk, &["one"]).await;
     let mut account = AgentAccount { disabled: false, ..sample_account("one", 1, EMAIL) };
     assert_eq!(add_account(&*desk, &account).await, Ok(()));
-    account.profile.name = "Kim".into();
-    assert_eq!(desk.change_account_profile(account.clone()).await, Ok(()));
+    account.profile.name = "Kim \"Ö\"".into();
+    let mut outdated = account.clone();
+    outdated.profile.capacity += 1;
+    assert_eq!(desk.change_account_name(outdated).await, Ok(()));
     assert_eq!(desk.find_account(&account.site, account.id).await, Ok(Some(account.clone())));
     assert_eq!(desk.change_account(sample_account("one", 1, EMAIL)).await, Ok(()));
-    assert_eq!(desk.change_account_profile(account).await, Err(Missing("account")));
+    assert_eq!(desk.change_account_name(account).await, Err(Missing("account")));
 }
 
 pub async fn password_link_works_once(subject: &mut dyn DeskSubject) {

@@ -14,7 +14,8 @@ use tokio_postgres::Row;
 
 const SELECT_ACCOUNTS_WITH_EMAIL: &str = "SELECT id, site, email, role, profile, disabled,
     generation, password_hash FROM accounts WHERE email = $1 ORDER BY id LIMIT $2";
-const UPDATE_PROFILE: &str = "UPDATE accounts SET profile = $4
+const UPDATE_NAME: &str = "UPDATE accounts
+    SET profile = jsonb_set(profile::jsonb, '{name}', to_jsonb($4::text))::text
     WHERE site = $1 AND id = $2 AND generation = $3 RETURNING id";
 const PUT_LINK: &str = "INSERT INTO password_links
     (site, account, token_hash, is_invitation, generation, expires_at)
@@ -46,14 +47,14 @@ impl OwnAccountStore for PostgresDesk {
         rows.iter().map(|row| Ok((account_from_row(row)?, row.get(7)))).collect()
     }
 
-    async fn change_account_profile(&self, account: AgentAccount) -> Result<(), DeskStoreError> {
+    async fn change_account_name(&self, account: AgentAccount) -> Result<(), DeskStoreError> {
         let params: QueryParams<'_> = &[
             &account.site.as_str(),
             &account.id.as_uuid(),
             &i64::from(account.token_generation),
-            &serde_json::to_string(&account.profile).map_err(damaged_error)?,
+            &account.profile.name.to_string(),
         ];
-        let changed = self.query_row(UPDATE_PROFILE, params).await?;
+        let changed = self.query_row(UPDATE_NAME, params).await?;
         changed.map(drop).ok_or(DeskStoreError::Missing("account"))
     }
 

@@ -92,7 +92,7 @@ pub(super) fn change_account(
 }
 
 /// The stored form of the profile.
-pub(super) fn profile_to_json(account: &AgentAccount) -> rusqlite::Result<String> {
+fn profile_to_json(account: &AgentAccount) -> rusqlite::Result<String> {
     serde_json::to_string(&account.profile)
         .map_err(|e| rusqlite::Error::ToSqlConversionFailure(Box::new(e)))
 }

@@ -1,7 +1,7 @@
 //! Links for passwords, and the other statements about people's own accounts.
 
 use super::SqliteDesk;
-use super::accounts::{account_from_row, profile_to_json};
+use super::accounts::account_from_row;
 use crate::desk::DeskStoreError;
 use crate::people::OwnAccountStore;
 use crate::sqlite::error::invalid_column_error;
@@ -15,8 +15,8 @@ use uuid::Uuid;
 
 const SELECT_ACCOUNTS_WITH_EMAIL: &str = "SELECT id, site, email, role, profile, disabled,
     generation, password_hash FROM accounts WHERE email = ?1 ORDER BY id LIMIT ?2";
-const UPDATE_PROFILE: &str =
-    "UPDATE accounts SET profile = ?4 WHERE site = ?1 AND id = ?2 AND generation = ?3";
+const UPDATE_NAME: &str = "UPDATE accounts SET profile = json_set(profile, '$.name', ?4)
+    WHERE site = ?1 AND id = ?2 AND generation = ?3";
 const PUT_LINK: &str = "INSERT OR REPLACE INTO password_links
     (site, account, token_hash, is_invitation, generation, expires_at)
     SELECT site, id, ?3, ?4, ?5, ?6 FROM accounts WHERE site = ?1 AND id = ?2";
@@ -47,13 +47,13 @@ impl OwnAccountStore for SqliteDesk {
         .await
     }
 
-    async fn change_account_profile(&self, account: AgentAccount) -> Result<(), DeskStoreError> {
+    async fn change_account_name(&self, account: AgentAccount) -> Result<(), DeskStoreError> {
         self.run_change_on_thread(move |connection| {
-            let changed = connection.prepare_cached(UPDATE_PROFILE)?.execute(params![
+            let changed = connection.prepare_cached(UPDATE_NAME)?.execute(params![
                 account.site.as_str(),
                 account.id.as_bytes(),
                 account.token_generation,
-                profile_to_json(&account)?,
+                &*account.profile.name,
             ])?;
             Ok(if changed == 0 { Err(DeskStoreError::Missing("account")) } else { Ok(()) })
         })
