@@ -1,19 +1,21 @@
 //! `POST /v1/admin/{method}`: the calls of `AdminService` that have a single answer, as JSON.
 //!
-//! This module decides nothing. It runs the same code as gRPC, so permissions, limits and the audit
+//! This module allows nothing. It runs the same code as gRPC, so permissions, limits and the audit
 //! log cannot differ.
 
 use super::error::{HttpError, grpc_status_to_response, json_response};
 use super::tokens::read_limited_body;
 use crate::admin::GrpcAdminService;
+use crate::auth::parse_bearer_token;
 use crate::client_json::parse_client_json;
 use crate::gateway_state::GatewayState;
 use crate::peer_address::PeerAddress;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
+use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::admin_service_server::AdminService as _;
 use frontdesk_rpc::ApiError;
 use serde::Serialize;
@@ -73,6 +75,7 @@ admin_calls! {
 }
 
 struct JsonCall {
+    shared: Arc<GatewayState>,
     peer: PeerAddress,
     headers: HeaderMap,
     body: Body,
@@ -82,6 +85,7 @@ impl JsonCall {
     /// An empty body stands for a request without fields.
     async fn decode<T: DeserializeOwned>(self) -> Result<tonic::Request<T>, HttpError> {
         let body = read_limited_body(self.body, MAX_BODY_BYTES).await?;
+        check_staff_token(&self.shared, &self.headers)?;
         let text = std::str::from_utf8(&body)
             .map_err(|_| ApiError::InvalidArgument("the body is not UTF-8".into()))?;
         let message = parse_client_json(if text.is_empty() { "{}" } else { text })
@@ -91,6 +95,17 @@ impl JsonCall {
         request.extensions_mut().insert(self.peer);
         Ok(request)
     }
+}
+
+/// Parsing a large body takes long and multiplies its size, so strangers must not cause it.
+fn check_staff_token(shared: &GatewayState, headers: &HeaderMap) -> Result<(), ApiError> {
+    let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    let verified = shared.token_issuer.verify(parse_bearer_token(value)?, shared.now());
+    let verified = verified.map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
+    if verified.principal.role == UserRole::Visitor {
+        return Err(ApiError::Forbidden("only a supervisor may do this".into()));
+    }
+    Ok(())
 }
 
 fn encode_answer<T: Serialize>(answer: Result<tonic::Response<T>, tonic::Status>) -> Response {
@@ -107,5 +122,6 @@ pub(super) async fn serve_admin_call(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
-    run_admin_call(GrpcAdminService::new(shared), &method, JsonCall { peer, headers, body }).await
+    let service = GrpcAdminService::new(shared.clone());
+    run_admin_call(service, &method, JsonCall { shared, peer, headers, body }).await
 }

@@ -84,6 +84,18 @@ async fn start_conversation(fixture: &GatewayFixture) -> (String, String) {
 }
 
 #[tokio::test]
+async fn admin_call_is_parsed_only_for_the_staff() {
+    let fixture = GatewayFixture::start().await;
+    let (visitor, supervisor) = (fixture.new_visitor_token(), fixture.supervisor_token());
+    for (token, status) in [("nonsense".to_owned(), 401), (visitor, 403), (supervisor, 400)] {
+        let bearer = format!("Bearer {token}");
+        let headers = [("authorization", bearer.as_str())];
+        let answer = send_request(&fixture, Method::POST, "/v1/admin/ListAgents", &headers, "{");
+        assert_eq!(answer.await.status.as_u16(), status);
+    }
+}
+
+#[tokio::test]
 async fn openapi_describes_exactly_the_served_routes() {
     let described: serde_json::Value = serde_json::from_str(operator_routes::OPENAPI_JSON).unwrap();
     let mut documented = BTreeSet::new();
