@@ -12,6 +12,7 @@ mod request_generator;
 mod sign_ins;
 mod sockets;
 mod texts;
+mod widget_routes;
 
 use crate::suite::{Attack, AttackProof};
 
@@ -39,6 +40,7 @@ static ATTACKS: &[Attack] = &[
     attack!("empty-fragments", floods::flood_with_empty_fragments, accepted: 3, refused: 0),
     attack!("padded-batches", floods::flood_with_padded_batches, accepted: 3, refused: 0),
     attack!("page-flood", floods::flood_with_page_requests, accepted: 100, refused: 0),
+    attack!("widget-routes", widget_routes::flood_widget_routes, accepted: 10, refused: 50),
     attack!("hint-flood", floods::flood_with_hints, accepted: 20, refused: 0),
     attack!("chat-flood", chats::flood_with_chats, accepted: 5, refused: 1),
     attack!("open-chat-race", chats::race_for_open_chats, accepted: 3, refused: 25),
