@@ -1,12 +1,14 @@
 //! Tests that a change of the rules reaches the running owners of conversations.
 
 use crate::object_store::run_frontdesk;
-use frontdesk_client::{GatewayAddress, TokenClient, Transport};
+use frontdesk_client::{GatewayAddress, TokenClient, Transport, TypedRequest};
 use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{CloseConversation, StartConversation};
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::test_connection::TestConnection;
+use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use std::time::Duration;
 
+const RETRY_DELAY: Duration = Duration::from_millis(300);
 const RULES: &str = "
 rules:
   - { name: topic, on: started, do: [{ ask: topic }] }
@@ -30,6 +32,21 @@ fn apply_rules(cluster: &TestCluster) {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
+/// Repeats the request as a client does, because a busy cluster may be unavailable for a moment.
+async fn request_with_retries<R: TypedRequest + Clone>(
+    connection: &mut TestConnection,
+    request: R,
+) -> R::Answer {
+    for _ in 0..20 {
+        match connection.request_reply(request.clone().into_request()).await {
+            Ok(frame) => return R::parse_answer(frame).expect("unexpected answer"),
+            Err(error) => assert!(error.retryable, "{error:?}"),
+        }
+        connection.read_frames_until(tokio::time::sleep(RETRY_DELAY)).await;
+    }
+    panic!("the cluster stays unavailable");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn applied_rules_reach_the_owners() {
     let cluster = TestCluster::start(&[]).await;
@@ -42,18 +59,20 @@ async fn applied_rules_reach_the_owners() {
         TestConnection::connect_to_gateway(&gateway, Transport::WebSocketJson, &token).await;
     let mut attempts = 0;
     let id = loop {
-        let state = visitor.start_conversation("Hello").await;
+        let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
+        let state = request_with_retries(&mut visitor, start).await;
         if state.in_quick_replies {
             break state.conversation_id;
         }
         attempts += 1;
         assert!(attempts < 100, "the rules have not arrived");
-        visitor.close_conversation(&state.conversation_id).await;
-        visitor.read_frames_until(tokio::time::sleep(Duration::from_millis(300))).await;
+        let close = CloseConversation { conversation_id: state.conversation_id };
+        request_with_retries(&mut visitor, close).await;
+        visitor.read_frames_until(tokio::time::sleep(RETRY_DELAY)).await;
     };
-    visitor.send_message(&id, "1").await;
+    request_with_retries(&mut visitor, new_message(&id, "1")).await;
     visitor.wait_for_message("9 to 5").await;
-    visitor.send_message(&id, "2").await;
+    request_with_retries(&mut visitor, new_message(&id, "2")).await;
     let description = "a position in the queue";
     let is_position = |frame: &Frame| {
         matches!(frame, Frame::QueuePosition(position) if position.conversation_id == id)
