@@ -10,7 +10,7 @@ import { acceptOffer, openWidget, submitStartForm } from "./support/user-actions
 const fixture = setUpConsoleFixture(`
 queues:
   - { name: general, offer_timeout: 5m }
-  - { name: hurried, offer_timeout: 1s }
+  - { name: hurried, offer_timeout: 5s }
 agents: [{ email: agent@demo.example, name: Alex, capacity: 30 }]
 `);
 
@@ -101,7 +101,7 @@ test("a browser that refuses `new Notification` notifies through a service worke
   assert.deepEqual(phone.problems, []);
 });
 
-test("the console marks a visitor who has left, and offers the address", async (t) => {
+test("the console marks a visitor who has left, until they are back", async (t) => {
   const { page } = fixture.agent;
   const visitor = await fixture.openPage(t);
   await openWidget(visitor, fixture.frontdesk.demo);

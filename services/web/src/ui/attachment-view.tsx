@@ -28,6 +28,7 @@ export function AttachmentView(props: AttachmentViewProps) {
   const { attachment, language, label, downloadFile, enlargePicture } = props;
   const [failed, setFailed] = useState(false);
   const name = attachment.name || "file";
+  const size = formatFileSize(attachment.size ?? 0, language);
   const download = () => {
     downloadFile(attachment.id)
       .then((blob) => saveBlob(blob, name))
@@ -48,11 +49,11 @@ export function AttachmentView(props: AttachmentViewProps) {
         class="attachment-file"
         data-failed={failed}
         onClick={download}
-        aria-label={label}
+        aria-label={`${label}, ${size}`}
       >
         <FileIcon />
         <span class="file-name">{name}</span>
-        <span class="file-size">{formatFileSize(attachment.size ?? 0, language)}</span>
+        <span class="file-size" data-size={size} />
         <DownloadIcon />
       </button>
     </div>
