@@ -79,7 +79,7 @@ test("a chat from start to rating", async (t) => {
     await signIn(agent, frontdesk, "agent");
     await setStatusOnline(agent);
     await agent.page.locator(".offer", { hasText: firstMessage }).waitFor();
-    assert.match(await agent.page.locator(".countdown").textContent(), /^\d+ s$/);
+    assert.match(await agent.page.locator(".countdown").textContent(), /^\d+s$/);
     await saveScreenshot(agent.page, "console-offer");
     await acceptOffer(agent, firstMessage);
     await expectMessages(agent.page, expectedMessages);
