@@ -308,7 +308,7 @@ impl RecordBuilder {
 }
 
 impl Episode {
-    /// The agent to whom the rating and the score belong. If the visitor gave them before any agent
+    /// The agent credited with the rating and the score. If the visitor gave them before any agent
     /// had the conversation, they belong to nobody.
     pub fn surveyed_agent(&self) -> Option<AgentId> {
         self.agent_at_survey

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
-/// What a valid document would store.
+/// The changes that applying a valid document would store.
 struct PlannedChange {
     site: SiteConfig,
     changed_accounts: Vec<AgentAccount>,

@@ -143,7 +143,7 @@ function AssignmentFields({ index }: { index: number }) {
   );
 }
 
-/** What happens to a visitor when the queue's `limit` is reached. */
+/** Chooses how a visitor is handled when the queue's `limit` is reached. */
 function PolicyField({ queue, index, limit }: QueueProps & { limit: string }) {
   const { queues = [] } = useAdmin().document.draft;
   const policy = useQueueSettings(index)<UnservedPolicy>(POLICY_OF_LIMIT[limit] ?? "");
