@@ -233,7 +233,10 @@ impl ClientTask {
             SessionUpdate::Push(frame) => self.notify(ClientNotice::Push(frame)),
             SessionUpdate::Disconnected(reason) => self.notify(ClientNotice::Disconnected(reason)),
             SessionUpdate::SubscriptionRefused { conversation, error } => {
-                self.refuse_conversation(&conversation, &RequestError::Refused(error).into());
+                self.refuse_conversation(
+                    &conversation,
+                    &RequestError::Refused(Box::new(error)).into(),
+                );
             }
             SessionUpdate::OrderViolation {
                 conversation,
@@ -247,7 +250,7 @@ impl ClientTask {
     async fn handle_answer(&mut self, id: u32, frame: Box<Frame>) {
         let Some(handling) = self.unanswered.remove(&id) else { return };
         let answer = match *frame {
-            Frame::Error(error) => Err(ClientError::from(RequestError::Refused(error))),
+            Frame::Error(error) => Err(ClientError::from(RequestError::Refused(Box::new(error)))),
             _ => Ok(frame),
         };
         match handling {

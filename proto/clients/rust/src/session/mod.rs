@@ -154,7 +154,7 @@ pub enum RequestError {
     Session(#[from] ClientSessionError),
     /// The server refuses for good.
     #[error("refused: {} ({:?})", .0.message, .0.code())]
-    Refused(Error),
+    Refused(Box<Error>),
     /// Another kind of answer than the protocol says.
     #[error("unexpected answer: {0}")]
     UnexpectedAnswer(String),
@@ -336,7 +336,7 @@ impl ClientSession {
         self.wait_for_update(|incoming| match incoming {
             SessionUpdate::Answer { id: answered_id, frame } if answered_id == id => {
                 ControlFlow::Break(match *frame {
-                    Frame::Error(error) => Err(RequestError::Refused(error)),
+                    Frame::Error(error) => Err(RequestError::Refused(Box::new(error))),
                     frame => Ok(frame),
                 })
             }
