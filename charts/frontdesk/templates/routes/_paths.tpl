@@ -10,6 +10,7 @@ demo shop is not unless it is asked for.
 - { type: Prefix, path: /widget }
 - { type: Prefix, path: /console }
 - { type: Prefix, path: /supervisor }
+- { type: Prefix, path: /admin }
 {{- if .Values.routes.demo }}
 - { type: Prefix, path: /demo }
 {{- end }}
