@@ -36,7 +36,7 @@ python() { tests/python/run.sh -q --junitxml="$reports/python.xml"; }
 
 browser() (
   cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test --test-concurrency=1 \
-    --test-reporter=spec --test-reporter-destination=stdout \
+    --test-timeout=600000 --test-reporter=spec --test-reporter-destination=stdout \
     --test-reporter=junit --test-reporter-destination="$reports/browser.xml" ./*.test.mjs
 )
 

@@ -43,7 +43,7 @@ let openUsers;
 
 setUpFixture(async (fixture) => {
   ({ frontdesk, openUsers } = fixture);
-  await frontdesk.apply(DOCUMENT);
+  await frontdesk.applyAndRestart(DOCUMENT);
   await recordChats();
   [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
   await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/supervisor/`);

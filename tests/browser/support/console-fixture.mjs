@@ -58,7 +58,7 @@ export function setUpConsoleFixture(desk) {
   setUpFixture(async ({ frontdesk, browser, openUsers }) => {
     const [[agent]] = await Promise.all([
       openUsers(1, { reducedMotion: "reduce", timezoneId: "Europe/Berlin" }),
-      frontdesk.apply(desk),
+      frontdesk.applyAndRestart(desk),
     ]);
     Object.assign(fixture, { frontdesk, browser, agent });
     await agent.context.addInitScript(instrumentPage, 0);

@@ -48,7 +48,7 @@ export function setUpWidgetFixture(desk, prepare, { hasAgent = true } = {}) {
   };
   setUpFixture(async ({ frontdesk, browser, openUsers }) => {
     Object.assign(fixture, { frontdesk, browser, shop: await startShop(frontdesk) });
-    [[fixture.agent]] = await Promise.all([openUsers(hasAgent ? 1 : 0), frontdesk.apply(desk)]);
+    [[fixture.agent]] = await Promise.all([openUsers(hasAgent ? 1 : 0), frontdesk.applyAndRestart(desk)]);
     if (hasAgent) {
       await signIn(fixture.agent, frontdesk, "agent");
       await setStatusOnline(fixture.agent);
