@@ -27,9 +27,10 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
   const log = [];
   let running = await spawnFrontdesk(data, listen, extraArgs, log);
   const { host } = new URL(running.ready.listen);
+  // Only the first start prints the passwords.
+  const { email, password } = running.ready.agents.find(({ role }) => role === "supervisor");
   /** Runs `frontdesk ctl` as a supervisor and returns its output. */
   const ctl = async (...ctlArgs) => {
-    const { email, password } = running.ready.agents.find(({ role }) => role === "supervisor");
     const args = ["ctl", "--target", running.ready.listen, "--email", email, ...ctlArgs];
     const env = { ...envWithoutSettings(), FRONTDESK_PASSWORD: password };
     return (await promisify(execFile)(process.env.FRONTDESK_BIN, args, { env })).stdout;
