@@ -85,7 +85,7 @@ for (const width of [1280, 390]) {
     const { page } = owner;
     const links = page.locator(".admin-sidebar .admin-page-links a");
     const addresses = await links.evaluateAll((all) => all.map((link) => link.hash));
-    assert.ok(addresses.length >= 6);
+    assert.ok(addresses.length >= 11);
     const problems = [];
     for (const address of addresses) {
       await page.setViewportSize({ width, height: 800 });
