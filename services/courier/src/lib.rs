@@ -1,0 +1,1 @@
+//! The role `courier`: it follows conversations and runs everything that talks to the outside.
