@@ -11,6 +11,7 @@ import { languageName } from "../staff/staff-notices";
 import { Avatar } from "../ui/avatar";
 import { BackIcon, InviteIcon, JoinIcon, LeaveIcon, TransferIcon } from "../ui/icons";
 import type { ConsoleStore } from "./console-store";
+import { EarlierChats } from "./history/earlier-chats";
 import { t } from "./texts";
 
 /** Actions that open a dialog first. */
@@ -49,7 +50,9 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
           </p>
         </div>
         <ChatActionButtons store={store} chat={chat} openDialog={openDialog} />
-        <ChatDetailsButton store={store} chat={chat} />
+        <ChatDetailsButton store={store} chat={chat}>
+          <EarlierChats store={store} chat={chat} />
+        </ChatDetailsButton>
       </header>
       <MessageLog store={store} chat={chat} />
       {chat.isOpen ? (

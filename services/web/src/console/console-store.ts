@@ -16,6 +16,8 @@ const OBSERVED_CHATS_KEY = "frontdesk:console:observed-chats";
 
 const decodeWaitingCount = messageDecoder({ waiting: decodeDouble });
 
+export type ConsoleViewName = "mine" | "parked" | "queue" | "all";
+
 export class ConsoleStore extends StaffStore {
   #observedChatIds =
     readStoredJson(
@@ -23,6 +25,11 @@ export class ConsoleStore extends StaffStore {
       OBSERVED_CHATS_KEY,
       listDecoder(decodeId),
     ) ?? [];
+
+  /** A chat that the agent only looks at. It is dropped when the agent selects another one. */
+  #previewedChatId: string | undefined;
+
+  view: ConsoleViewName = "mine";
 
   /** Visitors who wait in the agent's queues. Only current while the agent is not online. */
   waitingCount = 0;
@@ -45,20 +52,52 @@ export class ConsoleStore extends StaffStore {
 
   /** Open chats in order of arrival, so that their numbers do not change. */
   get openChats(): StaffChat[] {
-    return [...this.chats.values()].filter((chat) => chat.isOpen);
+    return this.#listedChats.filter((chat) => chat.isOpen);
   }
 
   /** Closed chats, until they are removed from the list. */
   get finishedChats(): StaffChat[] {
-    return [...this.chats.values()].filter((chat) => chat.isClosed);
+    return this.#listedChats.filter((chat) => chat.isClosed);
   }
 
   /** Chats that go on without the agent, until they are removed from the list. */
   get handedOnChats(): StaffChat[] {
-    return [...this.chats.values()].filter((chat) => !chat.isOpen && !chat.isClosed);
+    return this.#listedChats.filter((chat) => !chat.isOpen && !chat.isClosed);
+  }
+
+  get #listedChats(): StaffChat[] {
+    return [...this.chats.values()].filter((chat) => !this.isPreviewed(chat));
+  }
+
+  isPreviewed(chat: StaffChat): boolean {
+    return chat.id === this.#previewedChatId;
   }
 
   // ---- Actions of the agent -----------------------------------------------
+
+  showView(view: ConsoleViewName): void {
+    this.view = view;
+    this.selectChat(view === "mine" ? this.openChats[0]?.id : undefined);
+  }
+
+  /** Shows any conversation without adding it to the agent's list. */
+  openConversation(id: string, headSeq: number): void {
+    const isNew = !this.chats.has(id);
+    this.selectChat(id);
+    if (!isNew) return;
+    this.#previewedChatId = id;
+    this.observeChat(id, headSeq);
+  }
+
+  override selectChat(id: string | undefined): void {
+    const previewedId = this.#previewedChatId;
+    if (previewedId !== undefined && previewedId !== id) {
+      this.#previewedChatId = undefined;
+      this.chats.delete(previewedId);
+      this.client.unfollowConversation(previewedId);
+    }
+    super.selectChat(id);
+  }
 
   closeChat(chat: StaffChat): void {
     this.client.addToOutbox(createRandomId(), chat.id, { close: { conversationId: chat.id } });
@@ -124,6 +163,8 @@ export class ConsoleStore extends StaffStore {
   }
 
   protected override notifyChange(): void {
+    // An agent who takes or joins a previewed chat keeps it.
+    if (this.chats.get(this.#previewedChatId ?? "")?.canReply) this.#previewedChatId = undefined;
     if (this.isLoaded) this.#storeObservedChats();
     super.notifyChange();
   }

@@ -1,7 +1,7 @@
 // The agent console: the list of chats on the left, the selected chat, and the visitor's details.
 // Also handles shortcuts and dialogs.
 
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useState } from "preact/hooks";
 import { ChatDetails } from "../staff/chat-details";
 import { Dialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";
@@ -9,6 +9,8 @@ import { Toast } from "../staff/toast";
 import { useStore } from "../ui/observable-store";
 import { type ChatDialogName, ChatPane } from "./chat-pane";
 import type { ConsoleStore } from "./console-store";
+import { AllChatsView } from "./history/all-chats-view";
+import { EarlierChats } from "./history/earlier-chats";
 import { InviteDialog } from "./invite-dialog";
 import { findShortcutCommand, SHORTCUT_DESCRIPTIONS } from "./shortcuts";
 import { Sidebar } from "./sidebar";
@@ -25,7 +27,6 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
   // The function must stay the same. Otherwise an open dialog would load its data again after every
   // change of the store.
   const close = useCallback(() => setDialog(undefined), []);
-  const searchField = useRef<HTMLInputElement>(null);
   const { selectedChat } = store;
   const unreadCount =
     store.openChats.reduce((sum, chat) => sum + (chat.canReply ? chat.unreadCount : 0), 0) +
@@ -41,7 +42,7 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       const command = findShortcutCommand(event, isTextField(event.target));
       if (command === undefined || document.querySelector("dialog[open]")) return;
       event.preventDefault();
-      if (command === "search") searchField.current?.focus();
+      if (command === "search") focusSearchField();
       else if (command === "help") setDialog("help");
       else if (command === "transfer" || command === "end" || command === "invite") {
         if (store.selectedChat?.role === "assignee") setDialog(command);
@@ -52,8 +53,8 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
   }, [store]);
 
   return (
-    <div class="console" data-chat-selected={selectedChat !== undefined}>
-      <Sidebar store={store} searchField={searchField} showShortcuts={() => setDialog("help")} />
+    <div class="console" data-chat-selected={selectedChat !== undefined} data-view={store.view}>
+      <Sidebar store={store} showShortcuts={() => setDialog("help")} />
       {selectedChat ? (
         <>
           <ChatPane
@@ -62,10 +63,17 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
             chat={selectedChat}
             openDialog={setDialog}
           />
-          <ChatDetails key={`d${selectedChat.id}`} store={store} chat={selectedChat} />
+          <ChatDetails key={`d${selectedChat.id}`} store={store} chat={selectedChat}>
+            <EarlierChats store={store} chat={selectedChat} />
+          </ChatDetails>
         </>
       ) : (
-        <NoChatSelected store={store} />
+        store.view !== "all" && <NoChatSelected store={store} />
+      )}
+      {store.view === "all" && (
+        <main class="all-chats" hidden={selectedChat !== undefined}>
+          <AllChatsView store={store} />
+        </main>
       )}
       {dialog === "help" && <ShortcutsDialog close={close} />}
       {dialog === "transfer" && selectedChat && (
@@ -97,6 +105,11 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       <Toast store={store} />
     </div>
   );
+}
+
+/** The view "All" has a field of its own. */
+function focusSearchField(): void {
+  document.querySelector<HTMLElement>('.console input[type="search"]')?.focus();
 }
 
 function isTextField(target: EventTarget | null): boolean {

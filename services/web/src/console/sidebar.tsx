@@ -1,6 +1,6 @@
 // The left column: the agent's name and status, the offers, and the agent's chats.
 
-import type { ComponentChildren, RefObject } from "preact";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { AgentAvatar } from "../staff/agent-avatar";
 import { agentName } from "../staff/agent-name";
@@ -14,15 +14,15 @@ import { BellIcon, BoardIcon, HelpIcon, SearchIcon, SettingsIcon } from "../ui/i
 import { ChatRow, MissedChatRow } from "./chat-row";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
+import { ViewTabs } from "./view-tabs";
 import { WaitingNotice } from "./waiting-notice";
 
 interface SidebarProps {
   showShortcuts(): void;
   store: ConsoleStore;
-  searchField: RefObject<HTMLInputElement | null>;
 }
 
-export function Sidebar({ store, searchField, showShortcuts }: SidebarProps) {
+export function Sidebar({ store, showShortcuts }: SidebarProps) {
   const [query, setQuery] = useState("");
   return (
     <aside class="sidebar">
@@ -35,24 +35,26 @@ export function Sidebar({ store, searchField, showShortcuts }: SidebarProps) {
       <MissedOffersNotice store={store} />
       <WaitingNotice store={store} />
       <OfferCards store={store} />
-      <div class="search-field">
-        <SearchIcon />
-        <input
-          ref={searchField}
-          type="search"
-          aria-label={t("search")}
-          placeholder={t("search")}
-          value={query}
-          onInput={(event) => setQuery(event.currentTarget.value)}
-          onKeyDown={(event) => {
-            if (event.key !== "Escape") return;
-            setQuery("");
-            event.currentTarget.blur();
-          }}
-        />
-        <kbd>/</kbd>
-      </div>
-      <ChatList store={store} query={query} />
+      <ViewTabs store={store} />
+      {store.view !== "all" && (
+        <div class="search-field">
+          <SearchIcon />
+          <input
+            type="search"
+            aria-label={t("search")}
+            placeholder={t("search")}
+            value={query}
+            onInput={(event) => setQuery(event.currentTarget.value)}
+            onKeyDown={(event) => {
+              if (event.key !== "Escape") return;
+              setQuery("");
+              event.currentTarget.blur();
+            }}
+          />
+          <kbd>/</kbd>
+        </div>
+      )}
+      <ChatList store={store} query={store.view === "all" ? "" : query} />
       <SoundHint store={store} />
       <SidebarFooter store={store} showShortcuts={showShortcuts} />
     </aside>
@@ -101,7 +103,7 @@ function ChatGroup({ title, rows }: { title: string; rows: ComponentChildren[] }
   );
 }
 
-function SidebarFooter({ store, showShortcuts }: Omit<SidebarProps, "searchField">) {
+function SidebarFooter({ store, showShortcuts }: SidebarProps) {
   return (
     <div class="sidebar-footer">
       <button

@@ -6,6 +6,7 @@ import {
   type Participant,
   parseTimestampMs,
 } from "@frontdesk/client/staff";
+import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CloseIcon, InfoIcon, TagIcon } from "../ui/icons";
@@ -24,6 +25,8 @@ import { TranscriptDownload } from "./transcript-download";
 interface ChatDetailsProps {
   store: StaffStore;
   chat: StaffChat;
+  /** Further sections of the page. */
+  children?: ComponentChildren;
 }
 
 /** The server accepts 64 bytes and 20 tags. */
@@ -31,7 +34,7 @@ const MAX_TAG_LENGTH = 21;
 const MAX_TAGS = 20;
 
 /** Opens the details as a drawer, where the window has no room for their column. */
-export function ChatDetailsButton({ store, chat }: ChatDetailsProps) {
+export function ChatDetailsButton({ store, chat, children }: ChatDetailsProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -46,14 +49,16 @@ export function ChatDetailsButton({ store, chat }: ChatDetailsProps) {
       </button>
       {isOpen && (
         <Dialog title={t("aboutChat")} layout="drawer" close={() => setOpen(false)}>
-          <ChatDetails store={store} chat={chat} />
+          <ChatDetails store={store} chat={chat}>
+            {children}
+          </ChatDetails>
         </Dialog>
       )}
     </>
   );
 }
 
-export function ChatDetails({ store, chat }: ChatDetailsProps) {
+export function ChatDetails({ store, chat, children }: ChatDetailsProps) {
   useCurrentTime(20_000);
   const now = store.serverTimeMs();
   const localTime = useMemo(
@@ -97,6 +102,7 @@ export function ChatDetails({ store, chat }: ChatDetailsProps) {
           ))}
         </dl>
       </section>
+      {children}
       <ChatStaffList store={store} chat={chat} />
       <TagEditor store={store} chat={chat} />
       <TranscriptDownload store={store} chat={chat} />
