@@ -1,7 +1,7 @@
 //! Compiles the public schema with protox, so that no protoc is needed, into prost types, tonic
 //! services and the canonical JSON mapping.
 
-use std::{error::Error, fs};
+use std::{env, error::Error, fs, path::Path};
 
 use prost::Message as _;
 
@@ -16,6 +16,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
     files.sort();
     let descriptors = protox::compile(files, ["."])?;
+
+    let mut messages = descriptors.file.iter().flat_map(|file| &file.message_type);
+    let event = messages.find(|message| message.name() == "Event").ok_or("no message Event")?;
+    let bodies = event.field.iter().filter(|field| field.oneof_index == Some(0));
+    let type_names: Vec<&str> = bodies.map(|field| field.name()).collect();
+    let path = Path::new(&env::var("OUT_DIR")?).join("event_types.rs");
+    fs::write(path, generate_event_types(&type_names))?;
 
     pbjson_build::Builder::new()
         .register_descriptors(&descriptors.encode_to_vec())?
@@ -34,4 +41,22 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".frontdesk.v1.StartConversation.invitation")
         .compile_fds(descriptors)?;
     Ok(())
+}
+
+/// Generates the names of the event types, so that a new event needs no second list.
+fn generate_event_types(names: &[&str]) -> String {
+    let capitalize = |word: &str| word[..1].to_uppercase() + &word[1..];
+    let match_arm = |name: &&str| {
+        let variant: String = name.split('_').map(capitalize).collect();
+        format!("Self::{variant}(_) => {name:?},")
+    };
+    let arms: String = names.iter().map(match_arm).collect();
+    format!(
+        "impl event::Body {{
+            /// All results of `type_name`, in the order of the schema.
+            pub const TYPE_NAMES: &[&str] = &{names:?};
+            /// The name of the field in the schema, such as `tags_changed`.
+            pub fn type_name(&self) -> &'static str {{ match self {{ {arms} }} }}
+        }}"
+    )
 }

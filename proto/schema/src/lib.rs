@@ -13,4 +13,5 @@ pub mod raw_codec;
 pub mod v1 {
     tonic::include_proto!("frontdesk.v1");
     include!(concat!(env!("OUT_DIR"), "/frontdesk.v1.serde.rs"));
+    include!(concat!(env!("OUT_DIR"), "/event_types.rs"));
 }

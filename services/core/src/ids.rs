@@ -168,6 +168,11 @@ slug_id!(
     "skill"
 );
 slug_id!(
+    /// A webhook of a site. 1–64 characters of `[a-z0-9-]`.
+    WebhookId,
+    "webhook"
+);
+slug_id!(
     /// A process of the cluster: its name and its incarnation. A restarted process has a new id.
     NodeId,
     "node"

@@ -39,4 +39,5 @@ pub mod steady_time;
 pub mod time;
 pub mod trace_context;
 pub mod visitor_block;
+pub mod webhooks;
 pub mod widget_settings;

@@ -13,6 +13,7 @@ use crate::queue_routes::QueueRoute;
 use crate::rules::SiteRules;
 use crate::sign_in_settings::SignInSettings;
 use crate::time::{Millis, Timestamp};
+use crate::webhooks::WebhookConfig;
 use crate::widget_settings::WidgetSettings;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -86,6 +87,9 @@ pub struct SiteConfig {
     /// Rules, macros and questions.
     #[serde(default)]
     pub rules: Arc<SiteRules>,
+    /// The programs that get the events of conversations.
+    #[serde(default)]
+    pub webhooks: Vec<WebhookConfig>,
     /// Opening hours to which queues can refer.
     pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     /// After so many missed offers in a row, an agent is set to Away; `None`: never.

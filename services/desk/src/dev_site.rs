@@ -125,6 +125,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
         title: if id.as_str() == DEV_SITE_ID { "Demo shop".into() } else { id.to_string() },
         id,
         widget_key: format!("pk_{}", random_characters(WIDGET_KEY_CHARS)),
+        webhooks: Vec::new(),
         widget: Default::default(),
         origins: Vec::new(),
         default_queue: DEV_SITE_QUEUES[0].parse()?,

@@ -44,7 +44,6 @@ mod limiter;
 mod listener;
 mod login_throttle;
 mod metrics;
-mod network_range;
 mod oidc;
 mod open_requests;
 mod outbox;
@@ -81,7 +80,6 @@ pub use connection_inspector::{
 };
 pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, ReadinessCheck};
 pub use direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
-pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use oidc::{OidcSettings, SiteAccessGrant, StaffRole, check_oidc_provider};
 pub use server::{Gateway, GatewayStartError, RunningGateway, TokenKeyring};
 pub use settings::{DemoSettings, GatewaySettings, TokenAlgorithm, TokenKey};

@@ -1,13 +1,13 @@
 //! Applies the nested budgets of `frontdesk_core::limits` to this gateway's clients, and counts
 //! refusals. Every limit by person, network or site goes through here.
 
-use crate::network_range::NetworkRange;
 use crate::settings::GatewaySettings;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::{
     BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets, RecentActivity,
     RequestCounts, Requester, Resource,
 };
+use frontdesk_rpc::NetworkRange;
 use metrics::counter;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};

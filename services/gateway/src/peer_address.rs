@@ -2,10 +2,10 @@
 //! `X-Forwarded-For`. Any client can send that header too, so it is trusted only from proxies that
 //! the settings name.
 
-use crate::network_range::NetworkRange;
 use axum::http::{HeaderMap, HeaderName};
 use frontdesk_core::limits::Requester;
 use frontdesk_core::principal::Principal;
+use frontdesk_rpc::NetworkRange;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");

@@ -3,9 +3,9 @@
 //! Names contain their units. Limits that the protocol defines are constants in the code that
 //! enforces them, not settings.
 
-use crate::network_range::NetworkRange;
 use crate::oidc::OidcSettings;
 use frontdesk_core::limits::LimitSettings;
+use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::tls::TlsFiles;
 use serde::{Deserialize, Serialize};
 use std::fmt;

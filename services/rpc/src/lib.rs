@@ -19,6 +19,7 @@ mod fair_channel;
 pub mod fuzzing;
 mod local_roles;
 mod metrics;
+mod network_range;
 mod placement;
 mod remote;
 pub mod tls;
@@ -36,6 +37,7 @@ pub use direct_deliveries::DirectDeliverySender;
 pub use fair_channel::{FairReceiver, FairSender, fair_channel};
 pub use frontdesk_proto::ApiError;
 pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
+pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use remote::{
     QueueChangesTask, RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing,

@@ -4,7 +4,7 @@
 use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue};
 use super::{
     agent_check, agent_queue_rules, alarms, calendars, identity, privacy, routes, rules,
-    waiting_limits, widget,
+    waiting_limits, webhooks, widget,
 };
 use crate::validate;
 use frontdesk_core::ids::{CalendarId, QueueId};
@@ -68,6 +68,7 @@ pub(super) fn check_document(
     for queue in &document.queues.value {
         alarms::check_alarm_target_queues(&mut checker, &queue.value, is_queue);
     }
+    let webhooks = webhooks::check_and_convert_webhooks(&mut checker, &document.webhooks);
     let calendars = calendars::check_and_convert_calendars(&mut checker, &document.calendars);
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);
     let routes =
@@ -113,6 +114,7 @@ pub(super) fn check_document(
         queues,
         routes,
         rules: rules.into(),
+        webhooks,
         calendars,
         away_after_missed,
         proof_of_work_bits,

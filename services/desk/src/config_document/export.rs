@@ -2,7 +2,7 @@
 
 use super::document_tree::DocumentTree;
 use super::yaml_format::{self, SiteConfigDocument, YamlAgent, YamlQueue, without_position};
-use super::{alarms, calendars, identity, privacy, routes, rules, widget};
+use super::{alarms, calendars, identity, privacy, routes, rules, webhooks, widget};
 use crate::error::DeskError;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
 use serde_json::{Value, json};
@@ -24,6 +24,7 @@ pub(super) fn to_document(site: &SiteConfig, accounts: &[AgentAccount]) -> SiteC
         routes: without_positions(site.routes.iter().map(routes::to_yaml_route)),
         rules: without_positions(site.rules.rules.iter().map(rules::to_yaml_rule)),
         questions: without_positions(site.rules.questions.iter().map(rules::to_yaml_question)),
+        webhooks: without_positions(site.webhooks.iter().map(webhooks::to_yaml_webhook)),
         away_after_missed: site.away_after_missed.map(without_position),
         proof_of_work_bits: site.proof_of_work_bits.map(without_position),
         retention: retention.filter(|times| *times != Default::default()).map(without_position),

@@ -25,6 +25,14 @@ calendars:
       fri: ["09:00-12:00"]
     holidays:
       "2026-12-25": []
+webhooks:
+  - name: crm
+    url: "https://crm.example/frontdesk"
+    audience: internal
+    events: [message, note]
+  - name: pager
+    url: "https://pager.example"
+    only_from_rules: true
 queues:
   - name: general
     title: General questions

@@ -20,6 +20,7 @@ pub(super) fn keep_omitted_parts(
         routes,
         rules,
         questions,
+        webhooks,
         away_after_missed,
         proof_of_work_bits,
         retention,
@@ -37,6 +38,7 @@ pub(super) fn keep_omitted_parts(
     kept.keep_items("route", &mut document.routes, routes, |route| route.name.clone());
     kept.keep_items("rule", &mut document.rules, rules, |rule| rule.name.clone());
     kept.keep_items("question", &mut document.questions, questions, |q| q.name.to_string());
+    kept.keep_items("webhook", &mut document.webhooks, webhooks, |w| w.name.to_string());
     kept.keep_setting("origins", &mut document.origins, origins);
     kept.keep_setting("widget", &mut document.widget, widget);
     kept.keep_setting("away_after_missed", &mut document.away_after_missed, away_after_missed);

@@ -30,6 +30,7 @@ mod rules;
 #[cfg(test)]
 pub(crate) mod tests;
 mod waiting_limits;
+mod webhooks;
 mod widget;
 mod yaml_format;
 
@@ -122,6 +123,7 @@ fn describe_config_changes(
     changes.extend(privacy::describe_privacy_changes(&site.privacy, &checked.site.privacy));
     changes.extend(calendars::describe_calendar_changes(&site.calendars, &checked.site.calendars));
     changes.extend(routes::describe_route_changes(&site.routes, &checked.site.routes));
+    changes.extend(webhooks::describe_webhook_changes(&site.webhooks, &checked.site.webhooks));
     changes.extend(rules::describe_rule_changes(&site.rules, &checked.site.rules));
     let accounts: HashMap<_, _> = accounts.iter().map(|a| (&a.email, a)).collect();
     for agent in &checked.agents {

@@ -32,6 +32,7 @@ pub fn preview_config(
         id: site.clone(),
         title: String::new(),
         widget_key: String::new(),
+        webhooks: Vec::new(),
         widget: Default::default(),
         origins: Vec::new(),
         // Replaced by the document's first queue or the default queue that it names.

@@ -9,6 +9,7 @@ use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
 use super::rules::{YamlQuestion, YamlRule};
 use super::waiting_limits;
+use super::webhooks::YamlWebhook;
 use super::widget::YamlWidget;
 use frontdesk_core::ids::{AgentId, CalendarId, QueueId, SiteId};
 use frontdesk_core::language::Language;
@@ -47,6 +48,9 @@ pub(super) struct SiteConfigDocument {
     /// Questions that rules can ask.
     #[serde(default)]
     pub(super) questions: Vec<Spanned<YamlQuestion>>,
+    /// Programs that get the events of conversations.
+    #[serde(default)]
+    pub(super) webhooks: Vec<Spanned<YamlWebhook>>,
     /// An agent who misses this number of offers in a row is set to Away. No limit if absent.
     pub(super) away_after_missed: Option<Spanned<u32>>,
     /// The difficulty of the proof of work for new anonymous visitors. No proof if absent.

@@ -4,10 +4,10 @@
 use super::attachments::{content_disposition, parse_file_name as name_of};
 use super::{file_type, frames, oidc, websocket_upgrade};
 use crate::connection::HttpMode;
-use crate::network_range::NetworkRange;
 use crate::peer_address::PeerAddress;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use frontdesk_proto::v1;
+use frontdesk_rpc::NetworkRange;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;

@@ -63,6 +63,7 @@ impl FakeDesk {
             id: super::demo_site(),
             title: "Demo".into(),
             widget_key: SITE_KEY.into(),
+            webhooks: Vec::new(),
             widget: Default::default(),
             origins: vec!["https://shop.example".parse().unwrap()],
             default_queue: queue,

@@ -173,6 +173,7 @@ impl Desk for QueueingFixture {
             id: site_id(),
             title: String::new(),
             widget_key: String::new(),
+            webhooks: Vec::new(),
             widget: Default::default(),
             origins: vec![],
             default_queue: queue_id("sales"),

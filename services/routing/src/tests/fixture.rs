@@ -97,6 +97,7 @@ impl RoutingFixture {
             id: site_id(),
             title: String::new(),
             widget_key: String::new(),
+            webhooks: Vec::new(),
             widget: Default::default(),
             origins: vec![],
             default_queue: sales_queue_id(),

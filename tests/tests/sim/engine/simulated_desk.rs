@@ -35,6 +35,7 @@ impl SimulatedDesk {
             id: id.clone(),
             title: "Shop".into(),
             widget_key: SITE_KEY.into(),
+            webhooks: Vec::new(),
             widget: Default::default(),
             origins: vec!["*".parse().expect("invalid origin rule")],
             default_queue: queue.id.clone(),

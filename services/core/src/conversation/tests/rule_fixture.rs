@@ -63,6 +63,7 @@ pub(super) fn site_with_rules(rules: Arc<SiteRules>) -> SiteConfig {
         id: SITE.parse().unwrap(),
         title: String::new(),
         widget_key: String::new(),
+        webhooks: Vec::new(),
         origins: vec![],
         widget: Default::default(),
         default_queue: queue_id("sales"),

@@ -145,6 +145,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
         id: self::site_id(name),
         title: "Möbel & mehr".into(),
         widget_key: key.into(),
+        webhooks: Vec::new(),
         widget: Default::default(),
         origins: vec!["https://shop.example".parse().expect("an origin")],
         default_queue: "general".parse().expect("a queue"),

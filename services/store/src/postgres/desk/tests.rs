@@ -74,6 +74,7 @@ fn sample_site(name: &str) -> SiteConfig {
         id: name.parse().unwrap(),
         title: String::new(),
         widget_key: format!("pk_{name}"),
+        webhooks: Vec::new(),
         widget: Default::default(),
         origins: Vec::new(),
         default_queue: "general".parse().unwrap(),
