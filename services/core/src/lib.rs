@@ -6,6 +6,7 @@
 pub mod audit;
 pub mod config_history;
 pub mod conversation;
+pub mod conversation_link;
 pub mod delivery_key;
 pub mod failure_throttle;
 pub mod fair_queue;

@@ -7,6 +7,7 @@ mod api_keys;
 mod attachment_sweep;
 mod audit_log;
 mod config_document;
+mod conversation_links;
 mod dev_site;
 mod error;
 mod expiring_cache;

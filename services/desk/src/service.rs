@@ -13,8 +13,9 @@ use crate::validate;
 use crate::visitor_blocks::MAX_LISTED_BLOCKS;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::conversation_link::ConversationLink;
 use frontdesk_core::ids::VisitorId;
-use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
+use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::site_images::{ImageId, ImageKey};
@@ -275,6 +276,23 @@ impl Desk for DeskService {
         site: &SiteId,
     ) -> Result<Vec<PasswordLinkWithAccount>, ApiError> {
         Ok(self.load_password_links(site).await?)
+    }
+
+    async fn create_conversation_link(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        now: Timestamp,
+    ) -> Result<String, ApiError> {
+        Ok(self.store_conversation_link(site, conversation, now).await?)
+    }
+
+    async fn read_conversation_link(
+        &self,
+        secret: &str,
+        now: Timestamp,
+    ) -> Result<ConversationLink, ApiError> {
+        Ok(self.load_conversation_link(secret, now).await?)
     }
 
     async fn read_password_link(

@@ -3,7 +3,7 @@
 
 use crate::metrics::TransportKind;
 use crate::outbox::Outbox;
-use crate::session_basis::SessionBasis;
+use crate::session_basis::{ConversationScope, SessionBasis};
 use crate::tokens::TokenIssuer;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_core::principal::Principal;
@@ -23,6 +23,7 @@ pub(crate) struct ConnectionCredentials {
     pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
     /// The key with which a bot has signed in.
     pub(crate) api_key: Option<ApiKeyId>,
+    pub(crate) conversation_scope: ConversationScope,
 }
 
 impl ConnectionCredentials {
@@ -34,7 +35,12 @@ impl ConnectionCredentials {
     ) -> Self {
         let account =
             principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
-        Self { kid, account, api_key: basis.api_key_id() }
+        Self {
+            kid,
+            account,
+            api_key: basis.api_key_id(),
+            conversation_scope: basis.conversation_scope(),
+        }
     }
 
     fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {
@@ -197,8 +203,12 @@ mod tests {
         for (kid, close_code) in
             [(test_token_key().kid, None), ("removed".into(), Some(CloseCode::TokenRefused))]
         {
-            let credentials =
-                ConnectionCredentials { kid: kid.into(), account: None, api_key: None };
+            let credentials = ConnectionCredentials {
+                kid: kid.into(),
+                account: None,
+                api_key: None,
+                conversation_scope: ConversationScope::Any,
+            };
             table.set_credentials(connection, credentials, &token_issuer);
             assert_eq!(outbox.close_code(), close_code);
         }

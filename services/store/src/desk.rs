@@ -4,6 +4,7 @@
 //! The store does not validate values. The desk role decides whether a title, address or password
 //! is valid. `core` defines the types.
 
+use crate::conversation_links::ConversationLinkStore;
 use crate::people::{OwnAccountStore, VisitorBlockStore};
 use crate::rule_counts::RuleCountStore;
 use crate::site_setup::SiteSetupStore;
@@ -64,7 +65,14 @@ pub enum AttachmentListQuery {
 /// nothing.
 #[async_trait]
 pub trait DeskStore:
-    OwnAccountStore + RuleCountStore + VisitorBlockStore + SiteSetupStore + Send + Sync + 'static
+    ConversationLinkStore
+    + OwnAccountStore
+    + RuleCountStore
+    + VisitorBlockStore
+    + SiteSetupStore
+    + Send
+    + Sync
+    + 'static
 {
     /// Sorted by id.
     async fn list_sites(&self) -> Result<Vec<Versioned<SiteConfig>>, DeskStoreError>;

@@ -10,6 +10,7 @@ pub mod attachments;
 mod commit_spans;
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
+pub mod conversation_links;
 pub mod desk;
 pub mod journal;
 pub mod people;

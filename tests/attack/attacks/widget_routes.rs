@@ -13,7 +13,7 @@ pub(super) async fn flood_widget_routes(attacker: &Attacker) -> Result<(), Refus
         |path: &str, body: serde_json::Value| (client.build_json_request(path), body.to_string());
     let call_route = async |number: usize| {
         let invented = format!("{number:032x}");
-        let (request, body) = match number % 7 {
+        let (request, body) = match number % 8 {
             0 => {
                 let (request, body) = get(format!("/v1/widget/{key}"));
                 (request.header("origin", format!("https://shop-{number}.example")), body)
@@ -28,6 +28,7 @@ pub(super) async fn flood_widget_routes(attacker: &Attacker) -> Result<(), Refus
                 post(&format!("/v1/widget/{key}/counts"), count)
             }
             5 => post("/v1/password-link", json!({ "token": invented })),
+            6 => post("/v1/conversation-link", json!({ "secret": invented })),
             _ => post("/v1/password-link/use", json!({ "token": invented, "password": invented })),
         };
         client.call(request, body).await.map(drop)

@@ -8,6 +8,7 @@ demo shop is not unless it is asked for.
 - { type: Prefix, path: /v1 }
 - { type: Prefix, path: /auth }
 - { type: Prefix, path: /widget }
+- { type: Prefix, path: /portal }
 - { type: Prefix, path: /console }
 - { type: Prefix, path: /supervisor }
 - { type: Prefix, path: /admin }

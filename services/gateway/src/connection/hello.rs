@@ -397,6 +397,7 @@ async fn resume_conversation(
     cursor: &v1::Cursor,
 ) -> Result<v1::ConversationState, ApiError> {
     let id: ConversationId = cursor.conversation_id.parse()?;
+    client.basis.conversation_scope().check_conversation(id)?;
     let (shared, reader) = (&client.shared, &client.reader);
     audit::record_access_once_unless_own(client, AuditAction::WATCH, id).await?;
     let attached = following::follow_conversation(shared, reader, id, cursor).await?;

@@ -230,8 +230,8 @@ impl<C: ClientTransport> ClientConnection<C> {
             return Err(ApiError::InvalidArgument("the connection is not open yet".into()));
         };
         let (principal, basis) = (open.client.principal(), &open.client.basis);
-        if token.is_empty() && basis.customer().is_some() {
-            let reason = "a customer's token cannot be extended, request one with a new JWT";
+        if token.is_empty() && !basis.is_extendable() {
+            let reason = "this token cannot be extended, request one with a new JWT or the link";
             return Err(ApiError::Unauthenticated(reason.into()));
         }
         let credentials = self.shared.connection_table.credentials_of(self.id);
@@ -274,6 +274,9 @@ impl<C: ClientTransport> ClientConnection<C> {
                 return Err(ApiError::Unauthenticated(
                     "the token belongs to another API key".into(),
                 ));
+            }
+            if verified.basis.conversation_scope() != basis.conversation_scope() {
+                return Err(ApiError::Unauthenticated("the token belongs to another link".into()));
             }
             if verified.generation < generation {
                 return Err(ApiError::Unauthenticated("the account has been signed out".into()));

@@ -1,6 +1,6 @@
 //! Uploads and downloads: `POST /v1/conversations/{id}/attachments`, `GET /v1/attachments/{id}`.
 
-use super::authenticate_request;
+use super::authenticate_participant;
 use super::error::{HttpError, json_response};
 use super::upload::{FileUpload, check_conversation_open};
 use super::upload_body::UploadBody;
@@ -34,8 +34,10 @@ pub(super) async fn serve_attachment_upload(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, peer, &headers, ApiKeyScope::Send).await?;
+    let (principal, scope) =
+        authenticate_participant(&shared, peer, &headers, ApiKeyScope::Send).await?;
     let conversation: ConversationId = id.parse()?;
+    scope.check_conversation(conversation)?;
     check_conversation_open(&shared, &principal, conversation).await?;
     let name = parse_file_name(&headers)?;
     let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
@@ -88,12 +90,14 @@ pub(super) async fn serve_attachment_download(
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, peer, &headers, ApiKeyScope::Read).await?;
+    let (principal, scope) =
+        authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
     let id: AttachmentId = id.parse()?;
     let not_found = || ApiError::NotFound(format!("attachment {id}"));
     let call = shared.deps.desk.find_attachment_record(&principal.site, id);
     let record = with_deadline(CALL_DEADLINE, "desk", call).await?;
     let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
+    scope.check_conversation(record.conversation).map_err(|_| not_found())?;
     let call = shared
         .deps
         .sessions

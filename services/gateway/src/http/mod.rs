@@ -2,6 +2,7 @@
 
 mod admin_calls;
 mod attachments;
+mod conversation_links;
 mod error;
 mod file_type;
 mod frames;
@@ -39,6 +40,7 @@ use crate::call_traces;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::page_origins::{CallingPage, check_page_origin};
 use crate::peer_address::PeerAddress;
+use crate::session_basis::ConversationScope;
 use axum::Router;
 use axum::extract::Request;
 use axum::handler::Handler;
@@ -127,13 +129,14 @@ fn admin_routes() -> RouteList {
     RouteList::new(true).add_post_route("/v1/admin/{method}", admin_calls::serve_admin_call)
 }
 
-/// Routes about the staff. Scripts of other origins cannot read their answers.
+/// Routes about people. Scripts of other origins cannot read their answers.
 fn people_routes() -> RouteList {
     RouteList::new(true)
         .add_get_route("/v1/agent/waiting", people::serve_waiting_count)
         .add_get_route("/v1/sites/{site}/agents/{agent}/picture", images::serve_agent_picture)
         .add_post_route("/v1/agent/profile", people::serve_profile_change)
         .add_post_route("/v1/agent/password", people::serve_password_change)
+        .add_post_route("/v1/conversation-link", conversation_links::serve_conversation_link)
         .add_post_route("/v1/password-link", people::serve_password_link)
         .add_post_route("/v1/password-link/use", people::serve_password_link_use)
         .add_post_route("/v1/conversations/{id}/block", people::serve_visitor_block)
@@ -164,6 +167,8 @@ fn routes_without_role_calls() -> RouteList {
         .add_get_route("/supervisor/{*path}", pages::serve_supervisor_file)
         .add_get_route("/admin/", pages::serve_admin_index)
         .add_get_route("/admin/{*path}", pages::serve_admin_file)
+        .add_get_route("/portal/", pages::serve_portal_index)
+        .add_get_route("/portal/{*path}", pages::serve_portal_file)
         .add_get_route("/demo/", pages::serve_demo_index)
         .add_get_route("/demo/{*path}", pages::serve_demo_file)
 }
@@ -192,15 +197,26 @@ async fn copy_authority_to_host_header(mut request: Request) -> Request {
     request
 }
 
-/// The caller. Refuses web pages that may not call for the caller's site.
+/// The caller of a route that visitors may not use.
 async fn authenticate_request(
     shared: &GatewayState,
     peer: PeerAddress,
     headers: &HeaderMap,
     scope: ApiKeyScope,
 ) -> Result<Principal, HttpError> {
+    Ok(authenticate_participant(shared, peer, headers, scope).await?.0)
+}
+
+/// The caller, and the conversations for which the token is valid. Refuses web pages that may not
+/// call for the caller's site.
+async fn authenticate_participant(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    headers: &HeaderMap,
+    scope: ApiKeyScope,
+) -> Result<(Principal, ConversationScope), HttpError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
-    let (principal, _) =
+    let (principal, credentials) =
         auth::authenticate_token(shared, peer, auth::parse_bearer_token(value)?, scope).await?;
     if let Some(page) = CallingPage::from_headers(headers) {
         let site = with_deadline(
@@ -212,5 +228,5 @@ async fn authenticate_request(
         .ok_or_else(|| ApiError::NotFound("site".into()))?;
         check_page_origin(shared, &site, Some(&page))?;
     }
-    Ok(principal)
+    Ok((principal, credentials.conversation_scope))
 }

@@ -23,6 +23,7 @@ enum EmbeddedWebApp {
     Console,
     Supervisor,
     Admin,
+    Portal,
     Demo,
 }
 
@@ -33,6 +34,7 @@ impl EmbeddedWebApp {
             Self::Console => "console",
             Self::Supervisor => "supervisor",
             Self::Admin => "admin",
+            Self::Portal => "portal",
             Self::Demo => "demo",
         }
     }
@@ -41,7 +43,9 @@ impl EmbeddedWebApp {
     fn frame_ancestors(self) -> &'static str {
         match self {
             // The widget is part of the page that embeds it and needs no frame.
-            Self::Widget | Self::Console | Self::Supervisor | Self::Admin => "'none'",
+            Self::Widget | Self::Console | Self::Supervisor | Self::Admin | Self::Portal => {
+                "'none'"
+            }
             Self::Demo => "'self'",
         }
     }
@@ -81,6 +85,14 @@ pub(super) async fn serve_admin_index(headers: HeaderMap) -> Response {
 
 pub(super) async fn serve_admin_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
     serve_web_file(EmbeddedWebApp::Admin, &path, &headers)
+}
+
+pub(super) async fn serve_portal_index(headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Portal, "", &headers)
+}
+
+pub(super) async fn serve_portal_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Portal, &path, &headers)
 }
 
 pub(super) async fn serve_demo_index(

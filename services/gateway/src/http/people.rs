@@ -120,7 +120,7 @@ pub(super) async fn serve_visitor_block(
 }
 
 /// Otherwise such a page could use up the sign-in attempts of its visitors' networks.
-fn refuse_pages_of_other_origins(headers: &HeaderMap) -> Result<(), ApiError> {
+pub(super) fn refuse_pages_of_other_origins(headers: &HeaderMap) -> Result<(), ApiError> {
     match CallingPage::from_headers(headers) {
         Some(page) if !page.is_served_by_gateway() => Err(page_refused_error(&page.origin)),
         _ => Ok(()),

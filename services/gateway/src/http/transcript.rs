@@ -1,7 +1,7 @@
 //! `GET /v1/conversations/{id}/transcript?format=json|text&time_zone=…`: a whole conversation as
 //! its reader may see it, sent page by page.
 
-use super::authenticate_request;
+use super::authenticate_participant;
 use super::error::HttpError;
 use crate::audit;
 use crate::file_transfers::{DownloadPlace, PROGRESS_BYTES};
@@ -51,7 +51,8 @@ pub(super) async fn serve_transcript(
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let principal = authenticate_request(&shared, peer, &headers, ApiKeyScope::Read).await?;
+    let (principal, scope) =
+        authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
     let format = match query.format.as_deref() {
         None | Some("json") => TranscriptFormat::Json,
         Some("text") => TranscriptFormat::Text,
@@ -62,6 +63,7 @@ pub(super) async fn serve_transcript(
             ApiError::InvalidArgument("time_zone needs a name such as Europe/Berlin".into())
         })?;
     let conversation: ConversationId = id.parse()?;
+    scope.check_conversation(conversation)?;
     let call =
         shared.deps.sessions.read_conversation_summary(conversation, Some(principal.clone()));
     let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;

@@ -106,7 +106,7 @@ async fn submit_reopening_command(
     conversation: ConversationId,
     command: Command,
 ) -> RequestAnswer {
-    if client.basis.customer().is_none() {
+    if client.basis.is_ordinary() {
         let call = client.shared.deps.desk.find_site_config(&client.principal().site);
         let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
         let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;

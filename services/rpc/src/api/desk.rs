@@ -8,6 +8,7 @@ use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
+use frontdesk_core::conversation_link::ConversationLink;
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
@@ -218,6 +219,18 @@ role_calls! {
         ) -> PasswordLinkWithAccount => any_desk_route();
 
         async fn list_password_links(&site: SiteId) -> Vec<PasswordLinkWithAccount>
+            => any_desk_route();
+
+        /// Returns the secret of a new link to the conversation. The portal's address is
+        /// `/portal/#SECRET`.
+        async fn create_conversation_link(
+            &site: SiteId,
+            conversation: ConversationId,
+            now: Timestamp,
+        ) -> String => any_desk_route();
+
+        /// `NotFound` if the link is unknown or has expired at `now`.
+        async fn read_conversation_link(&secret: str, now: Timestamp) -> ConversationLink
             => any_desk_route();
 
         /// `NotFound` if the link is unknown or cannot be used at `now`.

@@ -249,6 +249,15 @@ CREATE TABLE identity_bindings (
 CREATE INDEX accounts_with_email ON accounts (email);
 
 -- Links with which people choose a password. An account has at most one.
+CREATE TABLE conversation_links (
+    secret_hash bytea PRIMARY KEY,
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    conversation uuid NOT NULL,
+    expires_at bigint NOT NULL
+);
+
+CREATE INDEX conversation_links_by_expiry ON conversation_links (expires_at);
+
 CREATE TABLE password_links (
     account uuid PRIMARY KEY REFERENCES accounts (id),
     site text COLLATE "C" NOT NULL,

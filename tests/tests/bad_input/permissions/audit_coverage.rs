@@ -112,6 +112,9 @@ const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
 
 const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("GET /", NOT_LOGGED_NO_EFFECT),
+    ("GET /portal/", NOT_LOGGED_NO_EFFECT),
+    ("GET /portal/{path}", NOT_LOGGED_NO_EFFECT),
+    ("POST /v1/conversation-link", NotLogged("visitors read their own conversation")),
     ("GET /admin/", NOT_LOGGED_NO_EFFECT),
     ("GET /admin/{path}", NOT_LOGGED_NO_EFFECT),
     ("GET /auth/methods", NOT_LOGGED_NO_EFFECT),
@@ -227,6 +230,8 @@ const DESK_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("sign_in_without_site", LoggedAs("sign_in")),
     ("create_password_link", LoggedAs("create_password_link")),
     ("list_password_links", NOT_LOGGED_OVERVIEW),
+    ("create_conversation_link", NotLogged("the mail is an event of the conversation")),
+    ("read_conversation_link", NotLogged("visitors read their own conversation")),
     ("read_password_link", NotLogged("shows only the account of the link")),
     ("use_password_link", LoggedAs("change_password")),
     ("change_own_password", LoggedAs("change_password")),

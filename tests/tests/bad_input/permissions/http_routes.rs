@@ -25,6 +25,9 @@ enum RoutePermission {
 
 const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("GET /", RoutePermission::Anybody),
+    ("GET /portal/", RoutePermission::Anybody),
+    ("GET /portal/{path}", RoutePermission::Anybody),
+    ("POST /v1/conversation-link", RoutePermission::Anybody),
     ("GET /admin/", RoutePermission::Anybody),
     ("GET /admin/{path}", RoutePermission::Anybody),
     ("GET /auth/methods", RoutePermission::Anybody),

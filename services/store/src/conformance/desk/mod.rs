@@ -6,6 +6,7 @@
 mod accounts;
 mod attachment_records;
 mod audit;
+mod conversation_links;
 mod identity_bindings;
 mod people;
 mod reference_model;
@@ -16,6 +17,7 @@ mod sites;
 pub use accounts::*;
 pub use attachment_records::*;
 pub use audit::*;
+pub use conversation_links::*;
 pub use identity_bindings::*;
 pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
@@ -88,6 +90,7 @@ macro_rules! desk_conformance {
             attachment_records_are_listed_and_removed,
             attachment_record_advances_only_from_expected_state,
             attachment_lists_depend_on_state,
+            new_conversation_link_removes_only_expired_ones,
             rule_counts_add_up_by_site_and_period,
             old_rule_counts_are_removed,
             repeated_audit_entry_is_stored_once,

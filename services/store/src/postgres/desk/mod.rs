@@ -2,6 +2,7 @@
 //! may make changes at once. If an answer is lost, the store reads whether the change was made.
 
 mod audit;
+mod conversation_links;
 mod identity_bindings;
 mod own_accounts;
 mod row_decoding;

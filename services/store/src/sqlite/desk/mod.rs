@@ -4,6 +4,7 @@
 mod accounts;
 mod attachments;
 mod audit;
+mod conversation_links;
 mod identity_bindings;
 mod own_accounts;
 mod rule_counts;

@@ -76,6 +76,15 @@ CREATE TABLE identity_bindings (
 
 CREATE INDEX accounts_with_email ON accounts (email);
 
+CREATE TABLE conversation_links (
+    secret_hash BLOB PRIMARY KEY,
+    site TEXT NOT NULL REFERENCES sites (id),
+    conversation BLOB NOT NULL,
+    expires_at INTEGER NOT NULL
+) WITHOUT ROWID;
+
+CREATE INDEX conversation_links_by_expiry ON conversation_links (expires_at);
+
 CREATE TABLE password_links (
     account BLOB PRIMARY KEY REFERENCES accounts (id),
     site TEXT NOT NULL,
