@@ -58,6 +58,10 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
             client_msg_id: client_msg_id.as_str().to_owned(),
             name: name.to_string(),
         }),
+        Command::FireDelayedRule { name, chat_count } => {
+            let (name, chat_count) = (name.to_string(), *chat_count);
+            ProtoCommand::FireDelayedRule(internal::DueDelayedRule { name, chat_count })
+        }
         Command::EndQuickReplies => ProtoCommand::EndQuickReplies(true),
         Command::Note { client_msg_id, text, mentions } => ProtoCommand::Note(v1::Note {
             client_msg_id: client_msg_id.as_str().to_owned(),
@@ -202,6 +206,9 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             client_msg_id: parse_field(&run.client_msg_id, "run_macro.client_msg_id")?,
             name: run.name.into(),
         },
+        ProtoCommand::FireDelayedRule(due) => {
+            Command::FireDelayedRule { name: due.name.into(), chat_count: due.chat_count }
+        }
         ProtoCommand::EndQuickReplies(_) => Command::EndQuickReplies,
         ProtoCommand::Note(note) => Command::Note {
             client_msg_id: parse_field(&note.client_msg_id, "note.client_msg_id")?,

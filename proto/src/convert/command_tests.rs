@@ -150,8 +150,11 @@ impl ArbitraryValues {
             RuleAction::Close,
             RuleAction::Ask("topic".parse().unwrap()),
             RuleAction::Tag(self.arbitrary_text(1)),
+            RuleAction::Mail(self.arbitrary_text(2)),
+            RuleAction::Transcript,
+            RuleAction::Webhook(self.arbitrary_text(3)),
         ];
-        actions.truncate(self.seed as usize % 8);
+        actions.truncate(self.seed as usize % (actions.len() + 1));
         let after = Millis::new(self.seed);
         DueQueueAlarm {
             kind: self.arbitrary_alarm_kind(),
@@ -266,7 +269,10 @@ impl ArbitraryValues {
                 let previous_message = self.arbitrary_option(5, self.arbitrary_message_id(2));
                 Command::Answer { client_msg_id, answer, previous_message }
             }
-            Command::Answer { .. } => Command::RunMacro { client_msg_id, name: text },
+            Command::Answer { .. } => {
+                Command::FireDelayedRule { name: text, chat_count: self.arbitrary_u32(1) }
+            }
+            Command::FireDelayedRule { .. } => Command::RunMacro { client_msg_id, name: text },
             Command::RunMacro { .. } => Command::EndQuickReplies,
             Command::EndQuickReplies => return None,
         })

@@ -1,8 +1,8 @@
 //! Questions, answers, actions and fired rules, in both directions.
 
-use super::ConvertError;
 use super::command::string_map_from_proto;
 use super::event::parse_field;
+use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
 use crate::internal::{self, rule_action};
 use crate::v1;
 use frontdesk_core::conversation::{
@@ -133,6 +133,9 @@ pub(super) fn fired_rule_to_proto(fired: &FiredRule) -> v1::RuleFired {
         actions: fired.actions.iter().map(|action| action.as_str().to_owned()).collect(),
         variant: fired.variant.as_deref().unwrap_or_default().to_owned(),
         client_msg_id: fired.client_msg_id.as_ref().map_or("", ClientMsgId::as_str).to_owned(),
+        mail_template: fired.mail_template.as_deref().unwrap_or_default().to_owned(),
+        webhook: fired.webhook.as_deref().unwrap_or_default().to_owned(),
+        closed_at: fired.closed_at.map(timestamp_to_proto),
     }
 }
 
@@ -146,6 +149,9 @@ pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRul
         actions: action_kinds_from_proto(&fired.actions),
         variant: (!fired.variant.is_empty()).then(|| fired.variant.into()),
         client_msg_id: client_msg_id.transpose()?,
+        mail_template: (!fired.mail_template.is_empty()).then(|| fired.mail_template.into()),
+        webhook: (!fired.webhook.is_empty()).then(|| fired.webhook.into()),
+        closed_at: fired.closed_at.as_ref().and_then(timestamp_from_proto),
     }))
 }
 
@@ -168,6 +174,9 @@ pub(super) fn rule_action_to_proto(action: &RuleAction) -> internal::RuleAction 
         RuleAction::Close => rule_action::Action::Close(true),
         RuleAction::Ask(question) => rule_action::Action::Ask(question.to_string()),
         RuleAction::Tag(tag) => rule_action::Action::Tag(tag.to_string()),
+        RuleAction::Mail(template) => rule_action::Action::Mail(template.to_string()),
+        RuleAction::Transcript => rule_action::Action::Transcript(true),
+        RuleAction::Webhook(name) => rule_action::Action::Webhook(name.to_string()),
     };
     internal::RuleAction { action: Some(action) }
 }
@@ -188,12 +197,16 @@ pub(super) fn rule_action_from_proto(
         rule_action::Action::Close(_) => RuleAction::Close,
         rule_action::Action::Ask(name) => RuleAction::Ask(parse_field(&name, "alarm.ask")?),
         rule_action::Action::Tag(tag) => RuleAction::Tag(tag.into()),
+        rule_action::Action::Mail(template) => RuleAction::Mail(template.into()),
+        rule_action::Action::Transcript(_) => RuleAction::Transcript,
+        rule_action::Action::Webhook(name) => RuleAction::Webhook(name.into()),
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_core::time::Timestamp;
 
     #[test]
     fn questions_and_answers_round_trip() {
@@ -225,6 +238,9 @@ mod tests {
                 actions: RuleActionKind::ALL.to_vec(),
                 variant: (trigger == RuleTrigger::Visit).then(|| "b".into()),
                 client_msg_id: (trigger == RuleTrigger::Hand).then(|| "m-1".parse().unwrap()),
+                mail_template: (trigger == RuleTrigger::Closed).then(|| "come-back".into()),
+                webhook: (trigger == RuleTrigger::Alarm).then(|| "crm".into()),
+                closed_at: (trigger == RuleTrigger::Closed).then_some(Timestamp::from_millis(7)),
             };
             assert_eq!(fired_rule_from_proto(fired_rule_to_proto(&fired)), Ok(Box::new(fired)));
         }

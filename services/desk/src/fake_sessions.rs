@@ -81,6 +81,10 @@ impl FakeSessions {
         self.apply_visitor_command(id, visitor, &Command::Close);
     }
 
+    pub(crate) fn rate_conversation(&self, id: ConversationId, visitor: VisitorId) {
+        self.apply_visitor_command(id, visitor, &Command::Rate { score: 5, comment: "".into() });
+    }
+
     fn apply_visitor_command(&self, id: ConversationId, visitor: VisitorId, command: &Command) {
         let (role, name) = (UserRole::Visitor, Arc::from(""));
         let principal =

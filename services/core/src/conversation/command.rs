@@ -87,6 +87,12 @@ pub enum Command {
     },
     /// The assigned agent only. Runs the rule with this name and the trigger `hand`.
     RunMacro { client_msg_id: ClientMsgId, name: Arc<str> },
+    /// From the courier, when the delayed rule with this name is due.
+    FireDelayedRule {
+        name: Arc<str>,
+        /// The value of the condition `chats`.
+        chat_count: u32,
+    },
     /// Staff only. The visitor never sees a note.
     Note {
         client_msg_id: ClientMsgId,

@@ -140,6 +140,9 @@ impl Conversation {
             Command::RunMacro { client_msg_id, name } => {
                 events_for_macro(rules, client_msg_id, name)?
             }
+            Command::FireDelayedRule { name, chat_count } => {
+                self.events_for_delayed_rule(rules, name, *chat_count, now)?
+            }
             Command::EndQuickReplies => self.events_for_quick_reply_timeout(now),
             Command::Note { client_msg_id, text, mentions } => {
                 self.events_for_note(client_msg_id, text, mentions)?

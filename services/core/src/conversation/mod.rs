@@ -11,6 +11,7 @@ mod clock_jumps;
 mod command;
 mod command_rules;
 mod customer;
+mod delayed_rules;
 mod erase;
 mod event;
 mod guests;

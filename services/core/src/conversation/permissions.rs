@@ -108,6 +108,7 @@ impl Conversation {
             | Command::TakeOver { .. }
             | Command::EndOffer { .. }
             | Command::HandleUnserved { .. }
+            | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
             | Command::ReturnTransfer { .. }
             | Command::EndQuickReplies

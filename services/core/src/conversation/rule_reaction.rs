@@ -5,6 +5,7 @@
 
 use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
 use super::command_rules::offer_ended_event;
+use super::delayed_rules::find_delayed_rule;
 use super::event::{ClosedReason, Event, EventBody, OfferOutcome, QueuedReason};
 use super::limits::{MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
 use super::questions::{GivenAnswer, QuestionPart};
@@ -52,16 +53,6 @@ fn find_macro<'r>(engine: Option<&'r RuleEngine>, name: &str) -> Option<&'r Rule
     engine?.site_rules().macros().find(|rule| &*rule.name == name)
 }
 
-fn rule_fired_event(rule: &Rule, client_msg_id: Option<&ClientMsgId>) -> EventBody {
-    EventBody::RuleFired(Box::new(FiredRule {
-        rule: rule.name.clone(),
-        trigger: rule.trigger,
-        actions: rule.actions.iter().map(RuleAction::action_kind).collect(),
-        variant: None,
-        client_msg_id: client_msg_id.cloned(),
-    }))
-}
-
 pub(super) fn events_for_macro(
     engine: Option<&RuleEngine>,
     client_msg_id: &ClientMsgId,
@@ -69,7 +60,8 @@ pub(super) fn events_for_macro(
 ) -> Result<Vec<EventBody>, CommandError> {
     let rule = find_macro(engine, name);
     let rule = rule.ok_or(CommandError::InvalidState("the site has no such macro"))?;
-    Ok(vec![rule_fired_event(rule, Some(client_msg_id))])
+    let client_msg_id = Some(client_msg_id.clone());
+    Ok(vec![FiredRule { client_msg_id, ..FiredRule::from_rule(rule) }.into_event()])
 }
 
 impl<'a> RuleReaction<'a> {
@@ -88,13 +80,11 @@ impl<'a> RuleReaction<'a> {
         if let (Some(rule), Some(texts)) = (rule, texts) {
             let source = ActionSource::Rule(rule.trigger);
             let fired = FiredRule {
-                rule: rule.name.clone(),
-                trigger: rule.trigger,
                 actions: vec![RuleActionKind::Invite],
                 variant: Some(accepted.variant.clone()),
-                client_msg_id: None,
+                ..FiredRule::from_rule(rule)
             };
-            self.append_event(source, EventBody::RuleFired(Box::new(fired)));
+            self.append_event(source, fired.into_event());
             self.run_actions(source, &[RuleAction::Message(texts.clone())]);
         }
         self.events
@@ -119,10 +109,16 @@ impl<'a> RuleReaction<'a> {
             self.run_actions(ActionSource::Macro(&first_event.by), &rule.actions);
             events.append(&mut self.events);
         }
+        if let Command::FireDelayedRule { name, .. } = command
+            && let Some(rule) = find_delayed_rule(self.engine, name)
+        {
+            self.run_actions(ActionSource::Rule(rule.trigger), &rule.actions);
+        }
         // All rules are selected before any action, so that none depends on what another does.
         let causes = events.iter().filter_map(RuleCause::from_event);
         let rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
         if let Command::RaiseAlarm(alarm) = command {
+            self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);
             self.run_actions(ActionSource::Alarm, &alarm.actions);
         }
         match events.first().and_then(RuleCause::from_event) {
@@ -142,6 +138,7 @@ impl<'a> RuleReaction<'a> {
         }
         let question = self.engine.and_then(|e| e.site_rules().find_question(&answer.question));
         let actions = question.map_or(&[][..], |q| q.actions_for_answer(&answer.input.value));
+        self.record_courier_actions(answer.question.as_str(), RuleTrigger::Answered, actions);
         self.run_answer_actions(actions);
         self.fire_rules(rules);
         if !self.conversation.is_in_quick_replies() || self.conversation.open_question().is_some() {
@@ -155,6 +152,15 @@ impl<'a> RuleReaction<'a> {
                 self.append_event(ActionSource::Answer, ask);
             }
             None => self.leave_quick_replies(),
+        }
+    }
+
+    /// The courier reads only `RuleFired`, so alarms and answers append one when they need it.
+    fn record_courier_actions(&mut self, name: &str, trigger: RuleTrigger, all: &[RuleAction]) {
+        let actions: Vec<_> = all.iter().filter(|a| a.is_for_courier()).cloned().collect();
+        if !actions.is_empty() {
+            let fired = FiredRule::new(name.into(), trigger, &actions);
+            self.append_event(ActionSource::Rule(trigger), fired.into_event());
         }
     }
 
@@ -193,6 +199,7 @@ impl<'a> RuleReaction<'a> {
             let source = ActionSource::Rule(rule.trigger);
             let has_effect = |action: &RuleAction| match action {
                 RuleAction::Notify => !self.conversation.is_closed(),
+                action if action.is_for_courier() => !self.has_closed(),
                 action => !self.events_for_action(source, action).is_empty(),
             };
             // A visitor who has left contact details was promised an answer.
@@ -203,7 +210,7 @@ impl<'a> RuleReaction<'a> {
                 && !ends_callback
                 && rule.actions.iter().any(has_effect)
             {
-                self.append_event(source, rule_fired_event(rule, None));
+                self.append_event(source, FiredRule::from_rule(rule).into_event());
                 self.run_actions(source, &rule.actions);
             }
         }
@@ -243,7 +250,10 @@ impl<'a> RuleReaction<'a> {
         }
         let event = match action {
             // The event that names the rule or alarm has this effect.
-            RuleAction::Notify => None,
+            RuleAction::Notify
+            | RuleAction::Mail(_)
+            | RuleAction::Transcript
+            | RuleAction::Webhook(_) => None,
             RuleAction::Message(texts) => {
                 let text = texts.text_for_language(&conversation.language);
                 let text = fill_in_name(&text, &conversation.visitor.name);

@@ -1,14 +1,17 @@
 //! The part of a conversation's state that rules and questions add: the open question, the quick
-//! replies and the mark on the board. It is computed from the events.
+//! replies, the mark on the board and the facts for delayed rules. It is computed from the events.
 
 use super::event::{Event, EventBody, QueuedReason};
 use super::limits::QUICK_REPLY_PATIENCE;
-use super::questions::{AskedQuestion, QuestionPart};
+use super::questions::{AskedQuestion, GivenAnswer, QuestionPart};
 use super::rule_reaction::is_rule_message_id;
 use super::state::Conversation;
 use super::unserved::ContactStatus;
-use crate::ids::{ClientMsgId, Seq};
-use crate::rules::{QuestionKind, RuleActionKind, RuleFacts, RuleTrigger};
+use crate::ids::{ClientMsgId, QuestionId, Seq};
+use crate::rules::{
+    AGREEING_CHOICE, ClosingSide, QuestionKind, Rule, RuleAction, RuleActionKind, RuleCause,
+    RuleFacts, RuleTrigger,
+};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -24,6 +27,45 @@ pub struct FiredRule {
     pub variant: Option<Arc<str>>,
     /// Set for a macro, so that a repeated request runs it only once.
     pub client_msg_id: Option<ClientMsgId>,
+    /// The argument of the action `mail`.
+    pub mail_template: Option<Arc<str>>,
+    /// The argument of the action `webhook`.
+    pub webhook: Option<Arc<str>>,
+    /// Set for a delayed rule: the end of the conversation that it follows up.
+    pub closed_at: Option<Timestamp>,
+}
+
+impl FiredRule {
+    pub fn new(rule: Arc<str>, trigger: RuleTrigger, actions: &[RuleAction]) -> Self {
+        Self {
+            rule,
+            trigger,
+            actions: actions.iter().map(RuleAction::action_kind).collect(),
+            variant: None,
+            client_msg_id: None,
+            mail_template: actions.iter().find_map(|action| match action {
+                RuleAction::Mail(template) => Some(template.clone()),
+                _ => None,
+            }),
+            webhook: actions.iter().find_map(|action| match action {
+                RuleAction::Webhook(name) => Some(name.clone()),
+                _ => None,
+            }),
+            closed_at: None,
+        }
+    }
+
+    pub(super) fn from_rule(rule: &Rule) -> Self {
+        Self::new(rule.name.clone(), rule.trigger, &rule.actions)
+    }
+
+    pub(super) fn into_event(self) -> EventBody {
+        EventBody::RuleFired(Box::new(self))
+    }
+
+    pub fn sends_transcript(&self) -> bool {
+        self.actions.contains(&RuleActionKind::Transcript)
+    }
 }
 
 /// How long a conversation stays in the quick replies. Meanwhile it is not in its queue.
@@ -41,6 +83,21 @@ pub(super) struct RuleState {
     open_question: Option<(Seq, AskedQuestion)>,
     /// Each fires once in a wait. Otherwise two rules could pass a conversation back and forth.
     fired_late_rules: Vec<Arc<str>>,
+    /// Set while the conversation is closed, if a person has ended it.
+    pub(super) closed_by: Option<ClosingSide>,
+    /// Each fires once in a conversation, even if it ends again.
+    fired_delayed_rules: Vec<Arc<str>>,
+    /// Questions whose last answer is the choice `yes`.
+    agreed_questions: Vec<QuestionId>,
+}
+
+impl RuleState {
+    fn remember_agreement(&mut self, answer: &GivenAnswer) {
+        self.agreed_questions.retain(|question| *question != answer.question);
+        if answer.choice() == Some(AGREEING_CHOICE) {
+            self.agreed_questions.push(answer.question.clone());
+        }
+    }
 }
 
 /// A macro counts as written when it fires. Otherwise its messages would undo its own `notify`.
@@ -65,6 +122,10 @@ impl Conversation {
         self.rule_state.as_ref().is_some_and(|state| state.fired_late_rules.contains(name))
     }
 
+    pub(super) fn has_fired_delayed_rule(&self, name: &Arc<str>) -> bool {
+        self.rule_state.as_ref().is_some_and(|state| state.fired_delayed_rules.contains(name))
+    }
+
     pub(super) fn is_in_quick_replies(&self) -> bool {
         self.alarm_tracker.quick_replies.is_some()
     }
@@ -86,6 +147,8 @@ impl Conversation {
             queue: &self.queue,
             tags: &self.tags,
             was_served: self.alarm_tracker.was_served,
+            stars: self.rating.as_ref().map(|rating| rating.0),
+            agreed_questions: self.rule_state.as_ref().map_or(&[][..], |s| &s.agreed_questions),
         }
     }
 
@@ -117,6 +180,10 @@ impl Conversation {
                     let state = self.rule_state.get_or_insert_default();
                     state.fired_late_rules.push(fired.rule.clone());
                 }
+                if fired.closed_at.is_some() {
+                    let state = self.rule_state.get_or_insert_default();
+                    state.fired_delayed_rules.push(fired.rule.clone());
+                }
             }
             EventBody::ContactProvided(_) if self.is_in_quick_replies() => {
                 let end = event.at + QUICK_REPLY_PATIENCE;
@@ -134,12 +201,27 @@ impl Conversation {
             | EventBody::Reopened
             | EventBody::Queued { reason: QueuedReason::ContactProvided, .. }
             | EventBody::Erased { .. } => {
-                self.rule_state = None;
+                self.rule_state = self.rule_state_for_next_phase(event);
                 self.alarm_tracker.quick_replies = None;
                 self.alarm_tracker.flagged_by_rule = None;
             }
             _ => {}
         }
+    }
+
+    /// The state after the conversation has ended or opened again. An erasure keeps nothing.
+    fn rule_state_for_next_phase(&mut self, event: &Event) -> Option<Box<RuleState>> {
+        let is_erasure = matches!(event.body, EventBody::Erased { .. });
+        let previous = self.rule_state.take().filter(|_| !is_erasure);
+        let RuleState { fired_delayed_rules, agreed_questions, .. } =
+            previous.map(|state| *state).unwrap_or_default();
+        let closed_by = match RuleCause::from_event(event) {
+            Some(RuleCause::Closed(side)) => Some(side),
+            _ => None,
+        };
+        let next =
+            RuleState { closed_by, fired_delayed_rules, agreed_questions, ..RuleState::default() };
+        (next != RuleState::default()).then(|| Box::new(next))
     }
 
     fn apply_question_part(&mut self, part: &QuestionPart, event: &Event) {
@@ -162,6 +244,7 @@ impl Conversation {
                 if tracker.quick_replies.is_some() && answer.choice().is_some() {
                     tracker.unanswered_since = None;
                 }
+                self.rule_state.get_or_insert_default().remember_agreement(answer);
                 None
             }
         };

@@ -20,6 +20,12 @@ pub enum RuleAction {
     Ask(QuestionId),
     /// Adds a tag.
     Tag(Arc<str>),
+    /// Sends the visitor the mail template with this name.
+    Mail(Arc<str>),
+    /// Mails the visitor the conversation.
+    Transcript,
+    /// Delivers the event `RuleFired` to the webhook with this name.
+    Webhook(Arc<str>),
 }
 
 /// An action without its values, as events store it.
@@ -35,10 +41,13 @@ pub enum RuleActionKind {
     Tag,
     /// The widget has shown an invitation.
     Invite,
+    Mail,
+    Transcript,
+    Webhook,
 }
 
 impl RuleActionKind {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 11] = [
         Self::RaisePriority,
         Self::MoveToQueue,
         Self::Notify,
@@ -47,6 +56,9 @@ impl RuleActionKind {
         Self::Ask,
         Self::Tag,
         Self::Invite,
+        Self::Mail,
+        Self::Transcript,
+        Self::Webhook,
     ];
 
     /// The name in the document and in the client protocol.
@@ -60,6 +72,9 @@ impl RuleActionKind {
             Self::Ask => "ask",
             Self::Tag => "tag",
             Self::Invite => "invite",
+            Self::Mail => "mail",
+            Self::Transcript => "transcript",
+            Self::Webhook => "webhook",
         }
     }
 }
@@ -74,7 +89,15 @@ impl RuleAction {
             Self::Close => RuleActionKind::Close,
             Self::Ask(_) => RuleActionKind::Ask,
             Self::Tag(_) => RuleActionKind::Tag,
+            Self::Mail(_) => RuleActionKind::Mail,
+            Self::Transcript => RuleActionKind::Transcript,
+            Self::Webhook(_) => RuleActionKind::Webhook,
         }
+    }
+
+    /// Whether the courier carries out the action when it reads the event `RuleFired`.
+    pub const fn is_for_courier(&self) -> bool {
+        matches!(self, Self::Mail(_) | Self::Transcript | Self::Webhook(_))
     }
 
     pub const fn asked_question(&self) -> Option<&QuestionId> {

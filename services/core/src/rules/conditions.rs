@@ -46,6 +46,15 @@ pub struct RuleConditions {
     pub by: Option<ClosingSide>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rating: Option<NumberRange>,
+    /// Whether the visitor has given stars since the conversation was last opened.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rated: Option<bool>,
+    /// The visitor's last answer to this question is the choice `yes`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agreed: Option<QuestionId>,
+    /// The number of the visitor's conversations up to this one, which only the courier knows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chats: Option<NumberRange>,
 }
 
 /// Both ends belong to the range.
@@ -77,7 +86,8 @@ pub(crate) enum RuleCause<'e> {
     Answered(&'e GivenAnswer),
     Overdue { kind: AlarmKind, after: Millis },
     Closed(ClosingSide),
-    Rated(u8),
+    DelayEnded { side: ClosingSide, chat_count: u32 },
+    Rated,
 }
 
 impl<'e> RuleCause<'e> {
@@ -94,7 +104,7 @@ impl<'e> RuleCause<'e> {
             (EventBody::Closed { reason: ClosedReason::ByAgent }, Agent | Supervisor) => {
                 Some(Self::Closed(ClosingSide::Agent))
             }
-            (EventBody::Rated { score, .. }, Visitor) => Some(Self::Rated(*score)),
+            (EventBody::Rated { .. }, Visitor) => Some(Self::Rated),
             (EventBody::AlarmRaised(alarm), _) => {
                 Some(Self::Overdue { kind: alarm.kind, after: alarm.after })
             }
@@ -107,15 +117,19 @@ impl<'e> RuleCause<'e> {
         let when = &rule.conditions;
         match (self, rule.trigger) {
             (Self::Started { .. }, RuleTrigger::Started)
-            | (Self::Message(_), RuleTrigger::Message) => true,
+            | (Self::Message(_), RuleTrigger::Message)
+            | (Self::Rated, RuleTrigger::Rated) => true,
             (Self::Answered(answer), RuleTrigger::Answered) => when.answer_holds(answer),
             (Self::Overdue { kind, after }, _) => {
                 let causing_alarm = rule.causing_alarm();
                 causing_alarm == Some((kind, None)) || causing_alarm == Some((kind, Some(after)))
             }
-            (Self::Closed(side), RuleTrigger::Closed) => when.by.is_none_or(|by| by == side),
-            (Self::Rated(stars), RuleTrigger::Rated) => {
-                when.rating.is_none_or(|range| range.contains(stars.into()))
+            (Self::Closed(side), RuleTrigger::Closed) => {
+                rule.after.is_none() && when.by.is_none_or(|by| by == side)
+            }
+            (Self::DelayEnded { side, chat_count }, RuleTrigger::Closed) => {
+                when.by.is_none_or(|by| by == side)
+                    && when.chats.is_none_or(|range| range.contains(chat_count))
             }
             _ => false,
         }
@@ -164,6 +178,8 @@ pub(crate) struct RuleFacts<'c> {
     pub(crate) queue: &'c QueueId,
     pub(crate) tags: &'c [Arc<str>],
     pub(crate) was_served: bool,
+    pub(crate) stars: Option<u8>,
+    pub(crate) agreed_questions: &'c [QuestionId],
 }
 
 impl RuleConditions {
@@ -191,6 +207,9 @@ impl RuleConditions {
         self.allows_queue(facts.queue)
             && (self.tag.is_empty() || self.tag.iter().any(has_tag))
             && self.served.is_none_or(|served| served == facts.was_served)
+            && self.rated.is_none_or(|rated| rated == facts.stars.is_some())
+            && self.rating.is_none_or(|range| facts.stars.is_some_and(|n| range.contains(n.into())))
+            && self.agreed.as_ref().is_none_or(|name| facts.agreed_questions.contains(name))
     }
 
     fn answer_holds(&self, answer: &GivenAnswer) -> bool {

@@ -6,6 +6,7 @@
 
 mod action;
 mod conditions;
+mod delay;
 mod engine;
 mod invitation;
 mod question;
@@ -14,9 +15,10 @@ mod texts;
 
 pub use action::{RuleAction, RuleActionKind};
 pub use conditions::{ClosingSide, NumberRange, RuleConditions};
+pub use delay::{DelayState, MAX_COUNTED_CHATS, count_chats_up_to};
 pub use engine::RuleEngine;
 pub use invitation::{CONTROL_GROUP, Invitation, PublicInvitation, PublicVariant};
-pub use question::{PERSON_CHOICE, Question, QuestionChoice, QuestionKind};
+pub use question::{AGREEING_CHOICE, PERSON_CHOICE, Question, QuestionChoice, QuestionKind};
 pub use replay::{RuleFiring, RuleReplay};
 pub use texts::fill_in_name;
 
@@ -27,7 +29,7 @@ use crate::conversation::AlarmKind;
 use crate::ids::QuestionId;
 use crate::queue::AlarmRule;
 use crate::site::QueueConfig;
-use crate::time::Millis;
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -56,15 +58,18 @@ pub enum RuleTrigger {
     Unanswered,
     /// The conversation waits too long in its queue.
     Late,
-    /// A person ends the conversation.
+    /// A person ends the conversation. With `after`, the rule is a delayed rule.
     Closed,
     Rated,
     /// An agent runs the rule as a macro.
     Hand,
+    /// Only in the event `RuleFired`: a queue's alarm has an action for the courier.
+    #[serde(skip_deserializing)]
+    Alarm,
 }
 
 impl RuleTrigger {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Visit,
         Self::Event,
         Self::Started,
@@ -75,6 +80,7 @@ impl RuleTrigger {
         Self::Closed,
         Self::Rated,
         Self::Hand,
+        Self::Alarm,
     ];
 
     /// The name in the document and in the client protocol.
@@ -90,6 +96,7 @@ impl RuleTrigger {
             Self::Closed => "closed",
             Self::Rated => "rated",
             Self::Hand => "hand",
+            Self::Alarm => "alarm",
         }
     }
 }
@@ -108,6 +115,9 @@ pub struct Rule {
     pub actions: Vec<RuleAction>,
     /// Set for the triggers `Visit` and `Event`.
     pub invitation: Option<Invitation>,
+    /// A delayed rule ignores conversations that ended before this time.
+    #[serde(default)]
+    pub in_force_since: Timestamp,
 }
 
 impl Rule {
@@ -122,6 +132,7 @@ impl Rule {
             conditions: RuleConditions::default(),
             actions,
             invitation: None,
+            in_force_since: Timestamp::ZERO,
         }
     }
 
@@ -161,6 +172,12 @@ impl SiteRules {
 
     pub fn enabled_rules(&self) -> impl Iterator<Item = &Rule> {
         self.rules.iter().filter(|rule| !rule.disabled)
+    }
+
+    /// The actions of the enabled rules and of the questions.
+    pub fn all_actions(&self) -> impl Iterator<Item = &RuleAction> {
+        let of_questions = self.questions.iter().flat_map(Question::all_actions);
+        self.enabled_rules().flat_map(|rule| &rule.actions).chain(of_questions)
     }
 
     /// Also finds a disabled rule.

@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 /// The name of the choice "Talk to a person", which Frontdesk adds.
 pub const PERSON_CHOICE: &str = "person";
+/// The name of the choice that fulfils the condition `agreed`.
+pub const AGREEING_CHOICE: &str = "yes";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", expecting = "a kind of question, such as choice")]

@@ -24,6 +24,7 @@ pub struct RuleReplay<'s> {
     /// Rules about time that were due, each with the beginning of its cause.
     due_rules: Vec<(&'s str, Timestamp)>,
     firings: Vec<RuleFiring>,
+    chat_count: u32,
 }
 
 impl<'s> RuleReplay<'s> {
@@ -35,11 +36,18 @@ impl<'s> RuleReplay<'s> {
             first_message: None,
             due_rules: Vec::new(),
             firings: Vec::new(),
+            chat_count: 1,
         }
+    }
+
+    /// Sets the value of the condition `chats`.
+    pub fn with_chat_count(self, chat_count: u32) -> Self {
+        Self { chat_count, ..self }
     }
 
     pub fn apply_event(&mut self, event: &Event) {
         self.fire_due_rules(event.at);
+        self.fire_delayed_rules(event.at);
         let Some(conversation) = &mut self.conversation else {
             self.conversation = Conversation::from_started_event(event);
             return;
@@ -68,7 +76,26 @@ impl<'s> RuleReplay<'s> {
 
     pub fn finish(mut self, now: Timestamp) -> Vec<RuleFiring> {
         self.fire_due_rules(now);
+        self.fire_delayed_rules(now);
         self.firings
+    }
+
+    /// Fires the delayed rules that have become due, as if they had always been in force.
+    fn fire_delayed_rules(&mut self, now: Timestamp) {
+        let end = self.conversation.as_ref().and_then(Conversation::end_by_person);
+        let Some((closed_at, side)) = end else { return };
+        let site = self.site;
+        for rule in site.rules.delayed_rules() {
+            let due_at = closed_at + rule.after.unwrap_or_default();
+            let due_rule = (&*rule.name, closed_at);
+            let is_settled = self.due_rules.contains(&due_rule)
+                || self.firings.iter().any(|firing| firing.rule == rule.name);
+            if due_at <= now && !is_settled {
+                self.due_rules.push(due_rule);
+                let cause = RuleCause::DelayEnded { side, chat_count: self.chat_count };
+                self.record_firings(cause, std::iter::once(rule), due_at);
+            }
+        }
     }
 
     /// Fires the rules about time that have become due since the last event.

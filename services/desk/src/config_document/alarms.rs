@@ -96,10 +96,12 @@ impl YamlAlarmKind {
 
 /// Returns the reason if this action can never take effect in such an alarm.
 const fn ineffectiveness_reason(action: &YamlAction, on: YamlAlarmKind) -> Option<&'static str> {
-    use YamlAction::{Ask, Close, Invite, Message, Notify, Priority, Queue, Tag};
+    use YamlAction::{
+        Ask, Close, Invite, Mail, Message, Notify, Priority, Queue, Tag, Transcript, Webhook,
+    };
     use YamlAlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
     match (on, action) {
-        (_, Notify)
+        (_, Notify | Mail(_) | Transcript | Webhook(_))
         | (AnswerOverdue | LongWait, Priority(_) | Queue(_) | Message(_))
         | (Unanswered, Message(_))
         | (VisitorLost, Message(_) | Close) => None,

@@ -11,8 +11,8 @@ use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_rpc::{
-    AgentAccount, ApplyOptions, ApplySiteConfigResult, CreatedAccountWithPassword, SiteConfig,
-    SiteConfigProblem,
+    AgentAccount, ApplyOptions, ApplySiteConfigResult, Clock as _, CreatedAccountWithPassword,
+    SiteConfig, SiteConfigProblem, SystemClock,
 };
 use frontdesk_store::desk::Versioned;
 use frontdesk_store::site_setup::{ConfigChange, StoredConfigVersion};
@@ -144,7 +144,9 @@ fn check_text(
         false => merge::keep_omitted_parts(&mut document, export::to_document(site, &[])),
     };
     let checked = document_check::check_document(document, site, &current.accounts);
-    Ok((checked.map_err(|problems| finish_problems(text, problems))?, kept_parts))
+    let mut checked = checked.map_err(|problems| finish_problems(text, problems))?;
+    Arc::make_mut(&mut checked.site.rules).set_in_force_times(&site.rules, SystemClock.now());
+    Ok((checked, kept_parts))
 }
 
 fn plan_change(

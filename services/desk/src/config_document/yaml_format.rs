@@ -206,7 +206,12 @@ pub(super) struct YamlDuration(pub(super) Millis);
 
 impl std::fmt::Display for YamlDuration {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        humantime::format_duration(self.0.to_duration()).fmt(f)
+        const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+        match (self.0.get() / DAY_MILLIS, self.0.get() % DAY_MILLIS) {
+            // The library would write 90 days as "2months 29days 2h 52m 48s".
+            (days @ 31.., 0) => write!(f, "{days}days"),
+            _ => humantime::format_duration(self.0.to_duration()).fmt(f),
+        }
     }
 }
 

@@ -13,6 +13,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::convert::config_problem_to_proto;
 use frontdesk_rpc::{
     ApiError, ApplyOptions, ConversationFilter, ConversationPageStart, SiteConfig,
+    count_visitor_chats,
 };
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -78,12 +79,15 @@ impl StatisticsService {
             }
         };
         let deadline = Instant::now() + MAX_READING_TIME;
-        let (newest, oldest) = self.list_newest_and_oldest(site, from).await?;
+        // A delayed rule fires within the period for conversations that ended before it.
+        let delays = draft.rules.delayed_rules().filter_map(Rule::delay_after_close);
+        let active_since = from - delays.max().unwrap_or_default();
+        let (newest, oldest) = self.list_newest_and_oldest(site, active_since).await?;
         let rules = &draft.rules.rules;
         let mut tallies: Vec<_> = rules.iter().map(|_| FiringTally::default()).collect();
         let (mut conversation_count, mut is_partial) = (0, oldest.is_some());
         for conversation in &newest {
-            let Some(firings) = self.replay_conversation(&draft, conversation.id, deadline).await?
+            let Some(firings) = self.replay_conversation(&draft, conversation, deadline).await?
             else {
                 is_partial = true;
                 break;
@@ -124,16 +128,21 @@ impl StatisticsService {
     async fn replay_conversation(
         &self,
         draft: &SiteConfig,
-        conversation: ConversationId,
+        conversation: &ConversationSummary,
         deadline: Instant,
     ) -> Result<Option<Vec<RuleFiring>>, ApiError> {
-        let (mut replay, mut next_page) = (RuleReplay::new(draft), Some(Seq::ZERO));
+        let mut replay = RuleReplay::new(draft);
+        if draft.rules.delayed_rules().any(|rule| rule.conditions.chats.is_some()) {
+            replay =
+                replay.with_chat_count(count_visitor_chats(&*self.sessions, conversation).await?);
+        }
+        let mut next_page = Some(Seq::ZERO);
         while let Some(after) = next_page {
             if Instant::now() >= deadline {
                 return Ok(None);
             }
             let page =
-                self.sessions.scan_event_page(conversation, Audience::Internal, after).await?;
+                self.sessions.scan_event_page(conversation.id, Audience::Internal, after).await?;
             for event in page.events {
                 // Rules do not depend on which events the visitor may see.
                 let event = event_from_proto(event, Seq::ZERO);

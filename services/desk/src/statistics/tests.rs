@@ -111,3 +111,28 @@ async fn trial_of_rules_reports_when_it_read_only_the_newest_conversations() {
         assert_eq!(examples.collect::<Vec<_>>(), [&ids[2], &ids[1]]);
     }
 }
+
+#[tokio::test]
+async fn trial_counts_delayed_rules_of_chats_that_ended_before_the_period() {
+    let folder = tempfile::tempdir().unwrap();
+    let desk = Arc::new(start_desk(folder.path()).await);
+    desk.ensure_dev_site().await.unwrap();
+    let sessions = Arc::new(FakeSessions::default());
+    let statistics = StatisticsService::new(desk, sessions.clone(), sessions.clock.clone());
+    let visitor = VisitorId::from_uuid(Uuid::now_v7());
+    for minute in [1, 2] {
+        sessions.clock.0.store(minute * MINUTE_MS, Ordering::Relaxed);
+        sessions.close_conversation(sessions.start_conversation(visitor, ""), visitor);
+    }
+    sessions.clock.0.store(20 * MINUTE_MS, Ordering::Relaxed);
+    let document = "
+rules:
+  - { name: all, on: closed, after: 10m, do: [{ tag: a }] }
+  - { name: returning, on: closed, after: 10m, when: { chats: 2.. }, do: [{ tag: b }] }
+  - { name: not yet, on: closed, after: 1h, do: [{ tag: c }] }";
+    let from = Some(timestamp_to_proto(Timestamp::from_millis(5 * MINUTE_MS)));
+    let request = v1::TryRulesRequest { document: document.into(), from, prune: false };
+    let tried = statistics.try_rules(&demo_site_id(), request).await.unwrap();
+    let count = |name| tried.rules.iter().find(|rule| rule.name == name).unwrap().fired_count;
+    assert_eq!(["all", "returning", "not yet"].map(count), [2, 1, 0]);
+}

@@ -6,11 +6,11 @@ use crate::metrics;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::privacy::{PendingErasure, RetentionPeriods};
-use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _, SiteConfig};
 use frontdesk_store::people::VisitorBlockRemoval;
 use rand::RngExt as _;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -26,8 +26,9 @@ const MAX_ERASED_PER_CHECK: usize = 2_000;
 /// Maximum number of attachment lists processed in one check.
 const MAX_FILE_LISTS_PER_CHECK: usize = 10;
 
-/// How far each site has been checked. Conversations whose last event is earlier need no check.
-pub(super) type RetentionProgress = HashMap<SiteId, ConversationPageStart>;
+/// How far each site has been checked, for each time between a conversation's end and its last
+/// event. Conversations whose last event is earlier need no check.
+pub(super) type RetentionProgress = HashMap<(SiteId, Millis), ConversationPageStart>;
 
 impl VisitorDataService {
     /// Checks all sites once an hour. Never returns.
@@ -55,8 +56,7 @@ impl VisitorDataService {
         let mut result = Ok(());
         for site in self.desk.list_site_configs().await? {
             let (retention, now) = (site.privacy.retention, self.clock.now());
-            let conversations =
-                self.erase_expired_conversations(&site.id, retention, now, progress).await;
+            let conversations = self.erase_expired_conversations(&site, now, progress).await;
             let files = self.delete_expired_files(&site.id, retention, now).await;
             let created_until = retention.conversation_retention_cutoff(now);
             let expired = VisitorBlockRemoval::Expired { now, created_until };
@@ -68,18 +68,36 @@ impl VisitorDataService {
 
     async fn erase_expired_conversations(
         &self,
-        site: &SiteId,
-        retention: RetentionPeriods,
+        site: &SiteConfig,
         now: Timestamp,
         progress: &mut RetentionProgress,
     ) -> Result<(), ApiError> {
+        let retention = site.privacy.retention;
         let Some(cutoff) = retention.conversation_retention_cutoff(now) else {
             // If the site gets a retention time again, all conversations are checked.
-            progress.remove(site);
+            progress.retain(|(checked_site, _), _| *checked_site != site.id);
             return Ok(());
         };
         let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
-        let next_check_start = progress.entry(site.clone()).or_insert(first_page);
+        // The list is ordered by the last event, and a delayed rule adds one after the end. One
+        // more pass for each delay keeps such a rule from postponing the erasure.
+        let delays = site.rules.rules.iter().filter_map(|rule| rule.delay_after_close());
+        for delay in delays.chain([Millis::ZERO]).collect::<BTreeSet<_>>() {
+            let start = progress.entry((site.id.clone(), delay)).or_insert(first_page);
+            self.erase_expired_up_to(&site.id, retention, now, cutoff + delay, start).await?;
+        }
+        Ok(())
+    }
+
+    /// Checks the conversations whose last event is between `next_check_start` and `cutoff`.
+    async fn erase_expired_up_to(
+        &self,
+        site: &SiteId,
+        retention: RetentionPeriods,
+        now: Timestamp,
+        cutoff: Timestamp,
+        next_check_start: &mut ConversationPageStart,
+    ) -> Result<(), ApiError> {
         let mut erased = 0;
         while erased < MAX_ERASED_PER_CHECK {
             let (site, from) = (Some(site.clone()), *next_check_start);

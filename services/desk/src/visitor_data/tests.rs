@@ -162,6 +162,26 @@ async fn retention_erases_old_conversations_and_files_once() {
 }
 
 #[tokio::test]
+async fn event_of_a_delayed_rule_does_not_postpone_retention() {
+    let fixture = VisitorDataFixture::new().await;
+    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let rules = "rules: [{ name: later, on: closed, after: 7d, do: [{ tag: old }] }]";
+    fixture.configure_retention(&format!("{{ closed: 10d }}\n{rules}")).await;
+    sessions.clock.0.store(20 * DAY_MS, Ordering::Relaxed);
+    let id = sessions.start_conversation(visitor, "");
+    sessions.close_conversation(id, visitor);
+    // The fake has no rules, so a rating stands for the rule's event.
+    sessions.clock.0.store(27 * DAY_MS, Ordering::Relaxed);
+    sessions.rate_conversation(id, visitor);
+    let mut progress = RetentionProgress::new();
+    for (day, erasures) in [(29, 0), (30, 1), (40, 1)] {
+        sessions.clock.0.store(day * DAY_MS, Ordering::Relaxed);
+        fixture.service.erase_expired_data(&mut progress).await.unwrap();
+        assert_eq!(fixture.count_erasures(id), erasures, "day {day}");
+    }
+}
+
+#[tokio::test]
 async fn failed_retention_is_repeated_and_blocks_no_other_data() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());

@@ -44,7 +44,7 @@ pub use routing::{ConversationObserver, Routing, RoutingExplanation};
 pub use sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
     ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage,
+    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage, count_visitor_chats,
 };
 pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, UnbindIdentitiesResult};
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};

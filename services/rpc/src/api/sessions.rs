@@ -15,6 +15,7 @@ use frontdesk_core::ids::{
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::rules::{MAX_COUNTED_CHATS, count_chats_up_to};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::statistics::ConversationRecord;
 use frontdesk_core::time::Timestamp;
@@ -334,4 +335,16 @@ role_calls! {
             conversations: Vec<ConversationId>,
         ) -> ErasedDataRemnants => any_sessions_node_route();
     }
+}
+
+/// The value of the rule condition `chats` for this conversation.
+pub async fn count_visitor_chats(
+    sessions: &dyn Sessions,
+    conversation: &ConversationSummary,
+) -> Result<u32, ApiError> {
+    let (site, visitor) = (&conversation.site, VisitorId::from_uuid(conversation.visitor.id));
+    let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
+    let page =
+        sessions.list_visitor_conversation_summaries(site, visitor, first_page, MAX_COUNTED_CHATS);
+    Ok(count_chats_up_to(conversation, &page.await?.summaries))
 }

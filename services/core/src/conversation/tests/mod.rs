@@ -4,6 +4,7 @@ mod alarm_proptests;
 mod alarms;
 mod clock_jumps;
 mod customers;
+mod delayed_rules;
 mod erase;
 mod guests;
 mod lifecycle;

@@ -46,6 +46,8 @@ pub(super) fn rules_with_questions(rules: Vec<Rule>) -> Arc<SiteRules> {
         choice("tax", vec![RuleAction::MoveToQueue(queue_id("support"))]),
         choice("order", vec![ask_action("code")]),
     ];
+    let yes_or_no =
+        vec![choice("yes", vec![RuleAction::Webhook("newsletter".into())]), choice("no", vec![])];
     let questions = vec![
         Question { choices, ..question("topic", QuestionKind::Choice, vec![]) },
         question("code", QuestionKind::Code, vec![]),
@@ -54,6 +56,7 @@ pub(super) fn rules_with_questions(rules: Vec<Rule>) -> Arc<SiteRules> {
         question("phone", QuestionKind::Phone, vec![]),
         question("stars", QuestionKind::Stars, vec![ask_action("score")]),
         question("score", QuestionKind::Score, vec![]),
+        Question { choices: yes_or_no, ..question("offers", QuestionKind::Choice, vec![]) },
     ];
     Arc::new(SiteRules { rules, questions })
 }

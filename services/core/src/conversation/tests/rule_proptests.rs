@@ -18,6 +18,7 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
         RuleAction::RaisePriority(1),
         RuleAction::MoveToQueue(queue_id("support")),
         RuleAction::Notify,
+        RuleAction::Transcript,
         RuleAction::Close,
     ]);
     let rule = (
@@ -33,6 +34,7 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
             if trigger == RuleTrigger::Message {
                 rule.conditions.visit.text = words;
             }
+            let after = after.filter(|_| trigger != RuleTrigger::Closed);
             Rule { after: after.map(Millis::from_secs), ..rule }
         });
         rules.collect()

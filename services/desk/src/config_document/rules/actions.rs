@@ -6,8 +6,7 @@ use frontdesk_core::conversation::{LocalizedText, MAX_TAG_BYTES};
 use frontdesk_core::ids::{QuestionId, QueueId};
 use frontdesk_core::rules::{Invitation, MAX_ACTIONS, RuleAction};
 use frontdesk_core::time::Millis;
-use serde::de::IgnoredAny;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -36,20 +35,9 @@ pub(in crate::config_document) enum YamlAction {
     Ask(QuestionId),
     Tag(String),
     Invite(Box<YamlInvitation>),
-    // These four are read only to be refused with a reason.
-    Mail(IgnoredValue),
+    Mail(String),
     Transcript,
-    Webhook(IgnoredValue),
-    Park(IgnoredValue),
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(in crate::config_document) struct IgnoredValue;
-
-impl<'de> Deserialize<'de> for IgnoredValue {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        IgnoredAny::deserialize(deserializer).map(|_| Self)
-    }
+    Webhook(String),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,7 +97,6 @@ impl YamlAction {
             Self::Mail(_) => "mail",
             Self::Transcript => "transcript",
             Self::Webhook(_) => "webhook",
-            Self::Park(_) => "park",
         }
     }
 
@@ -125,13 +112,10 @@ impl YamlAction {
             Self::Close => RuleAction::Close,
             Self::Ask(question) => RuleAction::Ask(question.clone()),
             Self::Tag(tag) => RuleAction::Tag(tag.as_str().into()),
-            Self::Invite(_)
-            | Self::Mail(_)
-            | Self::Transcript
-            | Self::Webhook(_)
-            | Self::Park(_) => {
-                return None;
-            }
+            Self::Mail(template) => RuleAction::Mail(template.as_str().into()),
+            Self::Transcript => RuleAction::Transcript,
+            Self::Webhook(name) => RuleAction::Webhook(name.as_str().into()),
+            Self::Invite(_) => return None,
         })
     }
 
@@ -146,6 +130,9 @@ impl YamlAction {
             RuleAction::Close => Self::Close,
             RuleAction::Ask(question) => Self::Ask(question.clone()),
             RuleAction::Tag(tag) => Self::Tag(tag.to_string()),
+            RuleAction::Mail(template) => Self::Mail(template.to_string()),
+            RuleAction::Transcript => Self::Transcript,
+            RuleAction::Webhook(name) => Self::Webhook(name.to_string()),
         }
     }
 
@@ -217,9 +204,6 @@ pub(super) fn check_actions(
 
 /// Checks one action by itself.
 pub(in crate::config_document) fn check_action_values(action: &YamlAction) -> Result<(), String> {
-    let unavailable = |feature: &str| {
-        Err(format!("{} is not available: Frontdesk cannot {feature} yet", action.yaml_name()))
-    };
     match action {
         YamlAction::Priority(span) => {
             let is_whole = Millis::from_mins(span.0.get() / 60_000) == span.0;
@@ -234,10 +218,10 @@ pub(in crate::config_document) fn check_action_values(action: &YamlAction) -> Re
             Err(format!("a tag must have 1 to {MAX_TAG_BYTES} bytes"))
         }
         YamlAction::Invite(invitation) => invitation.check_variants(),
-        YamlAction::Mail(_) | YamlAction::Transcript => unavailable("send mail"),
-        YamlAction::Webhook(_) => unavailable("call webhooks"),
-        YamlAction::Park(_) => unavailable("park chats"),
         YamlAction::Tag(_)
+        | YamlAction::Mail(_)
+        | YamlAction::Transcript
+        | YamlAction::Webhook(_)
         | YamlAction::Queue(_)
         | YamlAction::Ask(_)
         | YamlAction::Notify

@@ -6,8 +6,8 @@ use frontdesk_core::conversation::is_valid_channel_name;
 use frontdesk_core::ids::{CalendarId, QuestionId, QueueId};
 use frontdesk_core::queue_routes::RouteConditions;
 use frontdesk_core::rules::{
-    ClosingSide, NumberRange, PERSON_CHOICE, Question, QuestionKind, Rule, RuleAction,
-    RuleConditions, RuleTrigger, SiteRules,
+    AGREEING_CHOICE, ClosingSide, MAX_COUNTED_CHATS, NumberRange, PERSON_CHOICE, Question,
+    QuestionKind, Rule, RuleAction, RuleConditions, RuleTrigger, SiteRules,
 };
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
@@ -49,6 +49,12 @@ pub(super) struct YamlRuleConditions {
     by: Option<ClosingSide>,
     #[serde(skip_serializing_if = "Option::is_none")]
     rating: Option<YamlRange>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rated: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agreed: Option<QuestionId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    chats: Option<YamlRange>,
 }
 
 /// A range in the form `2..`, `..3`, `2..4` or `5`.
@@ -91,6 +97,9 @@ impl YamlRuleConditions {
             score: self.score.map(|range| range.0),
             by: self.by,
             rating: self.rating.map(|range| range.0),
+            rated: self.rated,
+            agreed: self.agreed.clone(),
+            chats: self.chats.map(|range| range.0),
         }
     }
 
@@ -115,6 +124,9 @@ impl YamlRuleConditions {
             score: stored.score.map(YamlRange),
             by: stored.by,
             rating: stored.rating.map(YamlRange),
+            rated: stored.rated,
+            agreed: stored.agreed.clone(),
+            chats: stored.chats.map(YamlRange),
         }
     }
 }
@@ -127,8 +139,9 @@ fn trigger_has_condition(trigger: RuleTrigger, condition: &str) -> bool {
         "event" => trigger == Event,
         "text" => matches!(trigger, Started | Message),
         "question" | "answer" | "score" => trigger == Answered,
-        "by" => trigger == Closed,
-        "rating" => trigger == Rated,
+        "by" | "rated" | "chats" => trigger == Closed,
+        "rating" => matches!(trigger, Rated | Closed),
+        "agreed" => !matches!(trigger, Visit | Event | Hand | Started),
         _ => !matches!(trigger, Visit | Event | Hand),
     }
 }
@@ -150,7 +163,18 @@ pub(super) fn check_conditions(
     check_condition_values(&rule.conditions, references, &mut refuse);
     let when = &rule.conditions;
     let never = |reason: &str| format!("can never fire: {reason}");
+    if let Some(Err(reason)) =
+        when.agreed.as_ref().map(|name| check_visitor_can_agree(name, references.site_rules))
+    {
+        refuse("agreed", never(&reason));
+    }
     match rule.trigger {
+        RuleTrigger::Closed if when.chats.is_some() && rule.after.is_none() => {
+            refuse("chats", "the condition chats needs after".into());
+        }
+        RuleTrigger::Closed if when.rated == Some(false) && when.rating.is_some() => {
+            refuse("rated", never("a chat without a rating has no stars"));
+        }
         RuleTrigger::Event if when.event.is_empty() => {
             refuse("event", "needs the name of at least one event".into());
         }
@@ -214,12 +238,32 @@ fn check_condition_values(
         ("visits", when.visits, 1, u32::MAX),
         ("score", when.score, 0, 10),
         ("rating", when.rating, 1, 5),
+        ("chats", when.chats, 1, MAX_COUNTED_CHATS),
     ];
     for (condition, range, least, most) in ranges {
         let Some(NumberRange { min, max }) = range else { continue };
         if min.unwrap_or(least).max(least) > max.unwrap_or(most).min(most) {
             refuse(condition, format!("can never fire: {condition} is never in this range"));
         }
+    }
+}
+
+/// Includes the questions of disabled rules, so that a rule can be paused by itself.
+fn asked_questions(site_rules: &SiteRules) -> Vec<&QuestionId> {
+    let of_questions = site_rules.questions.iter().flat_map(Question::all_actions);
+    let all_actions = site_rules.rules.iter().flat_map(|rule| &rule.actions).chain(of_questions);
+    all_actions.filter_map(RuleAction::asked_question).collect()
+}
+
+fn check_visitor_can_agree(name: &QuestionId, site_rules: &SiteRules) -> Result<(), String> {
+    let question = site_rules.find_question(name);
+    let question = question.ok_or_else(|| format!("there is no question {name}"))?;
+    if question.choices.iter().all(|choice| &*choice.name != AGREEING_CHOICE) {
+        return Err(format!("the question {name} has no choice {AGREEING_CHOICE}"));
+    }
+    match asked_questions(site_rules).contains(&name) {
+        true => Ok(()),
+        false => Err(format!("no rule asks the question {name}")),
     }
 }
 
@@ -232,9 +276,7 @@ fn check_answer_can_come(
     if let Some(name) = when.question.iter().find(|name| site_rules.find_question(name).is_none()) {
         return Err(("question", format!("there is no question {name}")));
     }
-    let of_questions = site_rules.questions.iter().flat_map(Question::all_actions);
-    let all_actions = site_rules.rules.iter().flat_map(|rule| &rule.actions).chain(of_questions);
-    let asked: Vec<&QuestionId> = all_actions.filter_map(RuleAction::asked_question).collect();
+    let asked = asked_questions(site_rules);
     let mut questions: Vec<&Question> = site_rules.questions.iter().collect();
     questions.retain(|q| asked.contains(&&q.name) && when.allows_question(&q.name));
     if questions.is_empty() {

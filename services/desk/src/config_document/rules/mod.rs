@@ -33,6 +33,8 @@ const MAX_SECTIONS_BYTES: usize = 1024 * 1024;
 const MAX_INVITATIONS_BYTES: usize = 8 * 1024;
 /// A conversation remembers a limited number of alarms, and each time takes one.
 const MAX_RULE_TIMES: usize = 8;
+/// The courier and the check of retention visit a conversation once for each delay.
+const MAX_DELAYS: usize = 8;
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a rule")]
@@ -92,7 +94,7 @@ pub(super) fn check_and_convert_rules(
     };
     let references = RuleReferences { queues, calendars, site_rules: &site_rules };
     questions::check_questions(checker, &document.questions, &references);
-    let (mut names, mut times) = (BTreeSet::new(), BTreeSet::new());
+    let (mut names, mut times, mut delays) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for (yaml, rule) in document.rules.iter().zip(&site_rules.rules) {
         let name = &rule.name[..rule.name.floor_char_boundary(MAX_RULE_NAME_BYTES)];
         let mut item = ItemChecker { checker, at: yaml.referenced, item: format!("rule {name}") };
@@ -108,6 +110,11 @@ pub(super) fn check_and_convert_rules(
             let reason =
                 format!("late and unanswered may use only {MAX_RULE_TIMES} different times");
             item.refuse("after", reason);
+        }
+        if rule.delay_after_close().is_some_and(|delay| delays.insert(delay))
+            && delays.len() > MAX_DELAYS
+        {
+            item.refuse("after", format!("closed may use only {MAX_DELAYS} different times"));
         }
         conditions::check_conditions(&mut item, rule, &references);
         actions::check_actions(&mut item, "do", &yaml.value.actions, &references);
@@ -146,6 +153,7 @@ fn to_rule(yaml: &YamlRule) -> Rule {
         conditions: yaml.when.to_conditions(),
         actions: actions::to_rule_actions(&yaml.actions),
         invitation: yaml.actions.iter().find_map(YamlAction::to_invitation),
+        in_force_since: Timestamp::ZERO,
     }
 }
 

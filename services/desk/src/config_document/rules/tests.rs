@@ -95,11 +95,12 @@ fn problems_of_rules_name_their_field() {
     let invite = "do: [{ invite: { a: { en: A } } }]";
     #[rustfmt::skip]
     let cases = [
-        ("do[0]", "cannot send mail", "on: closed, do: [{ mail: come-back }]"),
-        ("do[0]", "cannot send mail", "on: closed, do: [transcript]"),
-        ("do[0]", "cannot call webhooks", "on: closed, do: [{ webhook: { url: x } }]"),
-        ("do[0]", "cannot park", "on: hand, do: [{ park: 3d }]"),
-        ("after", "not available on closed", "on: closed, after: 14d, do: [{ tag: a }]"),
+        ("after", "not within 1s to 90days", "on: closed, after: 91d, do: [{ tag: a }]"),
+        ("when.chats", "needs after", "on: closed, when: { chats: 2.. }, do: [{ tag: a }]"),
+        ("when.chats", "never fire", "on: closed, after: 1d, when: { chats: 101.. }, do: [{ tag: a }]"),
+        ("when.rated", "never fire", "on: closed, when: { rated: false, rating: 4.. }, do: [{ tag: a }]"),
+        ("when.agreed", "no question mood", "on: closed, when: { agreed: mood }, do: [{ tag: a }]"),
+        ("when.agreed", "no choice yes", "on: closed, when: { agreed: topic }, do: [{ ask: topic }]"),
         ("after", "is missing", "on: unanswered, do: [notify]"),
         ("after", "can never fire", "on: late, when: { queue: [general] }, do: [notify]"),
         ("after", "can never fire", "on: late, after: 11m, when: { queue: [general] }, do: [notify]"),

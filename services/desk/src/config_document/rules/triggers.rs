@@ -12,6 +12,8 @@ const DAY_MINUTES: u64 = 24 * 60;
 const TIME_ON_PAGE: RangeInclusive<Millis> = Millis::ZERO..=Millis::from_mins(60);
 const TIME_IN_CHAT: RangeInclusive<Millis> =
     Millis::from_secs(1)..=Millis::from_mins(7 * DAY_MINUTES);
+const TIME_AFTER_CHAT: RangeInclusive<Millis> =
+    Millis::from_secs(1)..=Millis::from_mins(90 * DAY_MINUTES);
 const INVITATION_PAUSE: RangeInclusive<Millis> =
     Millis::from_mins(1)..=Millis::from_mins(365 * DAY_MINUTES);
 
@@ -77,9 +79,7 @@ fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), String> {
             true => Ok(()),
             false => Err("can never fire: needs after, or answer_within in the queue".into()),
         },
-        (RuleTrigger::Closed, Some(_)) => {
-            Err("after is not available on closed: Frontdesk cannot follow up later yet".into())
-        }
+        (RuleTrigger::Closed, Some(after)) => check_time("after", after, TIME_AFTER_CHAT),
         (_, Some(_)) => Err("remove after: this rule fires at once".into()),
         (_, None) => Ok(()),
     }
