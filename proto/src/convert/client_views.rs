@@ -61,6 +61,7 @@ pub fn summary_to_conversation_state(
             Default::default()
         },
         language: summary.language.to_string(),
+        mail_address: summary.mail_address.as_deref().unwrap_or_default().to_owned(),
         queue_position: None,
         offer: None,
         guests: summary.guests.iter().map(participant_to_proto).collect(),

@@ -8,6 +8,7 @@ use super::event::{
     attachment_from_proto, attachment_to_proto, offer_outcome_from_proto, offer_outcome_to_proto,
     parse_field, required_participant,
 };
+use super::mail::{mail_status_from_proto, mail_status_to_proto};
 use super::rules::{
     accepted_invitation_from_proto, accepted_invitation_to_proto, answer_input_from_proto,
     answer_input_to_proto, rule_action_from_proto, rule_action_to_proto,
@@ -135,6 +136,10 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
                 reason: reason.to_string(),
             })
         }
+        Command::RecordMailStatus(status) => {
+            ProtoCommand::RecordMailStatus(mail_status_to_proto(status))
+        }
+        Command::RequestTranscript { email } => ProtoCommand::RequestTranscript(email.to_string()),
         Command::ProvideContact(contact) => ProtoCommand::ProvideContact(v1::ContactProvided {
             email: contact.email.to_string(),
             phone: contact.phone.to_string(),
@@ -279,6 +284,12 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             outcome: offer_outcome_from_proto(end.outcome())?,
             reason: end.reason.into(),
         },
+        ProtoCommand::RecordMailStatus(status) => {
+            Command::RecordMailStatus(mail_status_from_proto(&status)?)
+        }
+        ProtoCommand::RequestTranscript(email) => {
+            Command::RequestTranscript { email: email.into() }
+        }
         ProtoCommand::ProvideContact(contact) => Command::ProvideContact(ContactDetails {
             email: contact.email.into(),
             phone: contact.phone.into(),

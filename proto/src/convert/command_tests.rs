@@ -9,6 +9,7 @@ use frontdesk_core::conversation::*;
 use frontdesk_core::ids::{
     AgentId, AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, VisitorId,
 };
+use frontdesk_core::mail::{MailKind, MailStatus};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::rules::{RuleAction, RuleActionKind};
 use frontdesk_core::skills::{SkillLevel, Skills};
@@ -240,7 +241,16 @@ impl ArbitraryValues {
                 let [email, phone, text] = [1, 2, 3].map(|n| self.arbitrary_text(n));
                 Command::ProvideContact(ContactDetails { email, phone, text })
             }
-            Command::ProvideContact(_) => Command::HandleUnserved {
+            Command::ProvideContact(_) => Command::RequestTranscript { email: text },
+            Command::RequestTranscript { .. } => {
+                let seq = Seq::new(self.arbitrary_u32(1));
+                Command::RecordMailStatus(Box::new(MailStatus::of_bounce(
+                    MailKind::Rule,
+                    seq,
+                    &text,
+                )))
+            }
+            Command::RecordMailStatus(_) => Command::HandleUnserved {
                 queue: self.arbitrary_queue_id(1),
                 reason: self.arbitrary_unserved_reason(),
                 action: self.choose_one(&[
@@ -378,6 +388,8 @@ impl ArbitraryValues {
                 Consent { version: self.arbitrary_text(5), at: self.arbitrary_timestamp(5) },
             ),
             preview: self.arbitrary_text(6),
+            mail_address: self.arbitrary_option(3, self.arbitrary_text(1)),
+            transcript_requested: self.arbitrary_bool(2),
             started_at: self.arbitrary_timestamp(6),
             last_event_at: self.arbitrary_timestamp(7),
             head_seq: Seq::new(self.arbitrary_u32(2)),

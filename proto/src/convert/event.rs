@@ -4,6 +4,7 @@ use super::alarm;
 use super::consent_and_erasure;
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::fast_encoding::encode_event_into;
+use super::mail::{mail_status_from_proto, mail_status_to_proto};
 use super::rules;
 use super::skills_and_invitations::{
     released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
@@ -188,6 +189,14 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::AlarmRaised(raised) => {
             ProtoEventBody::AlarmRaised(alarm::raised_alarm_to_proto(raised))
         }
+        EventBody::MailStatusChanged(status) => {
+            ProtoEventBody::MailStatusChanged(mail_status_to_proto(status))
+        }
+        EventBody::TranscriptRequested { email } => {
+            ProtoEventBody::TranscriptRequested(v1::TranscriptRequested {
+                email: email.to_string(),
+            })
+        }
         EventBody::CustomerIdentified(customer) => {
             ProtoEventBody::CustomerIdentified(v1::CustomerIdentified {
                 customer: Some(customer_to_proto(customer)),
@@ -319,6 +328,12 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
         ProtoEventBody::RuleFired(b) => EventBody::RuleFired(rules::fired_rule_from_proto(b)?),
         ProtoEventBody::AlarmRaised(b) => {
             EventBody::AlarmRaised(alarm::raised_alarm_from_proto(b)?)
+        }
+        ProtoEventBody::MailStatusChanged(b) => {
+            EventBody::MailStatusChanged(mail_status_from_proto(&b)?)
+        }
+        ProtoEventBody::TranscriptRequested(b) => {
+            EventBody::TranscriptRequested { email: b.email.into() }
         }
         ProtoEventBody::CustomerIdentified(b) => {
             EventBody::CustomerIdentified(customer_from_proto(b.customer.unwrap_or_default()))

@@ -16,6 +16,7 @@ mod event;
 mod failure;
 mod fast_encoding;
 mod field_encoding;
+mod mail;
 mod rules;
 mod skills_and_invitations;
 mod summary;

@@ -68,6 +68,8 @@ pub fn conversation_summary_to_proto(
         channel: summary.channel.as_deref().map(str::to_owned),
         consent: summary.consent.as_ref().map(consent_and_erasure::consent_to_proto),
         preview: summary.preview.to_string(),
+        mail_address: summary.mail_address.as_deref().map(str::to_owned),
+        transcript_requested: summary.transcript_requested,
         started_at_ms: summary.started_at.as_millis(),
         last_event_at_ms: summary.last_event_at.as_millis(),
         head_seq: summary.head_seq.get(),
@@ -129,6 +131,8 @@ pub fn conversation_summary_from_proto(
             .map(consent_and_erasure::consent_from_proto)
             .transpose()?,
         preview: summary.preview.into(),
+        mail_address: summary.mail_address.map(Into::into),
+        transcript_requested: summary.transcript_requested,
         started_at: Timestamp::from_millis(summary.started_at_ms),
         last_event_at: Timestamp::from_millis(summary.last_event_at_ms),
         head_seq: Seq::new(summary.head_seq),

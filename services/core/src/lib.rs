@@ -14,6 +14,7 @@ pub mod fair_slots;
 pub mod ids;
 pub mod language;
 pub mod limits;
+pub mod mail;
 pub mod matching;
 pub mod oidc_identity;
 pub mod opening_hours;

@@ -2,6 +2,7 @@
 //! they are, and the roles pass them on.
 
 use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
+use crate::mail::MailSettings;
 use crate::matching::MatchingRules;
 use crate::opening_hours::OpeningHours;
 use crate::page_origins::OriginRule;
@@ -78,6 +79,8 @@ pub struct SiteConfig {
     /// Pages that may show the widget, besides those of the gateway itself.
     pub origins: Vec<OriginRule>,
     pub widget: WidgetSettings,
+    #[serde(default)]
+    pub mail: Arc<MailSettings>,
     /// For conversations that name no queue. Must be one of `queues`.
     pub default_queue: QueueId,
     /// At least one.

@@ -8,6 +8,7 @@ use crate::error::DeskError;
 use crate::password::{Password, random_characters};
 use crate::service::DeskService;
 use frontdesk_core::ids::{QueueId, SiteId};
+use frontdesk_core::mail::{IncomingAddress, MailSettings};
 use frontdesk_core::page_origins::OriginRule;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
@@ -123,6 +124,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
     let queues = DEV_SITE_QUEUES.iter().map(|id| Ok(dev_queue_config(id.parse()?)));
     Ok(SiteConfig {
         title: if id.as_str() == DEV_SITE_ID { "Demo shop".into() } else { id.to_string() },
+        mail: Arc::new(dev_mail_settings(&id)),
         id,
         widget_key: format!("pk_{}", random_characters(WIDGET_KEY_CHARS)),
         webhooks: Vec::new(),
@@ -138,6 +140,17 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
         proof_of_work_bits: None,
         rules: Default::default(),
     })
+}
+
+/// Only the demo has an address. Another site must not send mail under a name that it has not chosen.
+fn dev_mail_settings(site: &SiteId) -> MailSettings {
+    let address = "support@demo.example".parse().ok().filter(|_| site.as_str() == DEV_SITE_ID);
+    let incoming = address.clone().map(|address| IncomingAddress { address, queue: None });
+    MailSettings {
+        sender_address: address,
+        addresses: incoming.into_iter().collect(),
+        ..MailSettings::default()
+    }
 }
 
 fn dev_queue_config(id: QueueId) -> QueueConfig {

@@ -5,6 +5,7 @@
 //! is valid. `core` defines the types.
 
 use crate::conversation_links::ConversationLinkStore;
+use crate::mail::MailStore;
 use crate::people::{OwnAccountStore, VisitorBlockStore};
 use crate::rule_counts::RuleCountStore;
 use crate::site_setup::SiteSetupStore;
@@ -67,6 +68,7 @@ pub enum AttachmentListQuery {
 pub trait DeskStore:
     ConversationLinkStore
     + OwnAccountStore
+    + MailStore
     + RuleCountStore
     + VisitorBlockStore
     + SiteSetupStore

@@ -13,6 +13,7 @@ pub mod conformance;
 pub mod conversation_links;
 pub mod desk;
 pub mod journal;
+pub mod mail;
 pub mod people;
 pub mod postgres;
 pub mod rule_counts;

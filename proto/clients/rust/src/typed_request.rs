@@ -6,10 +6,10 @@ use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, CloseConversation, ConversationList, ConversationState,
     DeclineOffer, Done, ForceRelease, GetHistory, History, InviteAgent, JoinConversation,
-    LeaveConversation, ListConversations, ListMacros, ListTeam, MacroList, MarkRead,
-    ProvideContact, RateConversation, RefreshToken, ReopenConversation, RunMacro, SendMessage,
-    SendWhisper, Sent, SetPriority, SetStatus, SetTags, StartConversation, Subscribe, TakeOver,
-    Team, TokenRefreshed, TransferConversation, Unsubscribe, WatchBoard,
+    LeaveConversation, ListConversations, ListMacros, ListTeam, MacroList, MailTranscript,
+    MarkRead, ProvideContact, RateConversation, RefreshToken, ReopenConversation, RunMacro,
+    SendMessage, SendWhisper, Sent, SetPriority, SetStatus, SetTags, StartConversation, Subscribe,
+    TakeOver, Team, TokenRefreshed, TransferConversation, Unsubscribe, WatchBoard,
 };
 
 /// A request with the type of its answer.
@@ -55,6 +55,7 @@ typed_requests! {
     RateConversation(Rate) => Done(Done),
     ReopenConversation(Reopen) => Done(Done),
     ProvideContact(ProvideContact) => Done(Done),
+    MailTranscript(MailTranscript) => Done(Done),
     SetStatus(SetStatus) => AgentState(AgentState),
     AcceptOffer(AcceptOffer) => ConversationState(Conversation),
     DeclineOffer(DeclineOffer) => Done(Done),

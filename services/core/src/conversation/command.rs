@@ -5,6 +5,7 @@ use super::customer::{Customer, CustomerSignIn};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::questions::AnswerInput;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
+use crate::mail::MailStatus;
 use crate::principal::{Origin, Participant};
 use crate::skills::Skills;
 use crate::time::Timestamp;
@@ -192,6 +193,13 @@ pub enum Command {
     },
     /// Visitors only.
     ProvideContact(ContactDetails),
+    /// From everybody who may read the conversation.
+    RequestTranscript {
+        /// Empty: the conversation's address.
+        email: Arc<str>,
+    },
+    /// From the courier.
+    RecordMailStatus(Box<MailStatus>),
     /// From queueing, when the queue does not serve the conversation.
     HandleUnserved {
         /// The queue that does not serve it. Nothing happens if the conversation has left it.

@@ -79,9 +79,11 @@ impl Conversation {
         let by = match origin {
             // The visitor keeps the name from the start of the conversation, even if the token
             // contains another one.
-            Origin::Client(principal) if principal.role == UserRole::Visitor => {
-                self.visitor.clone()
-            }
+            Origin::Client(principal) if principal.role == UserRole::Visitor => match command {
+                // The visitor is never the author of an event that the visitor may not see.
+                Command::RequestTranscript { .. } => Participant::system_participant(),
+                _ => self.visitor.clone(),
+            },
             Origin::Client(principal) => principal.to_participant(),
             Origin::System => match command {
                 // Routing sends this command, but the supervisor acts.
@@ -186,6 +188,8 @@ impl Conversation {
                 self.events_for_returned_transfer(*transferred_at)
             }
             Command::ProvideContact(contact) => self.events_for_contact_details(contact)?,
+            Command::RequestTranscript { email } => self.events_for_transcript_request(email)?,
+            Command::RecordMailStatus(status) => self.events_for_mail_status(status),
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)
             }

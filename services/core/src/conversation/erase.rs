@@ -73,6 +73,8 @@ impl Event {
                 *note = empty_text()
             }
             EventBody::CustomerIdentified(customer) => *customer = Arc::default(),
+            EventBody::MailStatusChanged(status) => status.reason = empty_text(),
+            EventBody::TranscriptRequested { email } => *email = empty_text(),
             EventBody::TagsChanged { tags } => tags.clear(),
             EventBody::Rated { comment, .. } => *comment = empty_text(),
             EventBody::ContactProvided(ContactDetails { email, phone, text }) => {

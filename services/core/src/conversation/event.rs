@@ -5,6 +5,7 @@ use super::customer::Customer;
 use super::questions::QuestionPart;
 use super::rule_state::FiredRule;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
+use crate::mail::MailStatus;
 use crate::principal::{Audience, Participant};
 use crate::skills::Skills;
 use crate::time::Timestamp;
@@ -233,6 +234,11 @@ pub enum EventBody {
     /// An alarm was raised. The events of its actions follow.
     AlarmRaised(RaisedAlarm),
     RuleFired(Box<FiredRule>),
+    MailStatusChanged(Box<MailStatus>),
+    /// The public messages so far are mailed to this address.
+    TranscriptRequested {
+        email: Arc<str>,
+    },
     /// No agent took a transfer in time. The conversation waits for the agent who transferred it.
     TransferReturned {
         to_agent: Participant,
@@ -272,6 +278,8 @@ impl EventBody {
             | Self::TagsChanged { .. }
             | Self::Whisper { .. }
             | Self::AgentInvited { .. }
+            | Self::MailStatusChanged(_)
+            | Self::TranscriptRequested { .. }
             | Self::PriorityChanged { .. }
             | Self::AlarmRaised(_)
             | Self::RuleFired(_)

@@ -17,6 +17,7 @@ mod event;
 mod guests;
 mod input_checks;
 mod limits;
+mod mail_log;
 mod openings;
 mod permissions;
 mod questions;

@@ -48,6 +48,7 @@ impl Conversation {
                     is_visitor || self.is_assigned_to(principal) || self.is_guest(principal);
                 forbid_unless(takes_part, "only the assigned agent or a guest may do this")
             }
+            Command::RequestTranscript { .. } => Ok(()),
             Command::Close => forbid_unless(
                 is_visitor || self.is_assigned_to(principal) || is_supervisor || self.is_closed(),
                 "only the assigned agent or a supervisor may do this",
@@ -108,6 +109,7 @@ impl Conversation {
             | Command::TakeOver { .. }
             | Command::EndOffer { .. }
             | Command::HandleUnserved { .. }
+            | Command::RecordMailStatus(_)
             | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
             | Command::ReturnTransfer { .. }

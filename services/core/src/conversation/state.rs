@@ -7,6 +7,7 @@ use super::event::{
 };
 use super::guests::InvolvedStaff;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
+use super::mail_log::MailLog;
 use super::recent_messages::RecentMessageIds;
 use super::rule_reaction::is_rule_message_id;
 use super::rule_state::RuleState;
@@ -76,6 +77,8 @@ pub struct Conversation {
     pub(super) contact_status: ContactStatus,
     pub(super) alarm_tracker: Box<AlarmTracker>,
     pub(super) contact_details: Option<Box<ContactDetails>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) mail_log: Option<Box<MailLog>>,
     pub(super) excluded_agents: Vec<AgentId>,
     pub(super) reserved_for: Option<Box<(Participant, Timestamp)>>,
     pub(super) transfer_note: Option<Arc<str>>,
@@ -135,6 +138,7 @@ impl Conversation {
             .into(),
             extra_priority_minutes: 0,
             contact_details: None,
+            mail_log: None,
             excluded_agents: Vec::new(),
             reserved_for: None,
             transfer_note: None,
@@ -175,6 +179,7 @@ impl Conversation {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }
         self.update_contact_status(event);
+        self.update_mail_log(event);
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
@@ -190,6 +195,8 @@ impl Conversation {
             | EventBody::GuestJoined { .. }
             | EventBody::GuestLeft { .. }
             | EventBody::ContactRequested { .. }
+            | EventBody::MailStatusChanged(_)
+            | EventBody::TranscriptRequested { .. }
             | EventBody::ContactProvided(_)
             | EventBody::RuleFired(_)
             | EventBody::AlarmRaised(_) => {}

@@ -28,6 +28,12 @@ pub struct ConversationSummary {
     pub arrival: QueueArrival,
     /// Whether its visitor can be reached after leaving.
     pub contact_status: ContactStatus,
+    /// See `Conversation::mail_address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mail_address: Option<Arc<str>>,
+    /// Somebody has asked for the transcript by mail.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub transcript_requested: bool,
     /// The state on which alarms depend.
     pub alarm_tracker: AlarmTracker,
     /// Minutes that are added to the queue's priority.
@@ -86,6 +92,8 @@ impl Conversation {
             waiting_since: self.waiting_since,
             arrival: self.arrival,
             contact_status: self.contact_status,
+            mail_address: self.mail_address().cloned(),
+            transcript_requested: self.has_transcript_request(),
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             extra_priority_minutes: self.extra_priority_minutes,
             excluded_agents: self.excluded_agents.clone(),

@@ -29,6 +29,8 @@ pub enum Resource {
     VisitorTokens,
     /// Reports that an invitation was shown or clicked, or led to a chat.
     InvitationCounts,
+    /// Requests for a transcript or for a new password by mail.
+    MailRequests,
     ChatStarts,
     /// The same starts over a longer time. A chat that waits takes an agent's time later.
     HourlyChatStarts,
@@ -91,6 +93,7 @@ impl Resource {
             Self::Requests | Self::BusyTime => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
             Self::InvitationCounts => rate(60, 1),
+            Self::MailRequests => rate(3_600, 1),
             Self::MessageBytes | Self::HourlyChatStarts => rate(3_600, 1),
             Self::MessageBurstBytes => rate(1, 8),
             Self::HistoryBytes => rate(1, 10),
@@ -146,6 +149,7 @@ pub const LIMITS: &[Limit] = &[
     limit("network_visitor_tokens_per_minute", Resource::VisitorTokens, Network, 120),
     limit("site_visitor_tokens_per_minute", Resource::VisitorTokens, Site, 12_000),
     limit("network_invitation_counts_per_minute", Resource::InvitationCounts, Network, 60),
+    limit("network_mail_requests_per_hour", Resource::MailRequests, Network, 20),
     limit("person_chat_starts_per_minute", Resource::ChatStarts, Person, 10),
     limit("network_chat_starts_per_minute", Resource::ChatStarts, Network, 30),
     limit("site_chat_starts_per_minute", Resource::ChatStarts, Site, 3_000),

@@ -57,6 +57,8 @@ pub(super) fn build_summary(
         waiting_since: at(since),
         arrival: QueueArrival { at: at(since), reason: QueuedReason::Started },
         contact_status: ContactStatus::NotRequested,
+        mail_address: None,
+        transcript_requested: false,
         alarm_tracker: AlarmTracker::default(),
         extra_priority_minutes: 0,
         excluded_agents: vec![],

@@ -101,6 +101,8 @@ impl RecordBuilder {
             | EventBody::PriorityChanged { .. }
             | EventBody::Transferred { .. }
             | EventBody::ContactRequested { .. }
+            | EventBody::MailStatusChanged(_)
+            | EventBody::TranscriptRequested { .. }
             | EventBody::ContactProvided(_)
             | EventBody::AlarmRaised(_)
             | EventBody::RuleFired(_)

@@ -3,7 +3,7 @@
 
 use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue};
 use super::{
-    agent_check, agent_queue_rules, alarms, calendars, identity, privacy, routes, rules,
+    agent_check, agent_queue_rules, alarms, calendars, identity, mail, privacy, routes, rules,
     waiting_limits, webhooks, widget,
 };
 use crate::validate;
@@ -69,6 +69,7 @@ pub(super) fn check_document(
         alarms::check_alarm_target_queues(&mut checker, &queue.value, is_queue);
     }
     let webhooks = webhooks::check_and_convert_webhooks(&mut checker, &document.webhooks);
+    let mail = mail::check_and_convert_mail(&mut checker, document.mail.as_ref(), is_queue);
     let calendars = calendars::check_and_convert_calendars(&mut checker, &document.calendars);
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);
     let routes =
@@ -109,6 +110,7 @@ pub(super) fn check_document(
     let site = SiteConfig {
         title: document.title.unwrap_or_else(|| site.title.clone()),
         origins: origins.unwrap_or_default(),
+        mail: mail.into(),
         widget,
         default_queue: default_queue.unwrap_or_else(|| site.default_queue.clone()),
         queues,

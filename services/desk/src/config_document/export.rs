@@ -2,7 +2,7 @@
 
 use super::document_tree::DocumentTree;
 use super::yaml_format::{self, SiteConfigDocument, YamlAgent, YamlQueue, without_position};
-use super::{alarms, calendars, identity, privacy, routes, rules, webhooks, widget};
+use super::{alarms, calendars, identity, mail, privacy, routes, rules, webhooks, widget};
 use crate::error::DeskError;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
 use serde_json::{Value, json};
@@ -20,6 +20,7 @@ pub(super) fn to_document(site: &SiteConfig, accounts: &[AgentAccount]) -> SiteC
         origins: unless_empty(origins),
         default_queue: Some(without_position(site.default_queue.clone())),
         widget: widget::to_yaml_widget(&site.widget).map(without_position),
+        mail: mail::to_yaml_mail(&site.mail).map(without_position),
         calendars: without_positions(site.calendars.iter().map(calendars::to_yaml_calendar)),
         routes: without_positions(site.routes.iter().map(routes::to_yaml_route)),
         rules: without_positions(site.rules.rules.iter().map(rules::to_yaml_rule)),

@@ -16,6 +16,7 @@ pub(super) fn keep_omitted_parts(
         origins,
         default_queue,
         widget,
+        mail,
         calendars,
         routes,
         rules,
@@ -41,6 +42,7 @@ pub(super) fn keep_omitted_parts(
     kept.keep_items("webhook", &mut document.webhooks, webhooks, |w| w.name.to_string());
     kept.keep_setting("origins", &mut document.origins, origins);
     kept.keep_setting("widget", &mut document.widget, widget);
+    kept.keep_setting("mail", &mut document.mail, mail);
     kept.keep_setting("away_after_missed", &mut document.away_after_missed, away_after_missed);
     kept.keep_setting("proof_of_work_bits", &mut document.proof_of_work_bits, proof_of_work_bits);
     kept.keep_setting("retention", &mut document.retention, retention);

@@ -22,6 +22,7 @@ mod history_tests;
 #[cfg(test)]
 mod hostile_document_tests;
 mod identity;
+mod mail;
 mod merge;
 mod preview_config;
 mod privacy;
@@ -119,6 +120,7 @@ fn describe_config_changes(
         ));
     }
     changes.extend(widget::describe_widget_changes(&site.widget, &checked.site.widget));
+    changes.extend(mail::describe_mail_changes(&site.mail, &checked.site.mail));
     changes.extend(identity::describe_identity_changes(&site.sign_in, &checked.site.sign_in));
     changes.extend(privacy::describe_privacy_changes(&site.privacy, &checked.site.privacy));
     changes.extend(calendars::describe_calendar_changes(&site.calendars, &checked.site.calendars));

@@ -31,6 +31,7 @@ pub fn preview_config(
     let empty = SiteConfig {
         id: site.clone(),
         title: String::new(),
+        mail: Default::default(),
         widget_key: String::new(),
         webhooks: Vec::new(),
         widget: Default::default(),

@@ -5,6 +5,7 @@ use super::agent_queue_rules::{self, YamlLanguageRequirement, YamlServedQueue};
 use super::alarms::{self, YamlAlarm};
 use super::calendars::YamlCalendar;
 use super::identity::YamlIdentity;
+use super::mail::YamlMail;
 use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
 use super::rules::{YamlQuestion, YamlRule};
@@ -36,6 +37,8 @@ pub(super) struct SiteConfigDocument {
     pub(super) default_queue: Option<Spanned<QueueId>>,
     /// The look and the texts of the widget.
     pub(super) widget: Option<Spanned<YamlWidget>>,
+    /// The sender of mails, the incoming addresses and the templates. No mail if absent.
+    pub(super) mail: Option<Spanned<YamlMail>>,
     /// Opening hours that queues can refer to.
     #[serde(default)]
     pub(super) calendars: Vec<Spanned<YamlCalendar>>,

@@ -230,6 +230,7 @@ async fn load_site_fields_of_welcome(
     Ok(v1::Welcome {
         consent: consent.map(consent_text_to_proto),
         file_extensions: site.privacy.file_extensions.clone(),
+        sends_mail: site.mail.sends_mail(),
         queue_titles: queues.filter_map(|q| Some((q.id.to_string(), q.title.clone()?))).collect(),
         ..v1::Welcome::default()
     })

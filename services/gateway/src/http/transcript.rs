@@ -288,6 +288,11 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         }
         EventBody::Closed(_) => format!("{author} closed the conversation"),
         EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
+        EventBody::MailStatusChanged(b) => {
+            let state = b.state().as_str_name().trim_start_matches("MAIL_STATE_").to_lowercase();
+            format!("mail {state} {}", b.reason).trim_end().to_owned()
+        }
+        EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),
         EventBody::Erased(_) => "the messages were erased".to_owned(),
         EventBody::Reopened(_) => format!("{author} reopened the conversation"),
         EventBody::Rated(b) => format!("{author} rated {} of 5: {}", b.score, b.comment),

@@ -10,6 +10,7 @@ pub(crate) mod common;
 mod conversation_opening;
 mod conversation_start;
 mod guests;
+mod mail_transcript;
 mod message_files;
 mod request_names;
 mod request_tracing;
@@ -66,6 +67,7 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
         Request::Rate(r) => visitor::rate_conversation(client, r),
         Request::Reopen(r) => visitor::reopen_conversation(client, &r.conversation_id),
         Request::ProvideContact(r) => visitor::provide_contact_details(client, r),
+        Request::MailTranscript(r) => mail_transcript::request_transcript_mail(client, r),
         Request::Send(r) => match &r.answer {
             Some(answer) => rules::send_answer(client, &r, answer),
             None => common::send_message_with_files(client, r),

@@ -62,6 +62,7 @@ impl FakeDesk {
         Arc::new(SiteConfig {
             id: super::demo_site(),
             title: "Demo".into(),
+            mail: Default::default(),
             widget_key: SITE_KEY.into(),
             webhooks: Vec::new(),
             widget: Default::default(),

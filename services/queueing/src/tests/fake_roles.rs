@@ -172,6 +172,7 @@ impl Desk for QueueingFixture {
         Ok(vec![Arc::new(SiteConfig {
             id: site_id(),
             title: String::new(),
+            mail: Default::default(),
             widget_key: String::new(),
             webhooks: Vec::new(),
             widget: Default::default(),

@@ -96,6 +96,7 @@ impl RoutingFixture {
         let mut config = SiteConfig {
             id: site_id(),
             title: String::new(),
+            mail: Default::default(),
             widget_key: String::new(),
             webhooks: Vec::new(),
             widget: Default::default(),

@@ -149,6 +149,8 @@ pub(super) fn waiting_summary(
         waiting_since: last_active_at,
         arrival: QueueArrival { at: last_active_at, reason: QueuedReason::Started },
         contact_status: ContactStatus::Provided,
+        mail_address: None,
+        transcript_requested: false,
         alarm_tracker: AlarmTracker::default(),
         extra_priority_minutes: 30,
         excluded_agents: Vec::new(),

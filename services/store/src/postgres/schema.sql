@@ -311,6 +311,34 @@ CREATE TABLE attachment_bytes (
 -- Most uploaded files are already compressed.
 ALTER TABLE attachment_bytes ALTER COLUMN bytes SET STORAGE EXTERNAL;
 
+-- The secret for Message-IDs, reply addresses and the hashes of addresses.
+CREATE TABLE mail_key (
+    id integer PRIMARY KEY CHECK (id = 1),
+    secret bytea NOT NULL
+);
+
+-- The mails of the last week, for the limits. `address` is a keyed hash.
+CREATE TABLE sent_mails (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    message_id text COLLATE "C" NOT NULL,
+    class text COLLATE "C" NOT NULL,
+    address bytea NOT NULL,
+    conversation uuid,
+    at bigint NOT NULL,
+    PRIMARY KEY (site, message_id)
+);
+
+CREATE INDEX sent_mails_by_time ON sent_mails (site, at, class);
+CREATE INDEX sent_mails_to_address ON sent_mails (site, address, at);
+CREATE INDEX sent_mails_of_conversation ON sent_mails (conversation);
+
+-- Keyed hashes of the addresses that have unsubscribed.
+CREATE TABLE mail_suppressions (
+    site text COLLATE "C" NOT NULL REFERENCES sites (id),
+    address bytea NOT NULL,
+    PRIMARY KEY (site, address)
+);
+
 -- Anonymous counts of invitations and canned replies. Days are counted from 1970, in UTC.
 CREATE TABLE rule_counts (
     site text COLLATE "C" NOT NULL REFERENCES sites (id),

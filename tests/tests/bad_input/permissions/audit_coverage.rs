@@ -50,6 +50,7 @@ fn request_audit_requirement(request: &Request) -> AuditRequirement {
             NOT_LOGGED_PARTICIPANTS_ONLY
         }
         Request::Close(_) => LoggedAs("close"),
+        Request::MailTranscript(_) => LoggedAs("mail_transcript"),
         Request::Subscribe(_) => LoggedAs("watch"),
         Request::GetHistory(_) => LoggedAs("read_conversation"),
         Request::Unsubscribe(_) => NOT_LOGGED_NO_EFFECT,

@@ -77,6 +77,7 @@ pub(super) fn request_name_and_permissions(
         Request::Typing(_) => ("typing", FOR_PARTICIPANTS),
         Request::MarkRead(_) => ("mark_read", FOR_PARTICIPANTS),
         Request::Close(_) => ("close", FOR_READERS),
+        Request::MailTranscript(_) => ("mail_transcript", FOR_READERS),
         Request::Subscribe(_) => ("subscribe", FOR_READERS),
         Request::Unsubscribe(_) => ("unsubscribe", FOR_ANYBODY),
         Request::GetHistory(_) => ("get_history", FOR_READERS),

@@ -6,9 +6,9 @@ use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
     AcceptOffer, AddNote, AgentStatus, CloseConversation, Cursor, DeclineOffer, ForceRelease,
     GetHistory, Hello, InviteAgent, JoinConversation, LeaveConversation, ListConversations,
-    ListMacros, ListTeam, MarkRead, Pong, ProvideContact, RateConversation, RefreshToken,
-    ReopenConversation, RunMacro, SendWhisper, SetPriority, SetStatus, SetTags, StartConversation,
-    Subscribe, TakeOver, TransferConversation, Typing, Unsubscribe, WatchBoard,
+    ListMacros, ListTeam, MailTranscript, MarkRead, Pong, ProvideContact, RateConversation,
+    RefreshToken, ReopenConversation, RunMacro, SendWhisper, SetPriority, SetStatus, SetTags,
+    StartConversation, Subscribe, TakeOver, TransferConversation, Typing, Unsubscribe, WatchBoard,
 };
 
 /// `id` is the conversation for requests that need one.
@@ -62,6 +62,10 @@ fn sample_participant_requests(id: &str) -> Vec<Request> {
             text: String::new(),
         }),
         Request::MarkRead(MarkRead { conversation_id: conversation_id.clone(), seq: 1 }),
+        Request::MailTranscript(MailTranscript {
+            conversation_id: conversation_id.clone(),
+            email: "somebody@example.com".into(),
+        }),
         Request::Subscribe(Subscribe {
             cursor: Some(Cursor {
                 conversation_id: conversation_id.clone(),

@@ -34,6 +34,7 @@ impl SimulatedDesk {
         let site = SiteConfig {
             id: id.clone(),
             title: "Shop".into(),
+            mail: Default::default(),
             widget_key: SITE_KEY.into(),
             webhooks: Vec::new(),
             widget: Default::default(),

@@ -8,6 +8,7 @@ mod delayed_rules;
 mod erase;
 mod guests;
 mod lifecycle;
+mod mail_log;
 mod proptests;
 mod questions;
 mod random_commands;

@@ -65,6 +65,7 @@ pub(super) fn site_with_rules(rules: Arc<SiteRules>) -> SiteConfig {
     SiteConfig {
         id: SITE.parse().unwrap(),
         title: String::new(),
+        mail: Default::default(),
         widget_key: String::new(),
         webhooks: Vec::new(),
         origins: vec![],

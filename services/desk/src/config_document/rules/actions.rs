@@ -21,7 +21,7 @@ const MAX_NAMES_IN_TEXT: usize = 3;
 const MAX_CONTROL_PERCENT: u32 = 90;
 
 /// One text by language tag.
-pub(super) type YamlTexts = BTreeMap<String, String>;
+pub(in crate::config_document) type YamlTexts = BTreeMap<String, String>;
 
 /// Like `RuleAction`, with the names used in the document.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -161,11 +161,11 @@ pub(in crate::config_document) fn to_localized_text<'t>(
     LocalizedText::new(texts.into_iter().map(|(tag, text)| (tag.into(), text.into())).collect())
 }
 
-pub(super) fn from_yaml_texts(texts: &YamlTexts) -> Option<LocalizedText> {
+pub(in crate::config_document) fn from_yaml_texts(texts: &YamlTexts) -> Option<LocalizedText> {
     to_localized_text(texts.iter().map(|(tag, text)| (&**tag, &**text)))
 }
 
-pub(super) fn to_yaml_texts(texts: &LocalizedText) -> YamlTexts {
+pub(in crate::config_document) fn to_yaml_texts(texts: &LocalizedText) -> YamlTexts {
     texts.iter_translations().map(|(tag, text)| (tag.to_owned(), text.to_owned())).collect()
 }
 
@@ -230,7 +230,7 @@ pub(in crate::config_document) fn check_action_values(action: &YamlAction) -> Re
 }
 
 /// `subject` begins the reason.
-pub(super) fn check_texts(
+pub(in crate::config_document) fn check_texts(
     subject: &str,
     texts: &YamlTexts,
     max_bytes: usize,

@@ -9,6 +9,7 @@ mod tests;
 mod triggers;
 
 pub(super) use actions::{YamlAction, check_action_values, to_localized_text};
+pub(super) use actions::{YamlTexts, check_texts, from_yaml_texts, to_yaml_texts};
 pub(super) use questions::{YamlQuestion, to_yaml_question};
 
 use super::change_lines::describe_object_changes;

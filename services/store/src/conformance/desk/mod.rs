@@ -8,6 +8,7 @@ mod attachment_records;
 mod audit;
 mod conversation_links;
 mod identity_bindings;
+mod mail;
 mod people;
 mod reference_model;
 mod rule_counts;
@@ -19,6 +20,7 @@ pub use attachment_records::*;
 pub use audit::*;
 pub use conversation_links::*;
 pub use identity_bindings::*;
+pub use mail::*;
 pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
 pub use rule_counts::*;
@@ -91,6 +93,8 @@ macro_rules! desk_conformance {
             attachment_record_advances_only_from_expected_state,
             attachment_lists_depend_on_state,
             new_conversation_link_removes_only_expired_ones,
+            sent_mails_are_counted_by_scope_and_period,
+            mail_key_and_suppressions_are_durable,
             rule_counts_add_up_by_site_and_period,
             old_rule_counts_are_removed,
             repeated_audit_entry_is_stored_once,
@@ -147,6 +151,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
     SiteConfig {
         id: self::site_id(name),
         title: "Möbel & mehr".into(),
+        mail: Default::default(),
         widget_key: key.into(),
         webhooks: Vec::new(),
         widget: Default::default(),

@@ -73,6 +73,7 @@ fn sample_site(name: &str) -> SiteConfig {
     SiteConfig {
         id: name.parse().unwrap(),
         title: String::new(),
+        mail: Default::default(),
         widget_key: format!("pk_{name}"),
         webhooks: Vec::new(),
         widget: Default::default(),

@@ -6,6 +6,7 @@ mod attachments;
 mod audit;
 mod conversation_links;
 mod identity_bindings;
+mod mail;
 mod own_accounts;
 mod rule_counts;
 mod schema;

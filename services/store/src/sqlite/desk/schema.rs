@@ -119,6 +119,31 @@ CREATE TABLE attachments (
 CREATE INDEX attachments_of_conversation ON attachments (conversation);
 CREATE INDEX unsent_attachments ON attachments (site, created_at, id) WHERE state <> 'sent';
 
+CREATE TABLE mail_key (
+    id INTEGER PRIMARY KEY CHECK (id = 1),
+    secret BLOB NOT NULL
+);
+
+CREATE TABLE sent_mails (
+    site TEXT NOT NULL REFERENCES sites (id),
+    message_id TEXT NOT NULL,
+    class TEXT NOT NULL,
+    address BLOB NOT NULL,
+    conversation BLOB,
+    at INTEGER NOT NULL,
+    PRIMARY KEY (site, message_id)
+);
+
+CREATE INDEX sent_mails_by_time ON sent_mails (site, at, class);
+CREATE INDEX sent_mails_to_address ON sent_mails (site, address, at);
+CREATE INDEX sent_mails_of_conversation ON sent_mails (conversation);
+
+CREATE TABLE mail_suppressions (
+    site TEXT NOT NULL REFERENCES sites (id),
+    address BLOB NOT NULL,
+    PRIMARY KEY (site, address)
+) WITHOUT ROWID;
+
 CREATE TABLE rule_counts (
     site TEXT NOT NULL REFERENCES sites (id),
     day INTEGER NOT NULL,

@@ -1,0 +1,124 @@
+//! Limits how many mails an address, a conversation and a site get. A visitor can type any
+//! address, so these limits protect strangers. They count in the database and outlast a restart.
+
+use crate::time::Millis;
+
+const HOUR: Millis = Millis::from_mins(60);
+const DAY: Millis = Millis::from_mins(24 * 60);
+/// The longest period of a limit.
+pub const SENT_MAIL_RETENTION: Millis = Millis::from_mins(7 * 24 * 60);
+
+/// A keyed hash of a site and an address. The tables about mail contain no address.
+pub type MailAddressHash = [u8; 16];
+
+/// Mails of one class share their limits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum MailClass {
+    Answer,
+    AutoReply,
+    /// Transcripts, and mails of macros.
+    Requested,
+    /// Other mails of rules.
+    Unrequested,
+    /// Invitations and test mails, which a supervisor sends.
+    Staff,
+    /// Anybody can ask for this mail on the sign-in page.
+    PasswordReset,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MailLimitScope {
+    Address,
+    Conversation,
+    Site,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct MailLimit {
+    pub scope: MailLimitScope,
+    pub mails: u32,
+    pub period: Millis,
+}
+
+/// Other mails of the same class and site, within the period of each scope's limit.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SentMailCounts {
+    pub to_address: u32,
+    pub in_conversation: u32,
+    pub of_site: u32,
+}
+
+impl MailClass {
+    pub const fn stored_name(self) -> &'static str {
+        match self {
+            Self::Answer => "answer",
+            Self::AutoReply => "auto_reply",
+            Self::Requested => "requested",
+            Self::Unrequested => "unrequested",
+            Self::Staff => "staff",
+            Self::PasswordReset => "password_reset",
+        }
+    }
+
+    /// Whether the mail has a link to unsubscribe, and is not sent after that was used.
+    pub const fn allows_unsubscribing(self) -> bool {
+        matches!(self, Self::AutoReply | Self::Requested | Self::Unrequested)
+    }
+
+    /// For the address, the conversation and the site, in this order.
+    pub const fn mail_limits(self) -> [MailLimit; 3] {
+        let (to_address, address_period, daily_in_conversation, hourly_of_site) = match self {
+            Self::Answer => (30, HOUR, 100, 5_000),
+            Self::AutoReply => (1, HOUR, 5, 500),
+            Self::Requested => (5, DAY, 10, 200),
+            Self::Unrequested => (1, SENT_MAIL_RETENTION, 2, 2_000),
+            Self::Staff => (10, HOUR, u32::MAX, 200),
+            Self::PasswordReset => (3, HOUR, u32::MAX, 200),
+        };
+        [
+            MailLimit { scope: MailLimitScope::Address, mails: to_address, period: address_period },
+            MailLimit {
+                scope: MailLimitScope::Conversation,
+                mails: daily_in_conversation,
+                period: DAY,
+            },
+            MailLimit { scope: MailLimitScope::Site, mails: hourly_of_site, period: HOUR },
+        ]
+    }
+
+    /// The limit that forbids one more mail, if any.
+    pub fn find_reached_limit(self, counts: SentMailCounts) -> Option<MailLimit> {
+        let counts = [counts.to_address, counts.in_conversation, counts.of_site];
+        let mut limits = self.mail_limits().into_iter().zip(counts);
+        limits.find(|(limit, count)| *count >= limit.mails).map(|(limit, _)| limit)
+    }
+}
+
+impl std::fmt::Display for MailLimit {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let scope = match self.scope {
+            MailLimitScope::Address => "address",
+            MailLimitScope::Conversation => "conversation",
+            MailLimitScope::Site => "site",
+        };
+        let (mails, hours) = (self.mails, self.period.get() / HOUR.get());
+        write!(f, "the limit for such mails is {mails} per {scope} in {hours} h")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_scope_can_forbid_a_mail() {
+        let reached = |to_address, in_conversation, of_site| {
+            let counts = SentMailCounts { to_address, in_conversation, of_site };
+            MailClass::Requested.find_reached_limit(counts).map(|limit| limit.scope)
+        };
+        assert_eq!(reached(4, 9, 199), None);
+        assert_eq!(reached(5, 0, 0), Some(MailLimitScope::Address));
+        assert_eq!(reached(0, 10, 0), Some(MailLimitScope::Conversation));
+        assert_eq!(reached(0, 0, 200), Some(MailLimitScope::Site));
+    }
+}
