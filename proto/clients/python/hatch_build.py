@@ -10,7 +10,15 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from proto_schema_parser import ast
 from proto_schema_parser.parser import Parser
 
-SCHEMA_FILES = ["rules.proto", "event.proto", "queue.proto", "chat.proto", "auth.proto"]
+SCHEMA_FILES = [
+    "rules.proto",
+    "incoming_mail.proto",
+    "mail.proto",
+    "event.proto",
+    "queue.proto",
+    "chat.proto",
+    "auth.proto",
+]
 # The Python type and the default value of each type that the schema does not declare.
 BUILT_IN_TYPES = {
     "string": ("str", '""'),

@@ -9,6 +9,7 @@ use super::event::{
     parse_field, required_participant,
 };
 use super::mail::{mail_status_from_proto, mail_status_to_proto};
+use super::received_mail::{received_mail_from_proto, received_mail_to_proto};
 use super::rules::{
     accepted_invitation_from_proto, accepted_invitation_to_proto, answer_input_from_proto,
     answer_input_to_proto, rule_action_from_proto, rule_action_to_proto,
@@ -43,6 +44,9 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
                 attachments: attachments.iter().map(attachment_to_proto).collect(),
                 ..new_message_to_proto(client_msg_id, text)
             })
+        }
+        Command::ReceiveMail(mail) => {
+            ProtoCommand::ReceiveMail(Box::new(received_mail_to_proto(mail)))
         }
         Command::Answer { client_msg_id, answer, previous_message } => {
             ProtoCommand::Answer(internal::NewAnswer {
@@ -199,6 +203,9 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             let attachments = convert_list(message.attachments, attachment_from_proto)?;
             Command::Send { client_msg_id, text, attachments, previous_message }
         }
+        ProtoCommand::ReceiveMail(mail) => {
+            Command::ReceiveMail(Box::new(received_mail_from_proto(*mail)?))
+        }
         ProtoCommand::Answer(new) => Command::Answer {
             client_msg_id: parse_field(&new.client_msg_id, "answer.client_msg_id")?,
             answer: answer_input_from_proto(&new.answer.unwrap_or_default()),
@@ -344,7 +351,7 @@ fn new_message_from_proto(
     Ok((parse_field(id, "message.client_msg_id")?, parse_utf8(&m.text, "message.text")?.into()))
 }
 
-fn start_request_to_proto(start: &StartRequest) -> internal::StartRequest {
+pub(super) fn start_request_to_proto(start: &StartRequest) -> internal::StartRequest {
     let first_message = start.first_message.as_ref();
     internal::StartRequest {
         queue: start.queue.to_string(),
@@ -361,7 +368,9 @@ fn start_request_to_proto(start: &StartRequest) -> internal::StartRequest {
     }
 }
 
-fn start_request_from_proto(start: internal::StartRequest) -> Result<StartRequest, ConvertError> {
+pub(super) fn start_request_from_proto(
+    start: internal::StartRequest,
+) -> Result<StartRequest, ConvertError> {
     Ok(StartRequest {
         queue: parse_field(&start.queue, "start.queue")?,
         attributes: string_map_from_proto(start.attributes),

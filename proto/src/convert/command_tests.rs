@@ -193,7 +193,30 @@ impl ArbitraryValues {
                     self.choose_one(&[vec![], vec![self.arbitrary_staff_participant(2), agent]]);
                 Command::Note { client_msg_id, text, mentions }
             }
-            Command::Note { .. } => Command::Whisper { client_msg_id, text },
+            Command::Note { .. } => Command::ReceiveMail(Box::new(ReceivedMail {
+                client_msg_id,
+                text,
+                attachments: vec![],
+                origin: MailOrigin {
+                    from: self.arbitrary_text(2),
+                    subject: self.arbitrary_text(3),
+                    message_id: self.arbitrary_text(4),
+                    sender_check: self.choose_one(&[
+                        SenderCheck::Verified,
+                        SenderCheck::Unverified,
+                        SenderCheck::Failed,
+                    ]),
+                    omissions: vec![
+                        MailOmission::TextShortened,
+                        MailOmission::TooLarge,
+                        MailOmission::TooComplex,
+                        MailOmission::FilesRefused,
+                    ],
+                    may_be_robot: self.arbitrary_bool(1),
+                },
+                start: self.arbitrary_option(2, self.arbitrary_start_request()),
+            })),
+            Command::ReceiveMail(_) => Command::Whisper { client_msg_id, text },
             Command::Whisper { .. } => Command::MarkRead { seq: Seq::new(self.arbitrary_u32(1)) },
             Command::MarkRead { .. } => Command::Typing {
                 typing: self.arbitrary_bool(0),

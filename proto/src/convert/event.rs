@@ -5,6 +5,7 @@ use super::consent_and_erasure;
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::fast_encoding::encode_event_into;
 use super::mail::{mail_status_from_proto, mail_status_to_proto};
+use super::received_mail::{mail_origin_from_proto, mail_origin_to_proto};
 use super::rules;
 use super::skills_and_invitations::{
     released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
@@ -81,11 +82,12 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 consent: consent.as_ref().map(consent_and_erasure::consent_to_proto),
             })
         }
-        EventBody::Message { client_msg_id, text, attachments, question } => {
+        EventBody::Message { client_msg_id, text, attachments, question, mail } => {
             ProtoEventBody::Message(v1::Message {
                 client_msg_id: client_msg_id.as_str().to_owned(),
                 text: text.to_string(),
                 attachments: attachments.iter().map(attachment_to_proto).collect(),
+                mail: mail.as_deref().map(|mail| Box::new(mail_origin_to_proto(mail))),
                 ..rules::question_part_to_proto(question.as_deref())
             })
         }
@@ -226,6 +228,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
         },
         ProtoEventBody::Message(b) => EventBody::Message {
             question: rules::question_part_from_proto(&b)?,
+            mail: b.mail.as_deref().map(|mail| Box::new(mail_origin_from_proto(mail))),
             client_msg_id: parse_field(&b.client_msg_id, "message.client_msg_id")?,
             text: b.text.into(),
             attachments: b

@@ -33,6 +33,7 @@ fn common_event_bodies() -> Vec<EventBody> {
             text: text.clone(),
             attachments: vec![file],
             question: None,
+            mail: None,
         },
         EventBody::Note { client_msg_id: id, text: text.clone(), mentions: vec![] },
         EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::AgentLost },

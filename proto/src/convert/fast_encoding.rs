@@ -35,7 +35,7 @@ fn uuid_to_text(id: Uuid) -> UuidText {
 /// Appends an event as `frontdesk.v1.Event`.
 pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
     let text_event = match &event.body {
-        EventBody::Message { client_msg_id, text, attachments, question: None }
+        EventBody::Message { client_msg_id, text, attachments, question: None, mail: None }
             if attachments.is_empty() =>
         {
             Some((MESSAGE_BODY_TAG, client_msg_id, text))
@@ -323,6 +323,7 @@ mod tests {
                     text: text.clone(),
                     attachments: vec![],
                     question: None,
+                    mail: None,
                 };
                 let note = |mentions| {
                     let (client_msg_id, text) = (client_msg_id.clone(), text.clone());

@@ -17,6 +17,7 @@ mod failure;
 mod fast_encoding;
 mod field_encoding;
 mod mail;
+mod received_mail;
 mod rules;
 mod skills_and_invitations;
 mod summary;

@@ -18,6 +18,7 @@ fn test_event(seq: u32) -> v1::Event {
             attachments: Vec::new(),
             ask: None,
             answer: None,
+            mail: None,
         })),
         ..Default::default()
     }

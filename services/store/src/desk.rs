@@ -5,6 +5,7 @@
 //! is valid. `core` defines the types.
 
 use crate::conversation_links::ConversationLinkStore;
+use crate::incoming_mail::IncomingMailStore;
 use crate::mail::MailStore;
 use crate::people::{OwnAccountStore, VisitorBlockStore};
 use crate::rule_counts::RuleCountStore;
@@ -67,6 +68,7 @@ pub enum AttachmentListQuery {
 #[async_trait]
 pub trait DeskStore:
     ConversationLinkStore
+    + IncomingMailStore
     + OwnAccountStore
     + MailStore
     + RuleCountStore

@@ -12,6 +12,7 @@ mod commit_spans;
 pub mod conformance;
 pub mod conversation_links;
 pub mod desk;
+pub mod incoming_mail;
 pub mod journal;
 pub mod mail;
 pub mod people;

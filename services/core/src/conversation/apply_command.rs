@@ -30,7 +30,7 @@ impl Conversation {
         Self::start_with_rules(id, origin, command, None, now)
     }
 
-    /// Opens a conversation. Checks the command, which must be `Start`, and returns the new state.
+    /// Opens a conversation. Checks the command, `Start` or a first mail, and returns the new state.
     pub fn start_with_rules(
         id: ConversationId,
         origin: &Origin,
@@ -38,8 +38,17 @@ impl Conversation {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<(Self, AppliedCommand), CommandError> {
-        let Command::Start(start) = command else { return Err(CommandError::NotFound) };
-        let (by, event_bodies) = events_for_start(origin, start, now)?;
+        let (start, mail) = match command {
+            Command::Start(start) => (start, None),
+            Command::ReceiveMail(mail) => {
+                (mail.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**mail))
+            }
+            _ => return Err(CommandError::NotFound),
+        };
+        let (by, mut event_bodies) = events_for_start(origin, start, now)?;
+        if let Some(mail) = mail {
+            event_bodies.splice(1..1, mail.events_for_first_mail()?);
+        }
         let mut event_bodies = event_bodies.into_iter();
         let first = Event {
             conversation: id,
@@ -63,6 +72,7 @@ impl Conversation {
             events.push(state.create_and_apply_event(author, body, now));
         }
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
+        let first_message = first_message.or(mail.map(|mail| &*mail.text));
         events.extend(RuleReaction::new(&mut state, rules, now).react_to_start(first_message));
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }

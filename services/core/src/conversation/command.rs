@@ -4,6 +4,7 @@ use super::alarm::DueQueueAlarm;
 use super::customer::{Customer, CustomerSignIn};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::questions::AnswerInput;
+use super::received_mail::ReceivedMail;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::mail::MailStatus;
 use crate::principal::{Origin, Participant};
@@ -79,6 +80,8 @@ pub enum Command {
         /// The sender's message that must come before this one.
         previous_message: Option<ClientMsgId>,
     },
+    /// From the courier, in the visitor's name. Starts or reopens the conversation if necessary.
+    ReceiveMail(Box<ReceivedMail>),
     /// Visitors only. Answers the open question, also after the conversation has ended.
     Answer {
         client_msg_id: ClientMsgId,
@@ -242,6 +245,7 @@ impl Command {
             | Self::RunMacro { client_msg_id, .. }
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
+            Self::ReceiveMail(mail) => Some(&mail.client_msg_id),
             _ => None,
         }
     }

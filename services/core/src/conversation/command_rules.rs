@@ -56,6 +56,7 @@ pub(super) fn events_for_start(
             text: text.clone(),
             attachments: Vec::new(),
             question: None,
+            mail: None,
         });
     }
     if start.extra_priority_minutes != 0 {
@@ -135,6 +136,7 @@ impl Conversation {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.events_for_message(by, client_msg_id, text, attachments)?
             }
+            Command::ReceiveMail(mail) => self.events_for_mail(mail)?,
             Command::Answer { client_msg_id, answer, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.events_for_answer(client_msg_id, answer)?
@@ -225,7 +227,7 @@ impl Conversation {
         }
     }
 
-    fn events_for_message(
+    pub(super) fn events_for_message(
         &self,
         by: &Participant,
         id: &ClientMsgId,
@@ -247,6 +249,7 @@ impl Conversation {
             text: text.clone(),
             attachments: attachments.to_vec(),
             question: None,
+            mail: None,
         }])
     }
 
@@ -273,7 +276,7 @@ impl Conversation {
         }
     }
 
-    fn events_for_reopen(&self) -> Vec<EventBody> {
+    pub(super) fn events_for_reopen(&self) -> Vec<EventBody> {
         if !self.is_closed() {
             return vec![];
         }

@@ -60,7 +60,8 @@ impl Event {
                 attributes.clear();
                 *page = empty_text();
             }
-            EventBody::Message { text, attachments, question, .. } => {
+            EventBody::Message { text, attachments, question, mail, .. } => {
+                *mail = None;
                 *text = empty_text();
                 attachments.clear();
                 if let Some(part) = question {

@@ -3,6 +3,7 @@
 use super::alarm::RaisedAlarm;
 use super::customer::Customer;
 use super::questions::QuestionPart;
+use super::received_mail::MailOrigin;
 use super::rule_state::FiredRule;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
 use crate::mail::MailStatus;
@@ -133,6 +134,8 @@ pub enum EventBody {
         attachments: Vec<Attachment>,
         /// Set if the message asks or answers a question.
         question: Option<Box<QuestionPart>>,
+        /// Set if the message came by mail.
+        mail: Option<Box<MailOrigin>>,
     },
     /// A note that only staff can see.
     Note {

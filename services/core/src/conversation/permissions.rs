@@ -38,6 +38,7 @@ impl Conversation {
         match command {
             Command::Start(_)
             | Command::Reopen
+            | Command::ReceiveMail(_)
             | Command::Rate { .. }
             | Command::Answer { .. }
             | Command::ProvideContact(_) => {

@@ -183,6 +183,7 @@ impl Conversation {
             text,
             attachments: Vec::new(),
             question: Some(Box::new(QuestionPart::Answer(answer))),
+            mail: None,
         };
         Ok(std::iter::once(message).chain(consequence).collect())
     }

@@ -248,6 +248,10 @@ impl<'a> RuleReaction<'a> {
         if self.has_closed() || matches!(source, ActionSource::Alarm) && conversation.is_closed() {
             return vec![];
         }
+        let is_automatic = !matches!(source, ActionSource::Macro(_));
+        if is_automatic && conversation.must_not_write_automatically(action) {
+            return vec![];
+        }
         let event = match action {
             // The event that names the rule or alarm has this effect.
             RuleAction::Notify
@@ -287,7 +291,7 @@ impl Conversation {
         let id = format!("{RULE_MESSAGE_PREFIX}{}", self.head_seq.next());
         let client_msg_id = id.parse().expect("a word and a number are a valid id");
         let question = part.map(Box::new);
-        EventBody::Message { client_msg_id, text, attachments: Vec::new(), question }
+        EventBody::Message { client_msg_id, text, attachments: Vec::new(), question, mail: None }
     }
 
     fn event_for_ask(&self, question: &Question, source: ActionSource<'_>) -> EventBody {

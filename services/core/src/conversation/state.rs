@@ -102,6 +102,9 @@ pub struct Conversation {
     pub(super) visitor_read_seq: Seq,
     pub(super) agent_read_seq: Seq,
     pub(super) recent_messages: RecentMessageIds,
+    /// The visitor's mails since the staff last wrote.
+    #[serde(default)]
+    pub(super) unanswered_mails: u8,
     /// An erased conversation accepts no more events.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) erased: bool,
@@ -156,6 +159,7 @@ impl Conversation {
             visitor_read_seq: Seq::ZERO,
             agent_read_seq: Seq::ZERO,
             recent_messages: RecentMessageIds::default(),
+            unanswered_mails: 0,
             erased: false,
         })
     }
@@ -183,6 +187,7 @@ impl Conversation {
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
+        self.count_unanswered_mails(event);
         self.apply_event_body(event);
     }
 

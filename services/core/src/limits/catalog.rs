@@ -51,6 +51,15 @@ pub enum Resource {
     Downloads,
     DownloadBytes,
 
+    /// Mails that are being posted to `/v1/mail`. Each is kept in memory.
+    MailUploads,
+    MailUploadBytes,
+    /// Conversations that mails start, counted by the courier, like the next two.
+    DailyMailStarts,
+    MailReplies,
+    /// Events that tell the staff about a refused mail.
+    MailRefusalNotices,
+
     /// Statistics, searches and exports.
     ExpensiveQueries,
     /// Changes of one's own name or picture. A new name adds a version to the site's history.
@@ -100,6 +109,10 @@ impl Resource {
 
             Self::Uploads | Self::Downloads => Counting::Held,
             Self::UploadBytes | Self::DownloadBytes => rate(3_600, 1),
+
+            Self::MailUploads => Counting::Held,
+            Self::MailUploadBytes | Self::MailReplies | Self::MailRefusalNotices => rate(3_600, 1),
+            Self::DailyMailStarts => rate(86_400, 1),
 
             Self::ExpensiveQueries => Counting::Held,
             Self::ProfileChanges => rate(86_400, 1),
@@ -181,6 +194,19 @@ pub const LIMITS: &[Limit] = &[
     limit("process_downloads", Resource::Downloads, Process, 512),
     limit("person_download_bytes_per_hour", Resource::DownloadBytes, Person, 2_048 * MIB),
     limit("network_download_bytes_per_hour", Resource::DownloadBytes, Network, 20_480 * MIB),
+    // Incoming mail.
+    limit("site_mail_uploads", Resource::MailUploads, Site, 4),
+    limit("process_mail_uploads", Resource::MailUploads, Process, 8),
+    limit("site_mail_upload_bytes_per_hour", Resource::MailUploadBytes, Site, 10_240 * MIB),
+    limit("person_mail_starts_per_day", Resource::DailyMailStarts, Person, 20),
+    limit("site_mail_starts_per_day", Resource::DailyMailStarts, Site, 20_000),
+    limit("conversation_mail_replies_per_hour", Resource::MailReplies, Conversation, 30),
+    limit(
+        "conversation_mail_refusal_notices_per_hour",
+        Resource::MailRefusalNotices,
+        Conversation,
+        10,
+    ),
     // Queries.
     limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),
     limit("site_expensive_queries", Resource::ExpensiveQueries, Site, 4),

@@ -50,6 +50,11 @@ impl Requester {
         Self { address, network: None, site: None, person: None, conversation: None }
     }
 
+    /// The sender of a mail has no known network.
+    pub fn of_mail(site: SiteId) -> Self {
+        Self::from_proxy(Ipv6Addr::UNSPECIFIED.into()).with_site(site)
+    }
+
     pub fn with_site(self, site: SiteId) -> Self {
         Self { site: Some(site), ..self }
     }

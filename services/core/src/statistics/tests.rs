@@ -66,7 +66,13 @@ fn queued_event(name: &str, reason: QueuedReason) -> EventBody {
 
 fn message_event() -> EventBody {
     let (text, attachments) = (Arc::from("?"), vec![]);
-    EventBody::Message { client_msg_id: "m".parse().unwrap(), text, attachments, question: None }
+    EventBody::Message {
+        client_msg_id: "m".parse().unwrap(),
+        text,
+        attachments,
+        question: None,
+        mail: None,
+    }
 }
 
 fn offered_event(id: u128) -> EventBody {

@@ -14,6 +14,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::audit::AuditAction;
+use frontdesk_core::file_name::clean_file_name;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::sign_in_settings::ApiKeyScope;
@@ -22,8 +23,6 @@ use frontdesk_rpc::{ApiError, AttachmentRecord};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
 
-/// Maximum length of a file name in bytes.
-const MAX_FILE_NAME_BYTES: usize = 200;
 /// Prevents an opened file from running scripts, loading resources or being framed.
 const DOWNLOAD_CSP: &str = "default-src 'none'; sandbox";
 
@@ -54,12 +53,6 @@ pub(super) async fn serve_attachment_upload(
     Ok(json_response(StatusCode::CREATED, &attachment))
 }
 
-/// Whether the character is in Unicode's Bidi_Control. Such characters are invisible but change the
-/// reading direction, so they can disguise a file's extension (`invoice\u{202E}fdp.exe`).
-const fn changes_text_direction(c: char) -> bool {
-    matches!(c, '\u{061C}' | '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
-}
-
 /// The file name in `X-File-Name` (percent-encoded UTF-8). Directories and disguising characters
 /// are removed.
 pub(super) fn parse_file_name(headers: &HeaderMap) -> Result<String, ApiError> {
@@ -68,16 +61,7 @@ pub(super) fn parse_file_name(headers: &HeaderMap) -> Result<String, ApiError> {
         None => "",
     };
     let decoded = percent_decode_str(raw).decode_utf8().map_err(|_| malformed_file_name_error())?;
-    let last = decoded.rsplit(['/', '\\']).next().unwrap_or_default();
-    let is_visible = |c: &char| !c.is_control() && !changes_text_direction(*c);
-    let mut name: String = last.chars().filter(is_visible).collect();
-    let mut end = name.len().min(MAX_FILE_NAME_BYTES);
-    while !name.is_char_boundary(end) {
-        end -= 1;
-    }
-    name.truncate(end);
-    let name = name.trim();
-    Ok(if name.is_empty() || name.chars().all(|c| c == '.') { "file".into() } else { name.into() })
+    Ok(clean_file_name(&decoded))
 }
 
 fn malformed_file_name_error() -> ApiError {
@@ -158,6 +142,7 @@ pub(super) fn content_disposition(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_core::file_name::MAX_FILE_NAME_BYTES;
 
     fn parse_raw_file_name(raw: &str) -> Result<String, ApiError> {
         let mut headers = HeaderMap::new();

@@ -2,10 +2,11 @@
 //! `crate::fuzzing`.
 
 use super::attachments::{content_disposition, parse_file_name as name_of};
-use super::{file_type, frames, oidc, websocket_upgrade};
+use super::{frames, oidc, websocket_upgrade};
 use crate::connection::HttpMode;
 use crate::peer_address::PeerAddress;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use frontdesk_core::file_type;
 use frontdesk_proto::v1;
 use frontdesk_rpc::NetworkRange;
 use serde::Serialize;

@@ -4,7 +4,6 @@ mod admin_calls;
 mod attachments;
 mod conversation_links;
 mod error;
-mod file_type;
 mod frames;
 #[cfg(test)]
 mod frames_tests;

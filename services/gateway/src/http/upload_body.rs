@@ -1,12 +1,12 @@
 //! Reads the body of an upload chunk by chunk, and checks its size, budget and progress.
 
 use super::error::HttpError;
-use super::file_type::FileTypeDetector;
 use crate::file_transfers::{PROGRESS_BYTES, PROGRESS_DEADLINE};
 use crate::gateway_state::GatewayState;
 use axum::body::{Body, BodyDataStream};
 use axum::http::{HeaderMap, StatusCode, header};
 use bytes::Bytes;
+use frontdesk_core::file_type::FileTypeDetector;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::ApiError;
 use futures::StreamExt as _;

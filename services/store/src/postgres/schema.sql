@@ -339,6 +339,26 @@ CREATE TABLE mail_suppressions (
     PRIMARY KEY (site, address)
 );
 
+-- `mail` is a hash of the sender and the Message-ID.
+CREATE TABLE incoming_mails (
+    site text NOT NULL REFERENCES sites (id),
+    mail text NOT NULL,
+    conversation uuid NOT NULL,
+    is_appended boolean NOT NULL,
+    received_at bigint NOT NULL,
+    PRIMARY KEY (site, mail)
+);
+
+CREATE INDEX incoming_mails_by_age ON incoming_mails (site, received_at);
+
+CREATE TABLE mailbox_cursors (
+    mailbox text PRIMARY KEY,
+    uid_validity bigint NOT NULL,
+    last_uid bigint NOT NULL,
+    renumbered_until_uid bigint NOT NULL,
+    handled_until bigint NOT NULL
+);
+
 -- Anonymous counts of invitations and canned replies. Days are counted from 1970, in UTC.
 CREATE TABLE rule_counts (
     site text COLLATE "C" NOT NULL REFERENCES sites (id),

@@ -70,7 +70,8 @@ fn alarm_applies_all_actions_once_in_one_append() {
                 client_msg_id: "rule-5".parse().unwrap(),
                 text: Arc::from("Soon!"),
                 attachments: vec![],
-                question: None
+                question: None,
+                mail: None,
             },
             EventBody::Queued { queue: queue_id("night"), reason: QueuedReason::Alarm },
         ]

@@ -12,6 +12,7 @@ mod mail_log;
 mod proptests;
 mod questions;
 mod random_commands;
+mod received_mail;
 mod rule_fixture;
 mod rule_proptests;
 mod rules;

@@ -8,6 +8,7 @@ mod attachment_records;
 mod audit;
 mod conversation_links;
 mod identity_bindings;
+mod incoming_mail;
 mod mail;
 mod people;
 mod reference_model;
@@ -20,6 +21,7 @@ pub use attachment_records::*;
 pub use audit::*;
 pub use conversation_links::*;
 pub use identity_bindings::*;
+pub use incoming_mail::*;
 pub use mail::*;
 pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
@@ -92,6 +94,8 @@ macro_rules! desk_conformance {
             attachment_records_are_listed_and_removed,
             attachment_record_advances_only_from_expected_state,
             attachment_lists_depend_on_state,
+            incoming_mail_keeps_its_first_conversation,
+            mailbox_cursor_survives_crash,
             new_conversation_link_removes_only_expired_ones,
             sent_mails_are_counted_by_scope_and_period,
             mail_key_and_suppressions_are_durable,

@@ -4,6 +4,7 @@
 mod audit;
 mod conversation_links;
 mod identity_bindings;
+mod incoming_mail;
 mod mail;
 mod own_accounts;
 mod row_decoding;

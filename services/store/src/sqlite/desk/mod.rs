@@ -6,6 +6,7 @@ mod attachments;
 mod audit;
 mod conversation_links;
 mod identity_bindings;
+mod incoming_mail;
 mod mail;
 mod own_accounts;
 mod rule_counts;

@@ -144,6 +144,25 @@ CREATE TABLE mail_suppressions (
     PRIMARY KEY (site, address)
 ) WITHOUT ROWID;
 
+CREATE TABLE incoming_mails (
+    site TEXT NOT NULL REFERENCES sites (id),
+    mail TEXT NOT NULL,
+    conversation BLOB NOT NULL,
+    is_appended INTEGER NOT NULL,
+    received_at INTEGER NOT NULL,
+    PRIMARY KEY (site, mail)
+) WITHOUT ROWID;
+
+CREATE INDEX incoming_mails_by_age ON incoming_mails (site, received_at);
+
+CREATE TABLE mailbox_cursors (
+    mailbox TEXT PRIMARY KEY,
+    uid_validity INTEGER NOT NULL,
+    last_uid INTEGER NOT NULL,
+    renumbered_until_uid INTEGER NOT NULL,
+    handled_until INTEGER NOT NULL
+) WITHOUT ROWID;
+
 CREATE TABLE rule_counts (
     site TEXT NOT NULL REFERENCES sites (id),
     day INTEGER NOT NULL,

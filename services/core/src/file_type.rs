@@ -22,7 +22,7 @@ const SKIPPED_CHARACTERS: [char; 6] = ['\u{feff}', ' ', '\t', '\n', '\r', '\u{c}
 
 /// Examines a file chunk by chunk.
 #[derive(Default)]
-pub(super) struct FileTypeDetector {
+pub struct FileTypeDetector {
     head: Vec<u8>,
     is_binary: bool,
     /// The bytes of a character that continues in the next chunk.
@@ -32,7 +32,7 @@ pub(super) struct FileTypeDetector {
 }
 
 impl FileTypeDetector {
-    pub(super) fn examine_chunk(&mut self, chunk: &[u8]) {
+    pub fn examine_chunk(&mut self, chunk: &[u8]) {
         self.head.extend_from_slice(&chunk[..chunk.len().min(HEAD_BYTES - self.head.len())]);
         if self.is_binary {
             return;
@@ -57,7 +57,7 @@ impl FileTypeDetector {
     }
 
     /// The media type of the complete file.
-    pub(super) fn media_type(&self) -> &'static str {
+    pub fn media_type(&self) -> &'static str {
         // Only leading bytes are compared, because a crafted file can keep a parser busy.
         match self.head.as_slice() {
             [0x89, b'P', b'N', b'G', ..] => "image/png",
@@ -87,9 +87,9 @@ impl FileTypeDetector {
     }
 }
 
-/// `None` for a mere download. Also checks that the answer does not depend on the size of the chunks.
-#[cfg(any(test, feature = "fuzzing"))]
-pub(super) fn detect_media_type(bytes: &[u8]) -> Option<&'static str> {
+/// For tests and fuzzing. `None` for a mere download. Panics if the answer depends on the size of
+/// the chunks.
+pub fn detect_media_type(bytes: &[u8]) -> Option<&'static str> {
     let [at_once, bytewise] = [usize::MAX, 1].map(|chunk_bytes| {
         let mut detector = FileTypeDetector::default();
         bytes.chunks(chunk_bytes).for_each(|chunk| detector.examine_chunk(chunk));

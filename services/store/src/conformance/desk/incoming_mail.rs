@@ -1,0 +1,59 @@
+//! Tests the records of incoming mails and the position in the mailbox.
+
+use super::{DeskSubject, add_sites, site_id};
+use crate::desk::DeskStoreError;
+use crate::incoming_mail::IncomingMailRecord;
+use frontdesk_core::ids::{ClientMsgId, ConversationId};
+use frontdesk_core::incoming_mail::{MAIL_MEMORY, MailboxCursor};
+use frontdesk_core::time::Timestamp;
+use uuid::Uuid;
+
+fn mail_record(conversation: u128, is_appended: bool) -> IncomingMailRecord {
+    let conversation = ConversationId::from_uuid(Uuid::from_u128(conversation));
+    IncomingMailRecord { conversation, is_appended }
+}
+
+pub async fn incoming_mail_keeps_its_first_conversation(subject: &mut dyn DeskSubject) {
+    let desk = subject.desk_store();
+    add_sites(&*desk, &["one", "two"]).await;
+    let [mail, later_mail] = ["a", "b"].map(|id| id.parse::<ClientMsgId>().expect("a valid id"));
+    let (site, now) = (site_id("one"), Timestamp::from_millis(1_000));
+    for (given, expected) in [
+        (mail_record(1, false), mail_record(1, false)),
+        (mail_record(2, false), mail_record(1, false)),
+        (mail_record(1, true), mail_record(1, true)),
+        (mail_record(3, false), mail_record(1, true)),
+    ] {
+        assert_eq!(desk.record_incoming_mail(&site, &mail, given, now).await, Ok(expected));
+    }
+    assert_eq!(desk.find_incoming_mail(&site, &mail).await, Ok(Some(mail_record(1, true))));
+    assert_eq!(desk.find_incoming_mail(&site_id("two"), &mail).await, Ok(None));
+    let unknown = desk.record_incoming_mail(&site_id("x"), &mail, mail_record(1, true), now).await;
+    assert_eq!(unknown, Err(DeskStoreError::Missing("site")));
+
+    let later = Timestamp::from_millis(1_001) + MAIL_MEMORY;
+    assert!(
+        desk.record_incoming_mail(&site, &later_mail, mail_record(4, true), later).await.is_ok()
+    );
+    assert_eq!(desk.find_incoming_mail(&site, &mail).await, Ok(None));
+}
+
+pub async fn mailbox_cursor_survives_crash(subject: &mut dyn DeskSubject) {
+    let handled_until = Timestamp::from_millis(5);
+    let cursor = MailboxCursor {
+        uid_validity: u32::MAX,
+        last_uid: 2,
+        renumbered_until_uid: 3,
+        handled_until,
+    };
+    let desk = subject.desk_store();
+    let earlier = MailboxCursor { last_uid: 1, ..cursor };
+    assert_eq!(desk.put_mailbox_cursor("inbox", earlier).await, Ok(()));
+    assert_eq!(desk.put_mailbox_cursor("inbox", cursor).await, Ok(()));
+    drop(desk);
+
+    subject.crash_and_reopen_store().await;
+    let desk = subject.desk_store();
+    assert_eq!(desk.find_mailbox_cursor("inbox").await, Ok(Some(cursor)));
+    assert_eq!(desk.find_mailbox_cursor("other").await, Ok(None));
+}
