@@ -107,6 +107,11 @@ pub struct SiteConfig {
 }
 
 impl SiteConfig {
+    /// Whether the courier must be notified of every event, not only of changed summaries.
+    pub fn has_prompt_subscribers(&self) -> bool {
+        !self.webhooks.is_empty()
+    }
+
     pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {
         self.queues.iter().find(|queue| queue.id == *id)
     }

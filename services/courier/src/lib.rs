@@ -1,1 +1,20 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
+//!
+//! `follow` calls subscribers with the events after their stored cursors. Each other folder is one
+//! subject. Chats never wait for this role.
+
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
+
+mod context;
+mod delayed_rules;
+mod follow;
+mod mail;
+mod search;
+mod service;
+mod settings;
+mod webhooks;
+
+pub(crate) use context::CourierContext;
+pub use context::{CourierDeps, CourierStartError};
+pub use service::{RunningCourier, start_courier};
+pub use settings::CourierSettings;

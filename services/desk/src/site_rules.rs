@@ -18,12 +18,14 @@ impl DeskService {
         if known_version == Some(version) {
             return Ok(None);
         }
+        let prompt_sites = stored.iter().filter(|site| site.value.has_prompt_subscribers());
+        let sites_with_prompt_subscribers = prompt_sites.map(|s| s.value.id.clone()).collect();
         let configs = stored.into_iter().map(|site| site.value);
         let sites = configs.filter(|config| !config.rules.is_empty()).map(|config| RulesOfSite {
             site: config.id,
             rules: config.rules,
             calendars: config.calendars,
         });
-        Ok(Some(SiteRulesUpdate { version, sites: sites.collect() }))
+        Ok(Some(SiteRulesUpdate { version, sites: sites.collect(), sites_with_prompt_subscribers }))
     }
 }

@@ -5,7 +5,8 @@ use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_rpc::{
-    ApiError, Clock, Desk, Presence, Queueing, Routing, Sessions, Statistics, VisitorData,
+    ApiError, Clock, CourierCalls, Desk, Presence, Queueing, Routing, Sessions, Statistics,
+    VisitorData,
 };
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -51,6 +52,7 @@ pub struct GatewayDeps {
     pub desk: Arc<dyn Desk>,
     pub statistics: Arc<dyn Statistics>,
     pub visitor_data: Arc<dyn VisitorData>,
+    pub courier: CourierCalls,
     pub bus: Arc<dyn Bus>,
     pub blobs: Arc<dyn AttachmentBlobs>,
     /// The id of this process in the cluster.

@@ -65,6 +65,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
         FrontdeskCommand::Routing(args) => run_role(ProcessRole::Routing, &args).await,
         FrontdeskCommand::Queueing(args) => run_role(ProcessRole::Queueing, &args).await,
         FrontdeskCommand::Desk(args) => run_role(ProcessRole::Desk, &args).await,
+        FrontdeskCommand::Courier(args) => run_role(ProcessRole::Courier, &args).await,
         FrontdeskCommand::Cluster(LocalClusterArgs { command: LocalClusterCommand::Up(args) }) => {
             result_to_exit_code("cluster up", local_cluster::run_local_cluster(&args).await)
         }

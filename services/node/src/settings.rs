@@ -30,6 +30,7 @@ pub(crate) struct FrontdeskSettings {
     pub(crate) queueing: frontdesk_queueing::QueueingSettings,
     pub(crate) routing: frontdesk_routing::RoutingSettings,
     pub(crate) desk: frontdesk_desk::DeskSettings,
+    pub(crate) courier: frontdesk_courier::CourierSettings,
 }
 
 impl Default for FrontdeskSettings {
@@ -47,6 +48,7 @@ impl Default for FrontdeskSettings {
             queueing: Default::default(),
             routing: Default::default(),
             desk: Default::default(),
+            courier: Default::default(),
         }
     }
 }

@@ -40,6 +40,6 @@ pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
 pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use remote::{
-    QueueChangesTask, RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing,
-    RemoteRouting,
+    QueueChangesTask, RemoteConversationObserver, RemoteCourier, RemoteDesk, RemotePresence,
+    RemoteQueueing, RemoteRouting,
 };

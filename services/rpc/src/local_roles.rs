@@ -5,8 +5,8 @@ use crate::commands::command_service;
 use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::{conversation_observer_service, stream_queue_changes};
 use crate::{
-    ApiError, ClusterUpdate, Desk, ProcessCalls, Queueing, Routing, Sessions, Statistics,
-    VisitorData, Voter,
+    ApiError, ClusterUpdate, Courier, CourierCalls, Desk, IncomingMail, OutgoingMail, ProcessCalls,
+    Queueing, Routing, Search, Sessions, Statistics, VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -70,6 +70,14 @@ impl LocalRoles {
         self.add_service(role_service!(desk, Desk))
             .add_service(role_service!(statistics, Statistics))
             .add_service(role_service!(visitor_data, VisitorData))
+    }
+
+    pub fn add_courier(self, calls: CourierCalls) -> Self {
+        self.add_service(role_service!(calls.notices, Courier))
+            .add_service(role_service!(calls.webhooks, Webhooks))
+            .add_service(role_service!(calls.search, Search))
+            .add_service(role_service!(calls.outgoing_mail, OutgoingMail))
+            .add_service(role_service!(calls.incoming_mail, IncomingMail))
     }
 
     /// `batch_sender` gets the direct deliveries for the gateway `node`.

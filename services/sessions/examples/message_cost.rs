@@ -125,9 +125,11 @@ impl Desk for DeskWithRules {
         &self,
         known_version: Option<u64>,
     ) -> Result<Option<SiteRulesUpdate>, ApiError> {
-        Ok(known_version
-            .is_none()
-            .then(|| SiteRulesUpdate { version: 1, sites: vec![self.0.clone()] }))
+        Ok(known_version.is_none().then(|| SiteRulesUpdate {
+            version: 1,
+            sites: vec![self.0.clone()],
+            sites_with_prompt_subscribers: vec![],
+        }))
     }
 }
 

@@ -8,6 +8,7 @@ mod actor_map;
 mod change_notifier;
 mod conversation_inspection;
 mod conversation_lists;
+mod courier_notifier;
 mod erasure;
 mod error;
 mod event_pages;

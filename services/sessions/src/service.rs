@@ -2,6 +2,7 @@
 
 use crate::change_notifier::ChangeNotifier;
 use crate::conversation_lists::list_query_from_filter;
+use crate::courier_notifier::CourierNotifier;
 use crate::error::SessionsStartError;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
@@ -25,9 +26,9 @@ use frontdesk_core::shard::ShardId;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
-    ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage, Desk,
-    EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
-    Sessions, ShardHost, StatisticsRecordPage,
+    ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
+    Courier, Desk, EventPage, EventPageQuery, FollowedEventPage, GatewayAttachReply,
+    GatewayAttachRequest, ScannedEventPage, Sessions, ShardHost, StatisticsRecordPage,
 };
 use frontdesk_store::journal::{ConversationListQuery, Journal, JournalError};
 use frontdesk_telemetry::{tasks, traces};
@@ -69,6 +70,7 @@ pub struct SessionsService {
     tasks: Mutex<SessionsTasks>,
     removed_gateways: watch::Sender<RemovedGateways>,
     site_rules: SiteRulesSender,
+    courier_notifier: Arc<CourierNotifier>,
     /// The statistics of the owned shards.
     shard_statistics: Mutex<BTreeMap<ShardId, Arc<ShardStatistics>>>,
 }
@@ -77,7 +79,8 @@ pub struct SessionsService {
 struct SessionsTasks {
     shard_tasks: HashMap<ShardId, JoinHandle<()>>,
     notifier_task: Option<JoinHandle<()>>,
-    rules_task: Option<JoinHandle<()>>,
+    /// These tasks never end by themselves.
+    endless_tasks: Vec<JoinHandle<()>>,
 }
 
 impl SessionsService {
@@ -94,12 +97,14 @@ impl SessionsService {
             let (removed_gateways, removed_receiver) = watch::channel(RemovedGateways::default());
             let (notifier, notifier_task) = ChangeNotifier::start_notifier(deps.observers);
             let (site_rules, rules_reader) = SiteRulesReader::new_channel();
+            let courier_notifier = Arc::<CourierNotifier>::default();
             let shard_deps = ShardDeps {
                 settings: Arc::new(settings),
                 journal: deps.journal.clone(),
                 bus: deps.bus,
                 clock: deps.clock,
                 notifier,
+                courier_notifier: courier_notifier.clone(),
                 load_turns: Arc::default(),
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
@@ -117,6 +122,7 @@ impl SessionsService {
                 tasks: Mutex::new(tasks),
                 removed_gateways,
                 site_rules,
+                courier_notifier,
                 shard_statistics: Mutex::default(),
             };
             service.claim_and_start_shards(owned).await?;
@@ -128,8 +134,15 @@ impl SessionsService {
     /// Applies the sites' rules from now on. Call it once, before the first request.
     pub fn follow_site_rules(&self, desk: Arc<dyn Desk>) {
         self.site_rules.send_replace(None);
-        let refresh = refresh_site_rules(desk, self.site_rules.clone());
-        self.tasks.lock().rules_task = Some(tasks::spawn("sessions.rules", refresh));
+        let refresh =
+            refresh_site_rules(desk, self.site_rules.clone(), self.courier_notifier.clone());
+        self.tasks.lock().endless_tasks.push(tasks::spawn("sessions.rules", refresh));
+    }
+
+    /// Notifies the courier of new events from now on. Call it once.
+    pub fn notify_courier(&self, courier: Arc<dyn Courier>) {
+        let sending = self.courier_notifier.clone().send_notices(courier);
+        self.tasks.lock().endless_tasks.push(tasks::spawn("sessions.courier_notices", sending));
     }
 
     /// Claims the shards, then starts one task for each.
@@ -210,7 +223,7 @@ impl SessionsService {
         for (shard, task) in tasks.shard_tasks {
             join_shard_task(shard, task).await;
         }
-        tasks.rules_task.iter().for_each(JoinHandle::abort);
+        tasks.endless_tasks.iter().for_each(JoinHandle::abort);
         if let Some(notifier) = tasks.notifier_task {
             // The notifier ends by itself when all shards have ended.
             let _ = notifier.await;
@@ -457,6 +470,18 @@ impl Sessions for SessionsService {
         after: Seq,
     ) -> Result<ScannedEventPage, ApiError> {
         self.read_scanned_page(conversation, audience, after).await
+    }
+
+    async fn follow_event_page(
+        &self,
+        conversation: ConversationId,
+        after: Seq,
+    ) -> Result<FollowedEventPage, ApiError> {
+        self.read_followed_page(conversation, after).await
+    }
+
+    async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {
+        with_journal_timeout(self.journal.scan_heads(&ids)).await
     }
 
     async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {

@@ -1,6 +1,7 @@
 //! Keeps the rules of all sites in memory, and refreshes them from `desk` in the background. A
 //! message must never wait for `desk`: while it is away, the last known rules apply.
 
+use crate::courier_notifier::CourierNotifier;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::RuleEngine;
 use frontdesk_rpc::{Desk, RulesOfSite, with_deadline};
@@ -60,7 +61,11 @@ impl SiteRulesReader {
 }
 
 /// Runs until it is aborted.
-pub(crate) async fn refresh_site_rules(desk: Arc<dyn Desk>, sender: SiteRulesSender) {
+pub(crate) async fn refresh_site_rules(
+    desk: Arc<dyn Desk>,
+    sender: SiteRulesSender,
+    courier_notifier: Arc<CourierNotifier>,
+) {
     let (mut known_version, mut failures) = (None, 0_u32);
     loop {
         match with_deadline(DESK_DEADLINE, "desk", desk.list_site_rules(known_version)).await {
@@ -70,6 +75,7 @@ pub(crate) async fn refresh_site_rules(desk: Arc<dyn Desk>, sender: SiteRulesSen
                 }
                 if let Some(update) = update {
                     known_version = Some(update.version);
+                    courier_notifier.set_prompt_sites(update.sites_with_prompt_subscribers);
                     let previous = sender.borrow().clone().unwrap_or_default();
                     sender.send_replace(Some(build_engines(update.sites, &previous)));
                 }

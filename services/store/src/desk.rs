@@ -5,11 +5,13 @@
 //! is valid. `core` defines the types.
 
 use crate::conversation_links::ConversationLinkStore;
+use crate::courier_erasure::CourierErasure;
 use crate::incoming_mail::IncomingMailStore;
 use crate::mail::MailStore;
 use crate::people::{OwnAccountStore, VisitorBlockStore};
 use crate::rule_counts::RuleCountStore;
 use crate::site_setup::SiteSetupStore;
+use crate::subscribers::SubscriberStore;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
@@ -67,7 +69,9 @@ pub enum AttachmentListQuery {
 /// nothing.
 #[async_trait]
 pub trait DeskStore:
-    ConversationLinkStore
+    CourierErasure
+    + SubscriberStore
+    + ConversationLinkStore
     + IncomingMailStore
     + OwnAccountStore
     + MailStore

@@ -301,6 +301,25 @@ pub trait Journal: Send + Sync + 'static {
         self.read_record_page(query).await
     }
 
+    /// The heads of conversations, in the same order, as a part of a long query. A conversation
+    /// without events has the head 0.
+    async fn scan_heads(&self, conversations: &[ConversationId]) -> Result<Vec<Seq>, JournalError> {
+        let mut heads = Vec::with_capacity(conversations.len());
+        for &conversation in conversations {
+            let query = RecordPageQuery {
+                conversation,
+                audience: Audience::Internal,
+                exclusive_start: Seq::ZERO,
+                limit: 1,
+                max_bytes: MAX_PAYLOAD_BYTES,
+                backwards: true,
+            };
+            let page = self.scan_record_page(query).await?;
+            heads.push(page.records.last().map_or(Seq::ZERO, |record| record.seq));
+        }
+        Ok(heads)
+    }
+
     /// The conversation as lists show it. Its `head_seq`, `public_head_seq`, `last_event_at` and
     /// read cursors may be older than the journal.
     async fn load_conversation_summary(

@@ -11,6 +11,7 @@ mod commit_spans;
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
 pub mod conversation_links;
+pub mod courier_erasure;
 pub mod desk;
 pub mod incoming_mail;
 pub mod journal;
@@ -22,6 +23,7 @@ pub mod s3;
 pub mod site_setup;
 mod sql_common;
 pub mod sqlite;
+pub mod subscribers;
 #[cfg(any(test, feature = "conformance"))]
 mod test_server_folder;
 mod trusted_certificates;

@@ -5,6 +5,7 @@ use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES};
 use frontdesk_core::conversation::{ConversationPhase, ErasedReason};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::AttachmentState;
+use frontdesk_core::time::Timestamp;
 
 /// Limit for `client_msg_id`, whose length takes one byte in packed records.
 pub(crate) const MAX_CLIENT_MSG_ID_BYTES: usize = u8::MAX as usize;
@@ -22,6 +23,15 @@ pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
         ConversationPhase::Assigned { .. } => PHASE_ASSIGNED,
         ConversationPhase::Closed { .. } => PHASE_CLOSED,
     }
+}
+
+/// A time in its column. The latest possible time must not wrap around to the past.
+pub(crate) fn time_to_column(time: Timestamp) -> i64 {
+    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
+}
+
+pub(crate) fn time_from_column(millis: i64) -> Timestamp {
+    Timestamp::from_millis(millis.cast_unsigned())
 }
 
 /// The name of an erasure's reason in its column.

@@ -46,6 +46,12 @@ pub enum ConversationPhase {
 }
 
 impl ConversationPhase {
+    /// Whether a plain message may be stored without a summary. The courier checks the heads of
+    /// live conversations regularly, and finds all other events by their summaries.
+    pub fn is_live(&self) -> bool {
+        matches!(self, Self::Waiting | Self::Offered(_) | Self::Assigned { .. })
+    }
+
     /// The agent who has the conversation or an open offer for it.
     pub fn assigned_or_offered_agent(&self) -> Option<&Participant> {
         match self {

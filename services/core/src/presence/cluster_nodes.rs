@@ -50,11 +50,13 @@ pub enum NodeRole {
     Routing,
     /// Stores configuration and accounts.
     Desk,
+    /// Follows conversations for search, mail and webhooks, for shards of sites.
+    Courier,
 }
 
 impl NodeRole {
     /// The roles that own shards.
-    pub const SHARDED: [Self; 3] = [Self::Sessions, Self::Queueing, Self::Routing];
+    pub const SHARDED: [Self; 4] = [Self::Sessions, Self::Queueing, Self::Routing, Self::Courier];
 
     /// The stored name.
     pub const fn as_str(self) -> &'static str {
@@ -64,6 +66,7 @@ impl NodeRole {
             Self::Queueing => "queueing",
             Self::Routing => "routing",
             Self::Desk => "desk",
+            Self::Courier => "courier",
         }
     }
 }

@@ -3,10 +3,11 @@
 //!
 //! 1. The conversation accepts `Command::Erase`. Readers now get its events without content.
 //! 2. The journal replaces the stored events, a few at a time.
-//! 3. The conversation's files are deleted.
+//! 3. The conversation's files and its rows in the courier's tables are deleted.
 //! 4. The journal removes the old bytes from its own files, once for a batch of conversations.
 
 use super::VisitorDataService;
+use crate::error::DeskError;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::principal::Origin;
@@ -106,8 +107,10 @@ impl VisitorDataService {
         // The files come after the command, because nothing can be uploaded from then on. They are
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;
+        let erased_rows = self.desk.store.erase_courier_data(site, conversation).await;
+        let erased_rows = erased_rows.map_err(|error| ApiError::from(DeskError::from(error)));
         let files = self.list_conversation_files(site, conversation).await?;
-        self.delete_files_and_records(site, files).await.and(erased_events)
+        self.delete_files_and_records(site, files).await.and(erased_events).and(erased_rows)
     }
 
     async fn erase_remaining_events(&self, erasure: &PendingErasure) -> Result<(), ApiError> {

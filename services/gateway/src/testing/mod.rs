@@ -114,6 +114,7 @@ impl GatewayFixture {
             desk: desk.clone(),
             statistics: desk.clone(),
             visitor_data: desk.clone(),
+            courier: frontdesk_rpc::CourierCalls::absent(),
             bus,
             blobs: blobs.clone(),
             node_id: "gateway-1".parse().unwrap(),

@@ -335,6 +335,7 @@ pub(crate) enum ShardedRole {
     Sessions,
     Queueing,
     Routing,
+    Courier,
 }
 
 #[derive(Debug, Subcommand)]

@@ -54,6 +54,8 @@ pub(crate) enum FrontdeskCommand {
     Queueing(RoleProcessArgs),
     /// Run a desk process: it keeps configuration, accounts and the audit log.
     Desk(RoleProcessArgs),
+    /// Run a courier process: it sends mail and webhooks, reads mail and keeps the search index.
+    Courier(RoleProcessArgs),
     /// Run and test a whole cluster on this machine.
     Cluster(LocalClusterArgs),
     /// Print the settings in force, with secrets hidden.
@@ -228,6 +230,9 @@ pub(crate) struct ClusterUpArgs {
     /// Number of queueing processes.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub(crate) queueing: u16,
+    /// Number of courier processes.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub(crate) couriers: u16,
     /// Number of routing processes.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub(crate) routing: u16,

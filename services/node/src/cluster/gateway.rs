@@ -14,8 +14,8 @@ use frontdesk_gateway::{
     DirectDeliveryFallbackBus, Gateway, GatewayDeps, RunningGateway, count_presence_rejoins,
 };
 use frontdesk_rpc::{
-    ClusterClient, ClusterView, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing,
-    RemoteRouting, RemoteSessions,
+    ClusterClient, ClusterView, CourierCalls, LocalRoles, RemoteCourier, RemoteDesk,
+    RemotePresence, RemoteQueueing, RemoteRouting, RemoteSessions,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -52,6 +52,7 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         desk: desk.clone(),
         statistics: desk.clone(),
         visitor_data: desk,
+        courier: CourierCalls::answered_by(Arc::new(RemoteCourier::new(cluster.clone()))),
         bus: Arc::new(bus),
         blobs: Arc::new(GatewayAttachments(files)),
         node_id: cluster.own_node_id().clone(),

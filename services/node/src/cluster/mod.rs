@@ -1,9 +1,10 @@
-//! Runs one role of a cluster: `frontdesk gateway|sessions|presence|routing|queueing|desk`.
+//! Runs one role of a cluster: `frontdesk gateway|sessions|presence|routing|queueing|desk|courier`.
 //!
 //! The role crates are the same as in `frontdesk dev`. This module only connects them and defines
 //! the order of starting and stopping.
 
 mod backends;
+mod courier;
 mod desk;
 mod gateway;
 mod internal_listener;
@@ -36,6 +37,7 @@ pub(crate) enum ProcessRole {
     Routing,
     Queueing,
     Desk,
+    Courier,
 }
 
 impl ProcessRole {
@@ -48,6 +50,7 @@ impl ProcessRole {
             Self::Routing => "routing",
             Self::Queueing => "queueing",
             Self::Desk => "desk",
+            Self::Courier => "courier",
         }
     }
 }
@@ -81,6 +84,8 @@ pub(crate) enum ClusterRoleError {
     #[error(transparent)]
     Desk(#[from] DeskError),
     #[error(transparent)]
+    Courier(#[from] frontdesk_courier::CourierStartError),
+    #[error(transparent)]
     Sessions(#[from] SessionsStartError),
     #[error(transparent)]
     Gateway(#[from] GatewayStartError),
@@ -109,6 +114,7 @@ pub(crate) async fn run_cluster_role(
         ProcessRole::Routing => queueing_and_routing::run_routing(process).await,
         ProcessRole::Queueing => queueing_and_routing::run_queueing(process).await,
         ProcessRole::Desk => desk::run_desk(process).await,
+        ProcessRole::Courier => courier::run_courier(process).await,
     };
     // Stopped last, so that traces of the shutdown are sent too.
     if let Some(traces) = traces {

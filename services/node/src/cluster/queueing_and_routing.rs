@@ -17,14 +17,14 @@ use std::sync::Arc;
 use tokio::task::JoinHandle;
 
 /// The connection to the cluster, and the task that acquires and releases this process's shards.
-struct ClusterMembership {
+pub(super) struct ClusterMembership {
     cluster: Arc<ClusterClient>,
     tasks: ClusterTasks,
     placement_task: JoinHandle<()>,
 }
 
 impl ClusterMembership {
-    fn start_following_placement(
+    pub(super) fn start_following_placement(
         role: NodeRole,
         cluster: Arc<ClusterClient>,
         tasks: ClusterTasks,
@@ -36,14 +36,14 @@ impl ClusterMembership {
     }
 
     /// Hands the shards over and leaves the cluster.
-    async fn hand_over_shards_and_leave(self, process: &RoleProcess) {
+    pub(super) async fn hand_over_shards_and_leave(self, process: &RoleProcess) {
         hand_over_shards(&self.cluster, process.drain_timeout()).await;
         self.placement_task.abort();
         leave_cluster(&self.cluster, self.tasks).await;
     }
 }
 
-fn cluster_joined_readiness_check(cluster: &ClusterClient) -> ReadinessCheck {
+pub(super) fn cluster_joined_readiness_check(cluster: &ClusterClient) -> ReadinessCheck {
     let has_joined = cluster.watch_joined();
     Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed())
 }

@@ -8,7 +8,8 @@ use crate::health_listener::DebugPages;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{
-    ClusterClient, LocalRoles, RemoteConversationObserver, RemoteDesk, follow_placement,
+    ClusterClient, LocalRoles, RemoteConversationObserver, RemoteCourier, RemoteDesk,
+    follow_placement,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::journal::Journal;
@@ -50,6 +51,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
     settings.announce_event_numbers = true;
     let sessions = Arc::new(SessionsService::start(settings, &[], deps).await?);
     sessions.follow_site_rules(Arc::new(RemoteDesk::new(cluster.clone())));
+    sessions.notify_courier(Arc::new(RemoteCourier::new(cluster.clone())));
     let local = ProcessInfoService {
         start_direct_delivery: Some(publisher.direct_delivery_starter()),
         ..process.build_process_info_service()

@@ -15,6 +15,7 @@ use crate::{demo_accounts, keys};
 use frontdesk_bus::{Bus, LocalBus};
 use frontdesk_core::ids::{ConversationId, InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
+use frontdesk_courier::{CourierDeps, CourierStartError, RunningCourier, start_courier};
 use frontdesk_desk::{
     AttachmentSweep, DeskError, DeskService, StatisticsService, VisitorDataService,
 };
@@ -63,6 +64,8 @@ pub(crate) enum DevError {
     #[error(transparent)]
     Desk(#[from] DeskError),
     #[error(transparent)]
+    Courier(#[from] CourierStartError),
+    #[error(transparent)]
     Sessions(#[from] SessionsStartError),
     #[error(transparent)]
     Gateway(#[from] GatewayStartError),
@@ -103,6 +106,7 @@ struct RunningRoles {
     queueing_tasks: frontdesk_queueing::RunningQueueing,
     routing: Arc<dyn Routing>,
     routing_tasks: frontdesk_routing::RunningRouting,
+    courier: RunningCourier,
 }
 
 /// Runs until SIGINT or SIGTERM.
@@ -222,6 +226,7 @@ async fn stop_roles_and_storage(
     // Unfinished work is safe to repeat.
     roles.retention.abort();
     roles.file_sweep.abort();
+    roles.courier.stop().await;
     roles.routing_tasks.stop().await;
     roles.queueing_tasks.stop().await;
     roles.sessions.stop().await;
@@ -315,6 +320,7 @@ async fn start_roles(
     );
     let observers: [Arc<dyn ConversationObserver>; 2] = [queueing.clone(), routing.clone()];
     relay.set_observers(observers);
+    let courier = start_dev_courier(settings, storage, &sessions, &desk)?;
     Ok(RunningRoles {
         presence,
         desk,
@@ -327,7 +333,27 @@ async fn start_roles(
         queueing_tasks,
         routing,
         routing_tasks,
+        courier,
     })
+}
+
+fn start_dev_courier(
+    settings: &FrontdeskSettings,
+    storage: &EmbeddedStorage,
+    sessions: &Arc<SessionsService>,
+    desk: &Arc<DeskService>,
+) -> Result<RunningCourier, CourierStartError> {
+    let deps = CourierDeps {
+        sessions: sessions.clone(),
+        desk: desk.clone(),
+        store: storage.desk_store.clone(),
+        files: storage.files.clone(),
+        clock: storage.clock.clone(),
+        owned_shards: ShardOwnership::owning_all_shards(),
+    };
+    let courier = start_courier(deps, &settings.courier)?;
+    sessions.notify_courier(courier.calls().notices);
+    Ok(courier)
 }
 
 fn build_gateway_deps(
@@ -347,6 +373,7 @@ fn build_gateway_deps(
         desk,
         statistics: roles.statistics.clone(),
         visitor_data: roles.visitor_data.clone(),
+        courier: roles.courier.calls(),
         bus,
         blobs: Arc::new(GatewayAttachments(storage.files.clone())),
         node_id: node.clone(),

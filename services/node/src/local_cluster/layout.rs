@@ -15,6 +15,7 @@ pub(super) enum ProcessKind {
     Sessions,
     Queueing,
     Routing,
+    Courier,
     Gateway,
 }
 
@@ -27,6 +28,7 @@ impl ProcessKind {
             Self::Sessions => "sessions",
             Self::Queueing => "queueing",
             Self::Routing => "routing",
+            Self::Courier => "courier",
             Self::Gateway => "gateway",
         }
     }
@@ -147,6 +149,7 @@ fn process_kinds_and_numbers(args: &ClusterUpArgs) -> impl Iterator<Item = (Proc
         (ProcessKind::Sessions, args.sessions),
         (ProcessKind::Queueing, args.queueing),
         (ProcessKind::Routing, args.routing),
+        (ProcessKind::Courier, args.couriers),
         (ProcessKind::Gateway, args.gateways),
     ];
     counts.into_iter().flat_map(|(kind, count)| (1..=count).map(move |n| (kind, n)))

@@ -92,6 +92,8 @@ pub struct SiteRulesUpdate {
     /// Changes with the configuration of any site.
     pub version: u64,
     pub sites: Vec<RulesOfSite>,
+    /// The sites for which the courier is notified of every event.
+    pub sites_with_prompt_subscribers: Vec<SiteId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

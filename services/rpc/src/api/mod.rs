@@ -7,8 +7,11 @@
 //! complete, such as that of all sites, travels in parts (`calls::answer_parts`).
 
 mod api_keys;
+mod courier;
 mod desk;
+mod incoming_mail;
 mod list_size;
+mod outgoing_mail;
 mod paging;
 mod people;
 mod presence;
@@ -16,13 +19,16 @@ mod presence_backend;
 mod process;
 mod queueing;
 mod routing;
+mod search;
 mod sessions;
 mod sign_in;
 mod statistics;
 mod visitor_data;
 mod voter;
+mod webhooks;
 
 pub use api_keys::{ApiKeySignIn, ApiKeyWithAccount, NewApiKey};
+pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
 pub use desk::{
     ApplyOptions, ApplySiteConfigResult, AttachmentFilter, AuditPage, CreatedAccountWithPassword,
     Desk, RulesOfSite, SiteConfigProblem, SiteRulesUpdate, TokenRevocationResult,
@@ -31,7 +37,9 @@ pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
+pub use incoming_mail::IncomingMail;
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
+pub use outgoing_mail::OutgoingMail;
 pub use paging::OpenConversationPager;
 pub use people::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
@@ -41,10 +49,12 @@ pub use queueing::{
     QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
 };
 pub use routing::{ConversationObserver, Routing, RoutingExplanation};
+pub use search::Search;
 pub use sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
-    ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, ScannedEventPage, Sessions, StatisticsRecordPage, count_visitor_chats,
+    ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
+    FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
+    StatisticsRecordPage, count_visitor_chats,
 };
 pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, UnbindIdentitiesResult};
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};
@@ -52,3 +62,4 @@ pub use visitor_data::VisitorData;
 pub use voter::{
     ClusterUpdate, MembershipChange, PresenceGroupStatus, Voter, VoterId, VoterStatus,
 };
+pub use webhooks::Webhooks;

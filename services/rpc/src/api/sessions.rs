@@ -130,6 +130,21 @@ pub struct ScannedEventPage {
     pub next_page: Option<Seq>,
 }
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FollowedEvent {
+    pub previous_public_seq: Seq,
+    pub event: v1::Event,
+}
+
+/// Events of all audiences in ascending order, for the courier.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FollowedEventPage {
+    /// At least as new as the events. Its read positions may be outdated.
+    pub summary: ConversationSummary,
+    pub events: Vec<FollowedEvent>,
+    pub has_more: bool,
+}
+
 /// Selects conversations to list. Unless stated otherwise, those with the newest activity come
 /// first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -310,6 +325,14 @@ role_calls! {
             audience: Audience,
             after: Seq,
         ) -> ScannedEventPage => any_sessions_node_route();
+
+        /// Like `scan_event_page`, with the events of all audiences and the summary.
+        async fn follow_event_page(conversation: ConversationId, after: Seq) -> FollowedEventPage
+            => any_sessions_node_route();
+
+        /// The stored heads of at most 1,000 conversations, in the same order.
+        async fn read_stored_heads(conversations: Vec<ConversationId>) -> Vec<Seq>
+            => any_sessions_node_route();
 
         /// Stores that these erasures must be done. They stay pending until `finish_erasures`.
         async fn add_pending_erasures(

@@ -1,10 +1,11 @@
 //! Handles the outcome of an append. Durable events are published and their answers sent; after a
 //! refusal the conversation is loaded again.
 
-use super::active_conversation::{AppendRefusal, PendingAppend, Uncommitted};
+use super::active_conversation::{AppendRefusal, EncodedEvent, PendingAppend, Uncommitted};
 use super::submit::{AppendInFlight, FinishedAppend};
 use super::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS, Shard};
 use frontdesk_core::ids::ConversationId;
+use frontdesk_rpc::HeadNotice;
 use frontdesk_store::journal::AppendOutcome;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;
@@ -99,11 +100,28 @@ impl Shard {
                 self.statistics.record_slow_commit(id, duration, self.turn_started_at);
         }
         self.queue_events_for_gateways(id, &append.events);
+        self.queue_courier_notice(id, &append.events, append.summary.is_some());
         if let Some(summary) = append.summary {
             self.deps.notifier.queue_changed_summary(summary, &self.deps.metrics);
         }
         for reply in append.deferred_replies {
             self.send_reply(id, reply);
+        }
+    }
+
+    pub(super) fn queue_courier_notice(
+        &self,
+        id: ConversationId,
+        events: &[EncodedEvent],
+        changes_summary: bool,
+    ) {
+        let notifier = &self.deps.courier_notifier;
+        if (changes_summary || notifier.has_prompt_sites())
+            && let Some(conversation) = self.actors.get(id).and_then(|a| a.conversation.as_ref())
+            && let Some(last) = events.last()
+        {
+            let notice = HeadNotice { conversation: id, head: last.record.seq, changes_summary };
+            notifier.queue_notice(conversation.site(), notice);
         }
     }
 

@@ -21,6 +21,7 @@ mod visitor_presence;
 
 use crate::actor_map::ActorMap;
 use crate::change_notifier::ChangeNotifier;
+use crate::courier_notifier::CourierNotifier;
 use crate::load_turns::LoadTurns;
 use crate::mailboxes::MailboxReceiver;
 use crate::metrics::SessionsMetrics;
@@ -77,6 +78,7 @@ pub(crate) struct ShardDeps {
     pub(crate) bus: Arc<dyn Bus>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) notifier: ChangeNotifier,
+    pub(crate) courier_notifier: Arc<CourierNotifier>,
     pub(crate) load_turns: Arc<LoadTurns>,
     pub(crate) metrics: SessionsMetrics,
     pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,

@@ -279,6 +279,7 @@ impl Shard {
             return;
         }
         self.queue_events_for_gateways(id, events);
+        self.queue_courier_notice(id, events, true);
         if let Some(conversation) = self.actors.get(id).and_then(|r| r.conversation.as_ref()) {
             self.deps
                 .notifier

@@ -20,7 +20,11 @@ impl Desk for SlowDesk {
         let rule = Rule::new("tag", RuleTrigger::Started, vec![RuleAction::Tag(tag.into())]);
         let rules = Arc::new(SiteRules { rules: vec![rule], questions: vec![] });
         let site = RulesOfSite { site: test_visitor(1).site, rules, calendars: Default::default() };
-        Ok(Some(SiteRulesUpdate { version: 1, sites: vec![site] }))
+        Ok(Some(SiteRulesUpdate {
+            version: 1,
+            sites: vec![site],
+            sites_with_prompt_subscribers: vec![],
+        }))
     }
 }
 

@@ -290,6 +290,7 @@ pub(crate) async fn run_gateway(
         desk: services.desk.clone(),
         statistics: services.desk.clone(),
         visitor_data: services.desk.clone(),
+        courier: frontdesk_rpc::CourierCalls::absent(),
         bus: Arc::new(DirectDeliveryFallbackBus::new(node.bus.clone(), cluster.clone())),
         blobs: Arc::new(NoAttachmentBlobs),
         node_id: cluster.own_node_id().clone(),

@@ -103,6 +103,7 @@ impl From<ShardedRole> for NodeRole {
             ShardedRole::Sessions => Self::Sessions,
             ShardedRole::Queueing => Self::Queueing,
             ShardedRole::Routing => Self::Routing,
+            ShardedRole::Courier => Self::Courier,
         }
     }
 }

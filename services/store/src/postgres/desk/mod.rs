@@ -3,6 +3,7 @@
 
 mod audit;
 mod conversation_links;
+mod courier_erasure;
 mod identity_bindings;
 mod incoming_mail;
 mod mail;
@@ -10,6 +11,7 @@ mod own_accounts;
 mod row_decoding;
 mod rule_counts;
 mod site_setup;
+mod subscribers;
 #[cfg(test)]
 mod tests;
 mod visitor_blocks;

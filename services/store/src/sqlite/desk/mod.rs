@@ -5,6 +5,7 @@ mod accounts;
 mod attachments;
 mod audit;
 mod conversation_links;
+mod courier_erasure;
 mod identity_bindings;
 mod incoming_mail;
 mod mail;
@@ -13,6 +14,7 @@ mod rule_counts;
 mod schema;
 mod site_setup;
 mod sites;
+mod subscribers;
 #[cfg(test)]
 mod tests;
 mod visitor_blocks;

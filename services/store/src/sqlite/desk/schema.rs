@@ -46,6 +46,41 @@ CREATE TABLE site_images (
 
 CREATE INDEX images_by_name ON site_images (name);
 
+CREATE TABLE subscriptions (
+    site TEXT NOT NULL REFERENCES sites (id) ON DELETE CASCADE,
+    name TEXT NOT NULL,
+    starts_at INTEGER NOT NULL,
+    generation INTEGER NOT NULL DEFAULT 1,
+    replay_from INTEGER NOT NULL,
+    checked_at INTEGER NOT NULL,
+    catch_up TEXT,
+    PRIMARY KEY (site, name)
+) WITHOUT ROWID;
+
+CREATE TABLE subscribers (
+    site TEXT NOT NULL,
+    subscriber TEXT NOT NULL,
+    conversation BLOB NOT NULL,
+    seq INTEGER NOT NULL DEFAULT 0,
+    head INTEGER NOT NULL,
+    generation INTEGER NOT NULL DEFAULT 0,
+    revision INTEGER NOT NULL DEFAULT 0,
+    due_at INTEGER,
+    attempts INTEGER NOT NULL DEFAULT 0,
+    failing_since INTEGER,
+    last_error TEXT,
+    is_live INTEGER NOT NULL DEFAULT 0,
+    erased_at INTEGER,
+    PRIMARY KEY (site, subscriber, conversation),
+    FOREIGN KEY (site, subscriber) REFERENCES subscriptions (site, name) ON DELETE CASCADE
+) WITHOUT ROWID;
+
+CREATE INDEX due_cursors ON subscribers (site, subscriber, due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX failed_cursors ON subscribers (site, subscriber, failing_since)
+    WHERE failing_since IS NOT NULL;
+CREATE INDEX live_cursors ON subscribers (site, conversation) WHERE is_live;
+CREATE INDEX erased_cursors ON subscribers (site, erased_at) WHERE erased_at IS NOT NULL;
+
 CREATE TABLE seen_origins (
     site TEXT NOT NULL REFERENCES sites (id),
     origin TEXT NOT NULL,

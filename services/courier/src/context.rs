@@ -1,0 +1,55 @@
+//! The dependencies of the role, and the part of them that its subjects share.
+
+use crate::follow::Cursors;
+use crate::settings::CourierSettings;
+use frontdesk_rpc::{ApiError, Clock, Desk, Sessions, ShardOwnership};
+use frontdesk_store::attachments::AttachmentStore;
+use frontdesk_store::desk::{DeskStore, DeskStoreError};
+use std::sync::Arc;
+
+pub struct CourierDeps {
+    pub sessions: Arc<dyn Sessions>,
+    pub desk: Arc<dyn Desk>,
+    /// The desk's database, which also has the courier's tables.
+    pub store: Arc<dyn DeskStore>,
+    pub files: Arc<dyn AttachmentStore>,
+    pub clock: Arc<dyn Clock>,
+    pub owned_shards: ShardOwnership,
+}
+
+#[derive(Clone)]
+pub(crate) struct CourierContext {
+    pub(crate) sessions: Arc<dyn Sessions>,
+    pub(crate) desk: Arc<dyn Desk>,
+    pub(crate) store: Arc<dyn DeskStore>,
+    pub(crate) files: Arc<dyn AttachmentStore>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) settings: Arc<CourierSettings>,
+    pub(crate) cursors: Cursors,
+}
+
+impl CourierContext {
+    pub(crate) fn new(deps: CourierDeps, settings: CourierSettings) -> Self {
+        let CourierDeps { sessions, desk, store, files, clock, .. } = deps;
+        let cursors = Cursors::new(store.clone(), clock.clone());
+        Self { sessions, desk, store, files, clock, settings: Arc::new(settings), cursors }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum CourierStartError {
+    /// The text names the setting.
+    #[error("{0}")]
+    InvalidSetting(String),
+}
+
+pub(crate) fn store_error_to_api_error(error: DeskStoreError) -> ApiError {
+    match error {
+        DeskStoreError::Missing(object) => ApiError::NotFound(object.into()),
+        DeskStoreError::Taken(_) => ApiError::InvalidState(error.to_string()),
+        DeskStoreError::Damaged(_) => ApiError::Internal(error.to_string()),
+        DeskStoreError::VersionConflict { .. } | DeskStoreError::Unavailable(_) => {
+            ApiError::unavailable(error.to_string())
+        }
+    }
+}

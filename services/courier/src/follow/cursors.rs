@@ -1,0 +1,110 @@
+//! Lets subjects inspect and move the cursors of their subscribers.
+
+use crate::context::store_error_to_api_error;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{ApiError, Clock};
+use frontdesk_store::desk::DeskStore;
+use frontdesk_store::subscribers::{CatchUp, CursorCounts, SkipExtent, SubscriberCursor};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+use tokio::sync::watch;
+
+/// A change takes effect at once in the courier that owns the site, and otherwise with its next
+/// check.
+#[derive(Clone)]
+pub(crate) struct Cursors {
+    store: Arc<dyn DeskStore>,
+    clock: Arc<dyn Clock>,
+    change_signals: Arc<Mutex<HashMap<SiteId, Weak<watch::Sender<()>>>>>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct CatchUpProgress {
+    /// Conversations whose last change is earlier have been found.
+    pub(crate) reached: Timestamp,
+    pub(crate) conversations: u64,
+}
+
+impl Cursors {
+    pub(crate) fn new(store: Arc<dyn DeskStore>, clock: Arc<dyn Clock>) -> Self {
+        Self { store, clock, change_signals: Arc::default() }
+    }
+
+    pub(crate) async fn count(&self, site: &SiteId, name: &str) -> Result<CursorCounts, ApiError> {
+        let counts = self.store.count_cursors(site, name, self.clock.now()).await;
+        counts.map_err(store_error_to_api_error)
+    }
+
+    /// Failing and stuck cursors, oldest failure first.
+    pub(crate) async fn list_failing(
+        &self,
+        site: &SiteId,
+        name: &str,
+        limit: u32,
+    ) -> Result<Vec<SubscriberCursor>, ApiError> {
+        self.store.list_failed_cursors(site, name, limit).await.map_err(store_error_to_api_error)
+    }
+
+    /// Retries one failed conversation, or all. Returns their number.
+    pub(crate) async fn retry_now(
+        &self,
+        site: &SiteId,
+        name: &str,
+        conversation: Option<ConversationId>,
+    ) -> Result<u64, ApiError> {
+        self.skip(site, name, conversation, SkipExtent::NoEvent).await
+    }
+
+    /// Leaves out events of one failed conversation, or of all. Returns their number.
+    pub(crate) async fn skip(
+        &self,
+        site: &SiteId,
+        name: &str,
+        conversation: Option<ConversationId>,
+        extent: SkipExtent,
+    ) -> Result<u64, ApiError> {
+        let now = self.clock.now();
+        let resumed = self.store.resume_failed_cursors(site, name, conversation, extent, now).await;
+        self.signal_change(site);
+        resumed.map_err(store_error_to_api_error)
+    }
+
+    /// Lets all events from this time on come again. Earlier events that are pending stay pending.
+    pub(crate) async fn replay_from(
+        &self,
+        site: &SiteId,
+        name: &str,
+        from: Timestamp,
+    ) -> Result<(), ApiError> {
+        self.store.start_replay(site, name, from).await.map_err(store_error_to_api_error)?;
+        self.signal_change(site);
+        Ok(())
+    }
+
+    /// `None` once the subscriber has seen all events from before its start or its last replay.
+    pub(crate) async fn catch_up_progress(
+        &self,
+        site: &SiteId,
+        name: &str,
+    ) -> Result<Option<CatchUpProgress>, ApiError> {
+        let all = self.store.list_subscriptions(site).await.map_err(store_error_to_api_error)?;
+        let subscription = all.into_iter().find(|subscription| subscription.name == name);
+        let catch_up = subscription.map_or(Some(CatchUp::default()), |s| s.catch_up);
+        Ok(catch_up.map(|c| CatchUpProgress { reached: c.reached, conversations: c.conversations }))
+    }
+
+    /// Creates the signal that fires after each change of the site's cursors.
+    pub(super) fn create_change_signal(&self, site: &SiteId) -> Arc<watch::Sender<()>> {
+        let signal = Arc::new(watch::Sender::new(()));
+        self.change_signals.lock().insert(site.clone(), Arc::downgrade(&signal));
+        signal
+    }
+
+    fn signal_change(&self, site: &SiteId) {
+        if let Some(signal) = self.change_signals.lock().get(site).and_then(Weak::upgrade) {
+            signal.send_replace(());
+        }
+    }
+}

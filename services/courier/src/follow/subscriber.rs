@@ -1,0 +1,115 @@
+//! The interface between the follower and the subjects of the courier.
+
+use async_trait::async_trait;
+use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::Timestamp;
+use std::sync::Arc;
+use tokio_util::sync::CancellationToken;
+
+/// One job of the courier, such as search or webhooks.
+#[async_trait]
+pub(crate) trait Subject: Send + Sync + 'static {
+    /// Called when a site is acquired and after each change of its configuration. A name that is no
+    /// longer returned loses its cursors.
+    fn subscribers_of_site(&self, _site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        Vec::new()
+    }
+
+    /// Runs in one courier of the cluster until `stop` is cancelled. Two couriers may overlap for a
+    /// moment.
+    async fn run_singleton(&self, _stop: CancellationToken) {}
+}
+
+/// Follows all conversations of a site, each with a stored cursor.
+#[async_trait]
+pub(crate) trait Subscriber: Send + Sync + 'static {
+    fn profile(&self) -> SubscriberProfile;
+
+    /// Never called twice at once for one conversation. After a crash the same events come again.
+    /// The future may be dropped at any time.
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome;
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct SubscriberProfile {
+    /// Unique in the site.
+    pub(crate) name: String,
+    /// The label in metrics.
+    pub(crate) kind: &'static str,
+    pub(crate) pace: Pace,
+    /// Read only when the name first appears.
+    pub(crate) start: SubscriberStart,
+    /// Conversations of the site that are handled at once.
+    pub(crate) max_concurrency: usize,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pace {
+    /// Called at once after every event. `SiteConfig::has_prompt_subscribers` must agree.
+    Prompt,
+    /// Called at once when the summary changes, and otherwise with the next check.
+    Lazy,
+}
+
+/// The first events that a new subscriber gets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SubscriberStart {
+    Beginning,
+    At(Timestamp),
+    /// The last time at which a courier saw the site without this subscriber.
+    WhenAdded,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct EventBatch {
+    pub(crate) site: Arc<SiteConfig>,
+    /// At least as new as `events`. Its read positions may be outdated.
+    pub(crate) summary: Arc<ConversationSummary>,
+    pub(crate) cursor: Seq,
+    /// The events after `cursor`, of all audiences. Empty if only a timer has fired.
+    pub(crate) events: Vec<Event>,
+    /// More events follow. They come at once if the new cursor is `last_seq`.
+    pub(crate) has_more: bool,
+    /// Failures in a row at this cursor.
+    pub(crate) attempts: u32,
+    pub(crate) failing_since: Option<Timestamp>,
+    pub(crate) now: Timestamp,
+}
+
+impl EventBatch {
+    pub(crate) fn last_seq(&self) -> Seq {
+        self.events.last().map_or(self.cursor, |event| event.seq)
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct BatchOutcome {
+    /// From the batch's cursor to its `last_seq`. Later events come again.
+    pub(crate) cursor: Seq,
+    pub(crate) next: NextCall,
+}
+
+impl BatchOutcome {
+    pub(crate) fn done(batch: &EventBatch) -> Self {
+        Self { cursor: batch.last_seq(), next: NextCall::OnNewEvents }
+    }
+}
+
+/// Replaces the earlier timer. Errors are stored, so they must not contain data about visitors.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum NextCall {
+    OnNewEvents,
+    /// At this time, or earlier if there are new events.
+    At(Timestamp),
+    /// The call failed. New events cause no earlier call.
+    Retry {
+        at: Timestamp,
+        error: String,
+    },
+    /// The call failed for good. Only an operator causes another one.
+    Stuck {
+        error: String,
+    },
+}

@@ -1,0 +1,61 @@
+//! Builds the subjects and starts to follow conversations for them.
+
+use crate::delayed_rules::DelayedRuleService;
+use crate::follow::{Follower, Subject};
+use crate::mail::incoming::IncomingMailService;
+use crate::mail::outgoing::OutgoingMailService;
+use crate::search::SearchService;
+use crate::webhooks::WebhookService;
+use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
+use frontdesk_rpc::{CourierCalls, ShardHost};
+use std::sync::Arc;
+
+pub struct RunningCourier {
+    calls: CourierCalls,
+    follower: Arc<Follower>,
+}
+
+pub fn start_courier(
+    deps: CourierDeps,
+    settings: &CourierSettings,
+) -> Result<RunningCourier, CourierStartError> {
+    let owned_shards = deps.owned_shards.clone();
+    let context = CourierContext::new(deps, settings.clone());
+
+    let webhooks = Arc::new(WebhookService::new(&context)?);
+
+    let search = Arc::new(SearchService::new(&context)?);
+
+    let outgoing_mail = Arc::new(OutgoingMailService::new(&context)?);
+
+    let incoming_mail = Arc::new(IncomingMailService::new(&context)?);
+
+    let delayed_rules = Arc::new(DelayedRuleService::new(&context)?);
+
+    let subjects: Vec<Arc<dyn Subject>> = vec![
+        webhooks.clone(),
+        search.clone(),
+        outgoing_mail.clone(),
+        incoming_mail.clone(),
+        delayed_rules,
+    ];
+    let follower = Follower::start_following(&context, subjects, owned_shards);
+    let notices = follower.clone();
+    let calls = CourierCalls { notices, webhooks, search, outgoing_mail, incoming_mail };
+    Ok(RunningCourier { calls, follower })
+}
+
+impl RunningCourier {
+    pub fn calls(&self) -> CourierCalls {
+        self.calls.clone()
+    }
+
+    pub fn shard_host(&self) -> Arc<dyn ShardHost> {
+        self.follower.clone()
+    }
+
+    /// Gives running deliveries a moment to finish, and stores their cursors.
+    pub async fn stop(self) {
+        self.follower.stop_following().await;
+    }
+}

@@ -1,0 +1,47 @@
+//! Runs the role `courier`, whose work is divided by site.
+
+use super::ClusterRoleError;
+use super::backends::{open_attachment_store, open_when_postgres_is_reachable};
+use super::queueing_and_routing::{ClusterMembership, cluster_joined_readiness_check};
+use super::role_process::RoleProcess;
+use crate::health_listener::DebugPages;
+use frontdesk_core::presence::NodeRole;
+use frontdesk_courier::{CourierDeps, start_courier};
+use frontdesk_rpc::{LocalRoles, RemoteDesk, RemoteSessions, ShardOwnership};
+use frontdesk_store::postgres::PostgresDesk;
+use std::sync::Arc;
+
+pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
+    let listener = process.bind_internal_listener().await?;
+    let open = async |settings: &_| PostgresDesk::open(settings).await;
+    let Some(store) = open_when_postgres_is_reachable(&mut process, open).await? else {
+        return Ok(());
+    };
+    let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
+    let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Courier])?;
+    let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
+    let deps = CourierDeps {
+        sessions,
+        desk: Arc::new(RemoteDesk::new(cluster.clone())),
+        store: Arc::new(store),
+        files,
+        clock: cluster.cluster_clock(),
+        owned_shards: ShardOwnership::owning_no_shards(),
+    };
+    let courier = start_courier(deps, &process.settings.courier)?;
+    let local = Arc::new(process.build_process_info_service());
+    let roles = LocalRoles::default().add_process(local).add_courier(courier.calls());
+    let pages = DebugPages::default().with_placement_page(&cluster);
+    let listeners = process
+        .serve_roles_and_health(listener, roles, cluster_joined_readiness_check(&cluster), pages)
+        .await?;
+    let host = courier.shard_host();
+    let member =
+        ClusterMembership::start_following_placement(NodeRole::Courier, cluster, tasks, host);
+    process.wait_for_stop_signal().await;
+    member.hand_over_shards_and_leave(&process).await;
+    courier.stop().await;
+    sessions_tasks.stop_dispatcher().await;
+    listeners.stop_listeners().await;
+    Ok(())
+}

@@ -1,0 +1,93 @@
+//! The role `courier`: it follows conversations and runs everything that talks to the outside.
+
+use super::{IncomingMail, OutgoingMail, Search, Webhooks};
+use crate::calls::{CallRoute, CallTarget, role_calls};
+use crate::remote::RemoteCourier;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::presence::NodeRole;
+use frontdesk_core::shard::ShardId;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The owner of this shard runs the tasks that only one courier may run.
+pub const COURIER_SINGLETON_SHARD: ShardId = ShardId::new(0).expect("shard 0 exists");
+/// Notices are not worth waiting for: the courier's next check finds the same events.
+const NOTICE_DEADLINE: Duration = Duration::from_secs(2);
+
+/// Reports that a conversation has new events.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeadNotice {
+    pub conversation: ConversationId,
+    pub head: Seq,
+    /// `false` if the new events are only plain messages.
+    pub changes_summary: bool,
+}
+
+impl HeadNotice {
+    /// Adds another notice about the same conversation.
+    pub fn merge_with(&mut self, other: Self) {
+        self.head = self.head.max(other.head);
+        self.changes_summary |= other.changes_summary;
+    }
+}
+
+pub(super) fn courier_owner_route(site: &SiteId) -> CallRoute {
+    CallRoute::to_site_owner(NodeRole::Courier, site)
+}
+
+pub(super) fn any_courier_route() -> CallRoute {
+    CallRoute::from_target(CallTarget::AnyNode(NodeRole::Courier))
+}
+
+pub(super) fn courier_singleton_route() -> CallRoute {
+    CallRoute::from_target(CallTarget::ShardOwner(NodeRole::Courier, COURIER_SINGLETON_SHARD))
+}
+
+role_calls! {
+    "frontdesk.internal.v1.Courier", RemoteCourier;
+    pub trait Courier {
+        /// Lets the site's subscribers see new events soon. A notice may be lost.
+        async fn notice_new_heads(&site: SiteId, notices: Vec<HeadNotice>) -> ()
+            => courier_owner_route(site).with_deadline(NOTICE_DEADLINE);
+    }
+}
+
+/// All calls of the role, by subject.
+#[derive(Clone)]
+pub struct CourierCalls {
+    pub notices: Arc<dyn Courier>,
+    pub webhooks: Arc<dyn Webhooks>,
+    pub search: Arc<dyn Search>,
+    pub outgoing_mail: Arc<dyn OutgoingMail>,
+    pub incoming_mail: Arc<dyn IncomingMail>,
+}
+
+impl CourierCalls {
+    /// Sends all calls to one object.
+    pub fn answered_by<T>(courier: Arc<T>) -> Self
+    where
+        T: Courier + Webhooks + Search + OutgoingMail + IncomingMail,
+    {
+        Self {
+            notices: courier.clone(),
+            webhooks: courier.clone(),
+            search: courier.clone(),
+            outgoing_mail: courier.clone(),
+            incoming_mail: courier,
+        }
+    }
+
+    /// For tests without a courier. Every call answers `Unimplemented`.
+    pub fn absent() -> Self {
+        Self::answered_by(Arc::new(AbsentCourier))
+    }
+}
+
+struct AbsentCourier;
+
+impl Courier for AbsentCourier {}
+impl Webhooks for AbsentCourier {}
+impl Search for AbsentCourier {}
+impl OutgoingMail for AbsentCourier {}
+impl IncomingMail for AbsentCourier {}
