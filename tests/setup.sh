@@ -12,6 +12,7 @@ compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || needs+=(postgres=p
 # GUIDE.md has an example in PHP.
 needs+=(php=php-cli)
 tests/need.sh "${needs[@]}"
+tests/need-mail-server.sh
 
 tests/install.sh cargo chart corpus python s3
 tests/python/build.sh

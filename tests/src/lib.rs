@@ -16,6 +16,7 @@ pub mod http_client;
 pub mod linearizability;
 pub mod load_test;
 pub mod log_warnings;
+pub mod mail_server;
 pub mod parallel_openings;
 pub mod process;
 pub mod program_paths;
