@@ -26,3 +26,4 @@ pub mod server;
 pub mod shift_change;
 pub mod test_connection;
 pub mod trace_collector;
+pub mod webhook_receiver;

@@ -69,6 +69,11 @@ impl AuditAction {
     pub const REVOKE_API_KEY: Self = Self::new("revoke_api_key");
     pub const CREATE_IDENTITY_SECRET: Self = Self::new("create_identity_secret");
     pub const REMOVE_IDENTITY_SECRET: Self = Self::new("remove_identity_secret");
+    pub const CREATE_WEBHOOK_SECRET: Self = Self::new("create_webhook_secret");
+    pub const TEST_WEBHOOK: Self = Self::new("test_webhook");
+    pub const RETRY_WEBHOOK: Self = Self::new("retry_webhook");
+    pub const REPLAY_WEBHOOK: Self = Self::new("replay_webhook");
+    pub const SKIP_WEBHOOK: Self = Self::new("skip_webhook");
 
     /// Moved all shards or clients away from a process.
     pub const DRAIN: Self = Self::new("drain");

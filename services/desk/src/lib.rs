@@ -24,6 +24,7 @@ mod password_sign_in;
 mod provider_sign_in;
 mod refused_sign_ins;
 mod service;
+mod service_state;
 mod settings;
 mod sign_in_settings;
 mod site_images;
@@ -35,6 +36,7 @@ mod tests;
 mod validate;
 mod visitor_blocks;
 mod visitor_data;
+mod webhook_secrets;
 
 pub use accounts::{CreatedAgentWithPassword, NewAgent};
 pub use attachment_sweep::AttachmentSweep;

@@ -1,14 +1,8 @@
 //! Implements the trait `Desk` on top of a store.
 
-use crate::config_document::DocumentWorker;
+pub use crate::service_state::DeskService;
+
 use crate::error::DeskError;
-use crate::expiring_cache::ExpiringCache;
-use crate::known_networks::KnownNetworks;
-use crate::login_throttle::AccountLoginThrottle;
-use crate::password::PasswordChecker;
-use crate::refused_sign_ins::RefusedSignInLog;
-use crate::settings::DeskSettings;
-use crate::siteless_sign_in::SiteTitles;
 use crate::validate;
 use crate::visitor_blocks::MAX_LISTED_BLOCKS;
 use async_trait::async_trait;
@@ -25,18 +19,13 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplyOptions, ApplySiteConfigResult,
     AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
-    PasswordSignIn, ProviderSignIn, SiteConfig, SiteRulesUpdate, TokenRevocationResult,
-    UnbindIdentitiesResult,
+    NewWebhookSecret, PasswordSignIn, ProviderSignIn, SiteConfig, SiteRulesUpdate,
+    TokenRevocationResult, UnbindIdentitiesResult,
 };
 use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
-use frontdesk_store::desk::{AttachmentListQuery, DeskStore, Versioned};
+use frontdesk_store::desk::AttachmentListQuery;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Token generations and revoked API keys are cached for this time, because all gateways request
-/// them every few seconds.
-const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 
 /// Maximum number of attachments in one list of old ones.
 const MAX_LISTED_ATTACHMENTS: u32 = 500;
@@ -44,66 +33,6 @@ const MAX_LISTED_ATTACHMENTS: u32 = 500;
 const MAX_CONVERSATION_ATTACHMENTS: usize = 1_000;
 /// Origins that are remembered for each site.
 const MAX_SEEN_ORIGINS: u32 = 32;
-
-pub struct DeskService {
-    pub(crate) store: Arc<dyn DeskStore>,
-    pub(crate) password_checker: PasswordChecker,
-    pub(crate) document_worker: DocumentWorker,
-    sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
-    sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
-    accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
-    token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
-    api_key_revocations: ExpiringCache<SiteId, Arc<ApiKeyRevocations>>,
-    pub(crate) site_titles: ExpiringCache<(), SiteTitles>,
-    pub(crate) login_throttle: AccountLoginThrottle,
-    pub(crate) known_networks: Arc<KnownNetworks>,
-    pub(crate) refused_sign_in_log: RefusedSignInLog,
-}
-
-impl DeskService {
-    /// Creates the role on `store`. This takes as long as hashing one password.
-    ///
-    /// # Errors
-    /// `Invalid` if the settings are out of range.
-    pub async fn new(
-        store: Arc<dyn DeskStore>,
-        settings: &DeskSettings,
-    ) -> Result<Self, DeskError> {
-        let keep_for = settings.cache_for_ms.to_duration();
-        Ok(Self {
-            store,
-            password_checker: PasswordChecker::new(settings).await?,
-            document_worker: DocumentWorker::default(),
-            sites_by_id: ExpiringCache::new(keep_for),
-            sites_by_widget_key: ExpiringCache::new(keep_for),
-            accounts_by_id: ExpiringCache::new(keep_for),
-            token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
-            api_key_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
-            site_titles: ExpiringCache::new(keep_for),
-            login_throttle: AccountLoginThrottle::default(),
-            known_networks: Arc::default(),
-            refused_sign_in_log: RefusedSignInLog::default(),
-        })
-    }
-
-    /// Clears the caches after a change by this process. Other processes see the change when their
-    /// caches expire.
-    pub(crate) fn clear_caches(&self) {
-        self.sites_by_id.clear();
-        self.sites_by_widget_key.clear();
-        self.accounts_by_id.clear();
-        self.site_titles.clear();
-        self.token_generations.clear();
-        self.api_key_revocations.clear();
-    }
-
-    fn cache_site(&self, site: Versioned<SiteConfig>) -> Arc<SiteConfig> {
-        let site = Arc::new(site.value);
-        self.sites_by_id.put(site.id.clone(), site.clone());
-        self.sites_by_widget_key.put(site.widget_key.clone(), site.clone());
-        site
-    }
-}
 
 #[async_trait]
 impl Desk for DeskService {
@@ -423,6 +352,15 @@ impl Desk for DeskService {
         author: AuditAuthor,
     ) -> Result<(), ApiError> {
         Ok(self.store_identity_secret(site, &secret, others_expire_at, &author).await?)
+    }
+
+    async fn add_webhook_secret(
+        &self,
+        site: &SiteId,
+        secret: NewWebhookSecret,
+        author: AuditAuthor,
+    ) -> Result<(), ApiError> {
+        Ok(self.store_webhook_secret(site, &secret, &author).await?)
     }
 
     async fn remove_identity_secret(

@@ -1,4 +1,4 @@
-//! Changes the API keys and identity secrets, which are stored with the site's configuration. Each
+//! Changes API keys and secrets, which are stored with the site's configuration. Each
 //! change is written to the audit log first.
 
 use crate::error::DeskError;
@@ -6,6 +6,7 @@ use crate::service::DeskService;
 use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::sign_in_settings::SignInSettings;
+use frontdesk_core::site::SiteConfig;
 use frontdesk_store::desk::DeskStoreError;
 
 /// An attempt fails only because another change has succeeded, so the next one needs no pause.
@@ -21,17 +22,25 @@ impl DeskService {
         Ok(stored.value.sign_in)
     }
 
-    /// `change` returns its result and its audit entry. It runs again if the site changes
-    /// meanwhile.
     pub(crate) async fn change_sign_in_settings<T: Send>(
         &self,
         site: &SiteId,
         change: impl Fn(&mut SignInSettings) -> Result<(T, AuditEntry), DeskError> + Send,
     ) -> Result<T, DeskError> {
+        self.change_site_outside_document(site, move |config| change(&mut config.sign_in)).await
+    }
+
+    /// `change` returns its result and its audit entry. It runs again if the site changes
+    /// meanwhile.
+    pub(crate) async fn change_site_outside_document<T: Send>(
+        &self,
+        site: &SiteId,
+        change: impl Fn(&mut SiteConfig) -> Result<(T, AuditEntry), DeskError> + Send,
+    ) -> Result<T, DeskError> {
         for _ in 0..MAX_CHANGE_ATTEMPTS {
             let stored = self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
             let mut config = stored.value.clone();
-            let (result, entry) = change(&mut config.sign_in)?;
+            let (result, entry) = change(&mut config)?;
             if config == stored.value {
                 return Ok(result);
             }

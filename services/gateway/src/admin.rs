@@ -4,6 +4,8 @@ mod callers;
 mod configuration;
 mod conversation_list;
 mod streams;
+mod supervisor_calls;
+mod webhooks;
 
 use crate::accounts;
 use crate::admin_stream::AdminStream;
@@ -33,6 +35,7 @@ use frontdesk_proto::v1::{self, admin_service_server::AdminService};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use std::sync::Arc;
+use supervisor_calls::{CallingSupervisor, supervisor_calls};
 use tonic::{Request, Response, Status};
 
 const DEFAULT_LIST_LIMIT: u32 = 100;
@@ -76,6 +79,16 @@ impl AdminService for GrpcAdminService {
     type ListRecordedArrivalsStream = AdminStream<v1::RecordedArrivalsPage>;
     type ExportVisitorStream = AdminStream<v1::ExportVisitorPage>;
     type FollowConversationStream = AdminStream<v1::EventPush>;
+
+    supervisor_calls! {
+        list_webhooks(ListWebhooksRequest) -> ListWebhooksResponse = webhooks::list;
+        create_webhook_secret(CreateWebhookSecretRequest) -> CreateWebhookSecretResponse
+            = webhooks::create_secret;
+        test_webhook(TestWebhookRequest) -> TestWebhookResponse = webhooks::test;
+        retry_webhook(RetryWebhookRequest) -> RetryWebhookResponse = webhooks::retry;
+        replay_webhook(ReplayWebhookRequest) -> ReplayWebhookResponse = webhooks::replay;
+        skip_webhook(SkipWebhookRequest) -> SkipWebhookResponse = webhooks::skip;
+    }
 
     async fn list_agents(
         &self,

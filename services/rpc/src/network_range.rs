@@ -26,6 +26,11 @@ pub enum InvalidNetworkRange {
 }
 
 impl NetworkRange {
+    /// The addresses of this machine.
+    pub fn loopback_ranges() -> Vec<Self> {
+        ["127.0.0.0/8", "::1"].iter().filter_map(|range| range.parse().ok()).collect()
+    }
+
     /// Whether the address is in the range. An IPv4-mapped IPv6 address counts as its IPv4 address.
     pub fn contains(&self, address: IpAddr) -> bool {
         self.0.contains(&address.to_canonical())

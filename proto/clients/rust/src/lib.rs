@@ -2,6 +2,7 @@
 //!
 //! Start with [`Client`] and [`Login`]. A [`Chat`] hands out each event once and in order, and
 //! stores each message once, however often the connection breaks. [`v1`] has the protocol's types.
+//! [`verify_webhook`] checks the requests of a webhook.
 //!
 //! The lower layers are for programs with thousands of connections, and for tests of the server:
 //!
@@ -30,6 +31,7 @@ mod source_address;
 mod tls;
 mod token_client;
 mod typed_request;
+mod webhooks;
 mod websocket;
 
 pub use admin_client::{AdminClient, BearerTokenInterceptor, connect_admin_client};
@@ -52,6 +54,7 @@ pub use session::{
 pub use tls::TlsServerName;
 pub use token_client::{TokenClient, TokenError, build_request_with_timeout};
 pub use typed_request::TypedRequest;
+pub use webhooks::{WebhookError, verify_webhook};
 
 use std::time::Duration;
 

@@ -1,5 +1,6 @@
-//! A webhook as the site's document describes it. Its secrets are never part of this.
+//! The settings of a webhook, and the events that they select.
 
+use super::secrets::WebhookSecrets;
 use crate::ids::WebhookId;
 use crate::principal::Audience;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,8 @@ pub struct WebhookConfig {
     /// `Internal` also gets the events that only staff can see.
     pub audience: Audience,
     pub events: WebhookEvents,
+    /// Not part of the site's document.
+    pub secrets: WebhookSecrets,
 }
 
 /// The events that a webhook gets, besides those of the rules that name it.
@@ -78,7 +81,8 @@ mod tests {
     use Audience::{Internal, Public};
 
     fn webhook(audience: Audience, events: WebhookEvents) -> WebhookConfig {
-        WebhookConfig { id: "crm".parse().unwrap(), url: String::new(), audience, events }
+        let (id, secrets) = ("crm".parse().unwrap(), WebhookSecrets::default());
+        WebhookConfig { id, url: String::new(), audience, events, secrets }
     }
 
     #[test]

@@ -1,5 +1,11 @@
 //! Webhooks: their configuration, and the decisions about what they get and when.
 
+mod addresses;
 mod config;
+mod retries;
+mod secrets;
 
+pub use addresses::is_public_address;
 pub use config::{MAX_WEBHOOKS, WebhookConfig, WebhookEvents, WebhookUrlError, parse_webhook_url};
+pub use retries::{FailurePacer, MAX_WEBHOOK_CONCURRENCY, next_webhook_attempt};
+pub use secrets::{WebhookKey, WebhookSecret, WebhookSecrets};

@@ -1,16 +1,111 @@
-//! Delivers events to webhooks.
+//! Webhooks: sends the events of conversations to the receivers that a site has configured.
 
-use crate::follow::Subject;
+mod request;
+mod sender;
+mod subscriber;
+#[cfg(test)]
+mod tests;
+
+use crate::follow::{Subject, Subscriber};
 use crate::{CourierContext, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::ids::{SiteId, WebhookId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::webhooks::WebhookConfig;
+use frontdesk_proto::convert::duration_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
+use frontdesk_store::subscribers::SkipExtent;
+use request::WebhookRequest;
+use sender::WebhookSender;
+use std::sync::Arc;
+use subscriber::{WebhookSubscriber, subscriber_name};
+use tokio::time::Instant;
 
-pub(crate) struct WebhookService;
+pub(crate) struct WebhookService {
+    context: CourierContext,
+    sender: Arc<WebhookSender>,
+}
 
 impl WebhookService {
-    pub(crate) fn new(_: &CourierContext) -> Result<Self, CourierStartError> {
-        Ok(Self)
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        let networks = context.settings.webhook_allowed_networks.clone().unwrap_or_default();
+        let proxy = context.settings.webhook_proxy_url.as_deref();
+        let sender = WebhookSender::new(networks, proxy, context.clock.clone());
+        let sender = Arc::new(sender.map_err(CourierStartError::InvalidSetting)?);
+        Ok(Self { context: context.clone(), sender })
+    }
+
+    async fn read_backlog(&self, site: &SiteId, name: &str) -> Result<WebhookBacklog, ApiError> {
+        let counts = self.context.cursors.count(site, name).await?;
+        let oldest = self.context.cursors.list_failing(site, name, 1).await?.into_iter().next();
+        Ok(WebhookBacklog {
+            pending: counts.pending,
+            failing: counts.failing,
+            stuck: counts.stuck,
+            failing_since: counts.oldest_failure,
+            last_error: oldest.and_then(|cursor| cursor.last_error),
+        })
     }
 }
 
-impl Subject for WebhookService {}
+impl Subject for WebhookService {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        let subscribe = |webhook: &WebhookConfig| {
+            let subscriber = WebhookSubscriber::new(webhook.clone(), self.sender.clone())?;
+            Some(Arc::new(subscriber) as Arc<dyn Subscriber>)
+        };
+        site.webhooks.iter().filter_map(subscribe).collect()
+    }
+}
 
-impl frontdesk_rpc::Webhooks for WebhookService {}
+#[async_trait]
+impl Webhooks for WebhookService {
+    async fn read_webhook_backlogs(
+        &self,
+        site: &SiteId,
+        webhooks: Vec<WebhookId>,
+    ) -> Result<Vec<WebhookBacklog>, ApiError> {
+        let mut backlogs = Vec::new();
+        for webhook in &webhooks {
+            backlogs.push(self.read_backlog(site, &subscriber_name(webhook)).await?);
+        }
+        Ok(backlogs)
+    }
+
+    async fn send_test_webhook(
+        &self,
+        site: &SiteId,
+        webhook: WebhookConfig,
+    ) -> Result<v1::TestWebhookResponse, ApiError> {
+        let (request, started_at) = (WebhookRequest::test(site, self.sender.now()), Instant::now());
+        let error = self.sender.send(&webhook, request).await.err();
+        Ok(v1::TestWebhookResponse {
+            error: error.map(|error| error.to_string()).unwrap_or_default(),
+            duration: Some(duration_to_proto(started_at.elapsed())),
+        })
+    }
+
+    async fn retry_webhook(&self, site: &SiteId, webhook: WebhookId) -> Result<u64, ApiError> {
+        self.context.cursors.retry_now(site, &subscriber_name(&webhook), None).await
+    }
+
+    async fn replay_webhook(
+        &self,
+        site: &SiteId,
+        webhook: WebhookId,
+        from: Timestamp,
+    ) -> Result<(), ApiError> {
+        self.context.cursors.replay_from(site, &subscriber_name(&webhook), from).await
+    }
+
+    async fn skip_webhook_events(
+        &self,
+        site: &SiteId,
+        webhook: WebhookId,
+        all_events: bool,
+    ) -> Result<u64, ApiError> {
+        let extent = if all_events { SkipExtent::AllEvents } else { SkipExtent::NextEvent };
+        self.context.cursors.skip(site, &subscriber_name(&webhook), None, extent).await
+    }
+}

@@ -68,7 +68,8 @@ pub(super) fn check_document(
     for queue in &document.queues.value {
         alarms::check_alarm_target_queues(&mut checker, &queue.value, is_queue);
     }
-    let webhooks = webhooks::check_and_convert_webhooks(&mut checker, &document.webhooks);
+    let webhooks =
+        webhooks::check_and_convert_webhooks(&mut checker, &document.webhooks, &site.webhooks);
     let mail = mail::check_and_convert_mail(&mut checker, document.mail.as_ref(), is_queue);
     let calendars = calendars::check_and_convert_calendars(&mut checker, &document.calendars);
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);

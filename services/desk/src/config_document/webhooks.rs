@@ -25,9 +25,11 @@ pub(super) struct YamlWebhook {
     only_from_rules: Option<bool>,
 }
 
+/// Keeps the secrets of `current`, which no document contains.
 pub(super) fn check_and_convert_webhooks(
     checker: &mut DocumentChecker,
     yaml_webhooks: &[Spanned<YamlWebhook>],
+    current: &[WebhookConfig],
 ) -> Vec<WebhookConfig> {
     if let Some(excess) = yaml_webhooks.get(MAX_WEBHOOKS) {
         let reason = format!("there are more than {MAX_WEBHOOKS} webhooks");
@@ -51,7 +53,9 @@ pub(super) fn check_and_convert_webhooks(
         });
         let (id, url) = (webhook.name.clone(), webhook.url.clone());
         let audience = webhook.audience.unwrap_or(Audience::Public);
-        webhooks.push(WebhookConfig { id, url, audience, events });
+        let stored = current.iter().find(|stored| stored.id == id);
+        let secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();
+        webhooks.push(WebhookConfig { id, url, audience, events, secrets });
     }
     webhooks
 }

@@ -3,7 +3,7 @@
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
     GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs, RestoreArgs, RulesCommand,
-    StaffingArgs, VisitorDataCommand,
+    StaffingArgs, VisitorDataCommand, WebhooksCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -37,6 +37,9 @@ pub(crate) enum CtlCommand {
     /// Manage the secrets with which your back end signs its customers in to the chat.
     #[command(subcommand)]
     Identity(IdentityCommand),
+    /// List, test, replay and skip the deliveries of webhooks, and create their secrets.
+    #[command(subcommand)]
+    Webhooks(WebhooksCommand),
     /// List queues with the number of visitors and the estimated wait.
     Queues,
     /// List conversations, newest activity first.

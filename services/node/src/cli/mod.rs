@@ -8,6 +8,7 @@ mod replay;
 mod rules;
 mod staffing;
 mod stored_data;
+mod webhooks;
 
 pub(crate) use configuration::{ApplyArgs, ConfigCommand};
 pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
@@ -21,6 +22,7 @@ pub(crate) use replay::ReplayArgs;
 pub(crate) use rules::RulesCommand;
 pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, RestoreArgs, VisitorDataCommand};
+pub(crate) use webhooks::WebhooksCommand;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_client::{GatewayAddress, GatewayAddressError, TlsServerName};

@@ -20,6 +20,7 @@ pub(crate) mod table;
 mod top;
 mod visitor_blocks;
 mod visitor_data;
+mod webhooks;
 
 pub(crate) use cluster::{ClusterLink, now};
 
@@ -66,6 +67,8 @@ pub(crate) enum CtlError {
     Backup(#[from] BackupError),
     #[error("{0}")]
     Usage(String),
+    #[error("the test failed: {0}")]
+    WebhookTest(String),
     /// This command needs a data folder, which a cluster does not have.
     #[error("{0}")]
     Cluster(String),
@@ -158,6 +161,9 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Bots(command) => credentials::run_bots_command(admin, output, command).await,
         CtlCommand::Identity(command) => {
             credentials::run_identity_command(admin, output, command).await
+        }
+        CtlCommand::Webhooks(command) => {
+            webhooks::run_webhooks_command(admin, output, command).await
         }
         CtlCommand::Queues => list_queues(admin, output).await,
         CtlCommand::Conversations { limit, open } => {

@@ -25,7 +25,8 @@ use frontdesk_gateway::{
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
 use frontdesk_queueing::QueueingService;
 use frontdesk_rpc::{
-    ApiError, ConversationObserver, Desk, Presence, Routing, Sessions, ShardOwnership, SteadyClock,
+    ApiError, ConversationObserver, Desk, NetworkRange, Presence, Routing, Sessions,
+    ShardOwnership, SteadyClock,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
@@ -351,7 +352,9 @@ fn start_dev_courier(
         clock: storage.clock.clone(),
         owned_shards: ShardOwnership::owning_all_shards(),
     };
-    let courier = start_courier(deps, &settings.courier)?;
+    let mut courier_settings = settings.courier.clone();
+    courier_settings.webhook_allowed_networks.get_or_insert_with(NetworkRange::loopback_ranges);
+    let courier = start_courier(deps, &courier_settings)?;
     sessions.notify_courier(courier.calls().notices);
     Ok(courier)
 }

@@ -1,7 +1,7 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
 use super::{
-    ApiKeySignIn, ApiKeyWithAccount, NewApiKey, PasswordSignIn, ProviderSignIn,
+    ApiKeySignIn, ApiKeyWithAccount, NewApiKey, NewWebhookSecret, PasswordSignIn, ProviderSignIn,
     UnbindIdentitiesResult,
 };
 use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
@@ -305,6 +305,11 @@ role_calls! {
         /// Removes a secret after writing `by` to the audit log.
         async fn remove_identity_secret(&site: SiteId, &id: str, by: AuditAuthor)
             -> IdentitySecretRecord => any_desk_route();
+
+        /// Rotates the secrets of a webhook after writing `by` to the audit log. Repeating it is
+        /// harmless.
+        async fn add_webhook_secret(&site: SiteId, secret: NewWebhookSecret, by: AuditAuthor) -> ()
+            => any_desk_route();
 
         /// Adds an entry to the audit log. Must be called before the recorded action is carried
         /// out. Repeating an entry is harmless.

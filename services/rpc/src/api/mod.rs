@@ -62,4 +62,4 @@ pub use visitor_data::VisitorData;
 pub use voter::{
     ClusterUpdate, MembershipChange, PresenceGroupStatus, Voter, VoterId, VoterStatus,
 };
-pub use webhooks::Webhooks;
+pub use webhooks::{NewWebhookSecret, WebhookBacklog, Webhooks};

@@ -1,9 +1,57 @@
-//! The courier's calls for webhooks.
+//! The calls to the courier about webhooks. The caller has checked the permission and written the
+//! audit log.
 
+use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
 use crate::remote::RemoteCourier;
+use frontdesk_core::ids::{SiteId, WebhookId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::webhooks::{WebhookConfig, WebhookKey};
+use frontdesk_proto::v1;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewWebhookSecret {
+    pub webhook: WebhookId,
+    pub key: WebhookKey,
+    pub previous_expires_at: Timestamp,
+}
+
+/// The conversations whose events a webhook has not delivered yet. Each counts once.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WebhookBacklog {
+    pub pending: u64,
+    pub failing: u64,
+    pub stuck: u64,
+    pub failing_since: Option<Timestamp>,
+    /// The error of the conversation that has failed for the longest time.
+    pub last_error: Option<String>,
+}
+
+/// A receiver has 10 s for its answer, and a backlog may have many rows.
+const WEBHOOK_CALL_DEADLINE: Duration = Duration::from_secs(30);
 
 role_calls! {
     "frontdesk.internal.v1.Webhooks", RemoteCourier;
-    pub trait Webhooks {}
+    pub trait Webhooks {
+        /// One backlog for each webhook, in the same order.
+        async fn read_webhook_backlogs(&site: SiteId, webhooks: Vec<WebhookId>)
+            -> Vec<WebhookBacklog> => courier_owner_route(site);
+
+        /// Takes the settings from the caller, who may have changed them a moment ago.
+        async fn send_test_webhook(&site: SiteId, webhook: WebhookConfig) -> v1::TestWebhookResponse
+            => any_courier_route().with_deadline(WEBHOOK_CALL_DEADLINE);
+
+        /// Returns the number of conversations that were failing or stuck.
+        async fn retry_webhook(&site: SiteId, webhook: WebhookId) -> u64
+            => courier_owner_route(site).with_deadline(WEBHOOK_CALL_DEADLINE);
+
+        async fn replay_webhook(&site: SiteId, webhook: WebhookId, from: Timestamp) -> ()
+            => courier_owner_route(site).with_deadline(WEBHOOK_CALL_DEADLINE);
+
+        /// Returns the number of conversations that were failing or stuck.
+        async fn skip_webhook_events(&site: SiteId, webhook: WebhookId, all_events: bool) -> u64
+            => courier_owner_route(site).with_deadline(WEBHOOK_CALL_DEADLINE);
+    }
 }

@@ -15,14 +15,19 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Calls whose answers are cached.
-const CACHED_CALLS: [&str; 4] =
+const CACHED_CALLS: [&str; 5] =
     ["find_agent_account", "find_site_config", "find_site_by_widget_key", "list_site_configs"];
 /// These calls may change the account that they return.
 const ACCOUNT_CHANGING_CALLS: &[&str] =
     &["sign_in_with_provider", "use_password_link", "change_own_password", "change_own_name"];
 /// After these calls, the caller must see the site's new settings at once.
-const SITE_CHANGING_CALLS: [&str; 4] =
-    ["apply_site_config", "revoke_api_key", "add_identity_secret", "remove_identity_secret"];
+const SITE_CHANGING_CALLS: [&str; 4] = [
+    "apply_site_config",
+    "revoke_api_key",
+    "add_identity_secret",
+    "remove_identity_secret",
+    "add_webhook_secret",
+];
 /// A cached answer younger than this is used without asking the desk.
 const MAX_FRESH_AGE: Duration = Duration::from_secs(5);
 /// While no desk answers, cached answers up to this age are used.

@@ -3,6 +3,7 @@
 use super::permission_fixture::PermissionFixture;
 use super::{CALLER_CASES, CallerRole, ConversationScope};
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::{
     AdminListConversationsRequest, ApplyConfigurationRequest, BlockVisitorRequest,
@@ -15,6 +16,7 @@ use frontdesk_proto::v1::{
     RemoveIdentitySecretRequest, RevokeApiKeyRequest, SignOutAccountRequest, TryRulesRequest,
     UnlinkProviderRequest,
 };
+use frontdesk_proto::v1::{CreateWebhookSecretRequest, ReplayWebhookRequest};
 use frontdesk_tests::test_connection::new_uuid;
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
@@ -70,6 +72,12 @@ const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AdminService/LiftVisitorBlock", CallPermission::SupervisorOfPerson),
     ("AdminService/ExportVisitor", CallPermission::SupervisorOfPerson),
     ("AdminService/EraseVisitor", CallPermission::SupervisorOfPerson),
+    ("AdminService/ListWebhooks", CallPermission::SupervisorOfSite),
+    ("AdminService/CreateWebhookSecret", CallPermission::SupervisorOfPerson),
+    ("AdminService/TestWebhook", CallPermission::SupervisorOfPerson),
+    ("AdminService/RetryWebhook", CallPermission::SupervisorOfPerson),
+    ("AdminService/ReplayWebhook", CallPermission::SupervisorOfPerson),
+    ("AdminService/SkipWebhook", CallPermission::SupervisorOfPerson),
     ("AdminService/CreateApiKey", CallPermission::SupervisorOfPerson),
     ("AdminService/ListApiKeys", CallPermission::SupervisorOfSite),
     ("AdminService/RevokeApiKey", CallPermission::SupervisorOfPerson),
@@ -286,6 +294,7 @@ pub(super) async fn call_by_name(
             let message = ListRecordedArrivalsRequest::default();
             drop(admin_client.list_recorded_arrivals(request_with_token(token, message)).await?);
         }
+        name if name.contains("Webhook") => call_about_webhooks(admin_client, name, token).await?,
         other => call_about_credentials(admin_client, other, token).await?,
     }
     Ok(())
@@ -345,6 +354,29 @@ async fn call_about_credentials(
         other => panic!("this function must call {other}"),
     }
     Ok(())
+}
+
+async fn call_about_webhooks(
+    admin: &mut AdminServiceClient<Channel>,
+    call_name: &str,
+    token: &str,
+) -> Result<(), Status> {
+    match call_name {
+        "ListWebhooks" => admin.list_webhooks(empty_request(token)).await.map(drop),
+        "CreateWebhookSecret" => {
+            let message = CreateWebhookSecretRequest { name: new_uuid(), ..Default::default() };
+            admin.create_webhook_secret(request_with_token(token, message)).await.map(drop)
+        }
+        "TestWebhook" => admin.test_webhook(empty_request(token)).await.map(drop),
+        "RetryWebhook" => admin.retry_webhook(empty_request(token)).await.map(drop),
+        "ReplayWebhook" => {
+            let from = Some(ProtoTimestamp { seconds: 1, nanos: 0 });
+            let message = ReplayWebhookRequest { name: new_uuid(), from };
+            admin.replay_webhook(request_with_token(token, message)).await.map(drop)
+        }
+        "SkipWebhook" => admin.skip_webhook(empty_request(token)).await.map(drop),
+        other => panic!("this function must call {other}"),
+    }
 }
 
 fn empty_request<T: Default>(token: &str) -> Request<T> {

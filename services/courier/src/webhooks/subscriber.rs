@@ -1,0 +1,121 @@
+//! Delivers the events of a conversation to one webhook. An event is never sent before the receiver
+//! has accepted the previous one.
+
+use super::request::WebhookRequest;
+use super::sender::{DeliveryError, WebhookSender};
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use async_trait::async_trait;
+use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_core::ids::{Seq, WebhookId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::webhooks::{
+    FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, next_webhook_attempt,
+};
+use frontdesk_proto::convert::event_to_proto;
+use parking_lot::Mutex;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Notify;
+use tokio::time::{Instant, timeout};
+
+/// After this time a call stores its cursor and gives way to other conversations. The next call
+/// also sees an erasure or a new secret.
+const TURN_DURATION: Duration = Duration::from_secs(1);
+
+pub(super) fn subscriber_name(webhook: &WebhookId) -> String {
+    format!("webhook:{webhook}")
+}
+
+pub(super) struct WebhookSubscriber {
+    webhook: WebhookConfig,
+    starts_at: Timestamp,
+    sender: Arc<WebhookSender>,
+    pacer: Mutex<FailurePacer>,
+    receiver_recovered: Notify,
+}
+
+impl WebhookSubscriber {
+    /// `None` until the webhook has a secret.
+    pub(super) fn new(webhook: WebhookConfig, sender: Arc<WebhookSender>) -> Option<Self> {
+        let starts_at = webhook.secrets.oldest_created_at()?;
+        let (pacer, receiver_recovered) = (Mutex::default(), Notify::new());
+        Some(Self { webhook, starts_at, sender, pacer, receiver_recovered })
+    }
+
+    /// `None` if the webhook does not get this event.
+    fn build_request(&self, batch: &EventBatch, event: &Event) -> Option<WebhookRequest> {
+        // The journal keeps the content for a moment after the erasure has begun.
+        if batch.summary.erased && !matches!(event.body, EventBody::Erased { .. }) {
+            return None;
+        }
+        let named_by_rule = match &event.body {
+            EventBody::RuleFired(fired) => fired.webhook.as_deref(),
+            _ => None,
+        };
+        let request = WebhookRequest::of_event(&batch.site.id, event_to_proto(event));
+        let event_type = &request.payload.r#type;
+        let is_selected =
+            self.webhook.selects_event(event_type, event.body.audience(), named_by_rule);
+        is_selected.then_some(request)
+    }
+
+    /// `cursor` is the event before the one that has failed.
+    async fn handle_failure(
+        &self,
+        batch: &EventBatch,
+        cursor: Seq,
+        error: DeliveryError,
+    ) -> BatchOutcome {
+        let now = self.sender.now();
+        let (earlier_failures, failing_since) = match batch.failing_since {
+            Some(since) if cursor == batch.cursor => (batch.attempts, since),
+            _ => (0, now),
+        };
+        let recovered = self.receiver_recovered.notified();
+        let pause = self.pacer.lock().record_failure(now);
+        // Until this call returns, no other conversation can take its place.
+        let _ = timeout(pause.to_duration(), recovered).await;
+        let error = error.to_string();
+        let next = match next_webhook_attempt(earlier_failures, failing_since, now, rand::random())
+        {
+            Some(at) => NextCall::Retry { at, error },
+            None => NextCall::Stuck { error },
+        };
+        BatchOutcome { cursor, next }
+    }
+}
+
+#[async_trait]
+impl Subscriber for WebhookSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: subscriber_name(&self.webhook.id),
+            kind: "webhook",
+            pace: Pace::Prompt,
+            start: SubscriberStart::At(self.starts_at),
+            max_concurrency: MAX_WEBHOOK_CONCURRENCY,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let turn_ends_at = Instant::now() + TURN_DURATION;
+        let mut cursor = batch.cursor;
+        for event in &batch.events {
+            if cursor != batch.cursor && Instant::now() >= turn_ends_at {
+                return BatchOutcome { cursor, next: NextCall::At(self.sender.now()) };
+            }
+            if let Some(request) = self.build_request(batch, event) {
+                if let Err(error) = self.sender.send(&self.webhook, request).await {
+                    return self.handle_failure(batch, cursor, error).await;
+                }
+                if self.pacer.lock().record_success() {
+                    self.receiver_recovered.notify_waiters();
+                }
+            }
+            cursor = event.seq;
+        }
+        BatchOutcome::done(batch)
+    }
+}

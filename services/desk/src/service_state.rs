@@ -1,0 +1,82 @@
+//! The store, the caches and the helpers that all calls of the desk share.
+
+use crate::config_document::DocumentWorker;
+use crate::error::DeskError;
+use crate::expiring_cache::ExpiringCache;
+use crate::known_networks::KnownNetworks;
+use crate::login_throttle::AccountLoginThrottle;
+use crate::password::PasswordChecker;
+use crate::refused_sign_ins::RefusedSignInLog;
+use crate::settings::DeskSettings;
+use crate::siteless_sign_in::SiteTitles;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::sign_in_settings::ApiKeyRevocations;
+use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_store::desk::{DeskStore, Versioned};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Token generations and revoked API keys are cached for this time, because all gateways request
+/// them every few seconds.
+const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
+
+pub struct DeskService {
+    pub(crate) store: Arc<dyn DeskStore>,
+    pub(crate) password_checker: PasswordChecker,
+    pub(crate) document_worker: DocumentWorker,
+    pub(crate) sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
+    pub(crate) sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
+    pub(crate) accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
+    pub(crate) token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
+    pub(crate) api_key_revocations: ExpiringCache<SiteId, Arc<ApiKeyRevocations>>,
+    pub(crate) site_titles: ExpiringCache<(), SiteTitles>,
+    pub(crate) login_throttle: AccountLoginThrottle,
+    pub(crate) known_networks: Arc<KnownNetworks>,
+    pub(crate) refused_sign_in_log: RefusedSignInLog,
+}
+
+impl DeskService {
+    /// Creates the role on `store`. This takes as long as hashing one password.
+    ///
+    /// # Errors
+    /// `Invalid` if the settings are out of range.
+    pub async fn new(
+        store: Arc<dyn DeskStore>,
+        settings: &DeskSettings,
+    ) -> Result<Self, DeskError> {
+        let keep_for = settings.cache_for_ms.to_duration();
+        Ok(Self {
+            store,
+            password_checker: PasswordChecker::new(settings).await?,
+            document_worker: DocumentWorker::default(),
+            sites_by_id: ExpiringCache::new(keep_for),
+            sites_by_widget_key: ExpiringCache::new(keep_for),
+            accounts_by_id: ExpiringCache::new(keep_for),
+            token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
+            api_key_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
+            site_titles: ExpiringCache::new(keep_for),
+            login_throttle: AccountLoginThrottle::default(),
+            known_networks: Arc::default(),
+            refused_sign_in_log: RefusedSignInLog::default(),
+        })
+    }
+
+    /// Clears the caches after a change by this process. Other processes see the change when their
+    /// caches expire.
+    pub(crate) fn clear_caches(&self) {
+        self.sites_by_id.clear();
+        self.sites_by_widget_key.clear();
+        self.accounts_by_id.clear();
+        self.site_titles.clear();
+        self.token_generations.clear();
+        self.api_key_revocations.clear();
+    }
+
+    pub(crate) fn cache_site(&self, site: Versioned<SiteConfig>) -> Arc<SiteConfig> {
+        let site = Arc::new(site.value);
+        self.sites_by_id.put(site.id.clone(), site.clone());
+        self.sites_by_widget_key.put(site.widget_key.clone(), site.clone());
+        site
+    }
+}
