@@ -10,7 +10,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench click-bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench webhook-bench click-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -76,6 +76,10 @@ bad-day: pages ## Fill disks, fail over, move clocks, all under load: make bad-d
 
 bench: pages ## Measure the CPU time per message, the latency and the memory per connection.
 	loadtest/bench.sh
+
+webhook-bench: pages ## Measure the webhooks per second to a receiver that answers in 50 ms.
+	cargo build --release --locked -p frontdesk-node
+	cargo run --release --locked -p frontdesk-tests --example webhook_rate -- $(ARGS)
 
 click-bench: pages ## Time clicks in the browser with 10,000 open chats: make click-bench ARGS="--chats 500"
 	tests/browser/click-bench/run.sh $(ARGS)

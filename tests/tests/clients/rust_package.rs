@@ -1,13 +1,14 @@
 //! Tests the parts of the Rust package that the drivers do not use, and the code in its README.
 
 use crate::site::ConformanceSite;
-use frontdesk_client::v1::{AgentStatus, ErrorCode, Event, SetStatus};
+use frontdesk_client::v1::{AgentStatus, ErrorCode, Event, SetStatus, TestWebhookRequest};
 use frontdesk_client::{Chat, Client, ClientError, Login};
 use frontdesk_tests::deadline::{with_step_timeout, with_timeout};
 use frontdesk_tests::dialogue_corpus::repository_path;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::program_paths::path_beside_test_program;
 use frontdesk_tests::test_connection::message_text;
+use frontdesk_tests::webhook_receiver::{add_webhook, connect_supervisor};
 use jsonwebtoken::{EncodingKey, Header};
 use serde_json::{Value, json};
 use std::process::Command;
@@ -148,4 +149,25 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
         assert_eq!(read_to_end(&mut visitor.chat(chat.id()).await.unwrap()).await, events);
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn webhook_receiver_prints_signed_messages_and_refuses_others() {
+    let site = ConformanceSite::start().await;
+    let mut admin = connect_supervisor(&site.server).await;
+    let secret = add_webhook(&mut admin, "crm", "url: 'https://crm.invalid'").await;
+    let mut command = Command::new(path_beside_test_program("frontdesk-example-webhook-receiver"));
+    let mut receiver = TestProcess::start(command.env("WEBHOOK_SECRET", secret).env("PORT", "0"));
+    let line = with_step_timeout("the address", receiver.next_stdout_line()).await.unwrap();
+    let fields = format!("url: '{}'", line.trim_start_matches("Listening on "));
+    // The receiver's secret is now the previous one of a rotation.
+    add_webhook(&mut admin, "crm", &fields).await;
+    let visitor = open_client(&site, Login::visitor(site.site_key())).await;
+    let chat = visitor.start().send("Größe 42?").await.unwrap();
+    let line = with_timeout(TEST_TIMEOUT, "the message", receiver.next_stdout_line()).await;
+    assert_eq!(line, Some(format!("{}: Größe 42?", chat.id())));
+
+    add_webhook(&mut admin, "other", &fields).await;
+    let result = admin.test_webhook(TestWebhookRequest { name: "other".into() }).await.unwrap();
+    assert_eq!(result.into_inner().error, "the receiver answered with status 401");
 }

@@ -38,6 +38,7 @@ mod unserved_visitors;
 mod visitor_blocks;
 mod visitor_data;
 mod visitor_facts;
+mod webhooks;
 mod whole_conversation;
 
 use frontdesk_proto::v1::server_frame::Frame;

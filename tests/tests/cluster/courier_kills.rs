@@ -1,0 +1,118 @@
+//! Kills the courier under load, and compares what the receivers of webhooks got with the journal.
+
+use frontdesk_client::{Client, GatewayAddress, Login, TokenClient, connect_admin_client};
+use frontdesk_proto::v1::{Audience, Event};
+use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook, read_journal};
+use futures::future::join_all;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+const KILL_COUNT: usize = 20;
+const VISITOR_COUNT: usize = 6;
+const MESSAGES_PER_CHAT: usize = 40;
+const MESSAGE_INTERVAL: Duration = Duration::from_millis(150);
+/// Each kill then finds requests that have arrived and are not answered yet.
+const ANSWER_DELAY: Duration = Duration::from_millis(20);
+/// Only the courier fails, so one process of each other role is enough.
+const CLUSTER_ARGUMENTS: &str =
+    "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --restart-delay-ms 0";
+
+/// Returns the ids of its conversations.
+async fn chat_until_done(cluster: &TestCluster, is_done: &AtomicBool) -> Vec<String> {
+    let login = Login::visitor(&cluster.ready_message().site_key);
+    let client = Client::open(cluster.gateway_urls()[0], login).await.expect("cannot connect");
+    let mut ids = Vec::new();
+    while !is_done.load(Ordering::Relaxed) {
+        let chat = client.start().send("Hello").await.expect("cannot start a chat");
+        for number in (0..MESSAGES_PER_CHAT).take_while(|_| !is_done.load(Ordering::Relaxed)) {
+            chat.send(format!("Message {number}")).await.expect("cannot send");
+            tokio::time::sleep(MESSAGE_INTERVAL).await;
+        }
+        chat.close().await.expect("cannot close the chat");
+        ids.push(chat.id().to_owned());
+    }
+    ids
+}
+
+async fn kill_courier_repeatedly(cluster: &TestCluster, receiver: &WebhookReceiver) {
+    for kill in 0..KILL_COUNT {
+        // Some kills come before the first cursor is stored, others after the backlog is gone.
+        let count = receiver.request_count() + [5, 20, 60][kill % 3];
+        let has_delivered = || async move { (receiver.request_count() >= count).then_some(()) };
+        wait_until(format!("deliveries before kill {kill}"), has_delivered).await;
+        let courier = cluster.processes().into_iter().find(|process| process.kind == "courier");
+        let courier = courier.expect("the cluster has no courier");
+        cluster.send_signal("kill", &[&courier.name]);
+        cluster.wait_for_restart(&courier).await;
+    }
+}
+
+/// Checks that each request is the next event, or continues from an earlier one after a kill.
+/// Returns the number of repeats.
+async fn compare_with_journal(receiver: &WebhookReceiver, journal: &[Event]) -> usize {
+    let last = journal.last().expect("the conversation has no events");
+    let mut received = receiver.wait_for_event(&last.conversation_id, last.seq).await;
+    // An alarm may follow the end of a chat, after its journal was read.
+    received.retain(|event| event.seq <= last.seq);
+    let mut first_arrivals = 0;
+    for event in &received {
+        let index = journal.iter().position(|stored| stored == event);
+        let index = index.unwrap_or_else(|| panic!("the journal does not have {event:?}"));
+        assert!(index <= first_arrivals, "{event:?} came before an earlier event");
+        first_arrivals = first_arrivals.max(index + 1);
+    }
+    assert_eq!(first_arrivals, journal.len());
+    received.len() - journal.len()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn killed_courier_delivers_every_event_in_order() {
+    let settings =
+        [("courier.webhook_allowed_networks", r#"["127.0.0.1"]"#), ("courier.check_secs", "1")];
+    let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').chain(["--couriers", "1"]).collect();
+    let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
+    let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
+    let ready = cluster.ready_message();
+    let gateway: GatewayAddress = ready.gateways[0].parse().expect("invalid address");
+    let account = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
+    let password = account.password.as_deref().expect("the account has no password");
+    let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
+    let token = tokens.sign_in(&ready.site, &account.email, password).await.expect("refused").token;
+    let mut admin = connect_admin_client(&gateway, &token).await.expect("cannot connect");
+    let mut receivers = Vec::new();
+    for audience in ["internal", "public"] {
+        let receiver = WebhookReceiver::start(ANSWER_DELAY).await;
+        let fields = format!("url: '{}', audience: {audience}", receiver.url());
+        receivers.push((add_webhook(&mut admin, audience, &fields).await, receiver));
+    }
+
+    let is_done = AtomicBool::new(false);
+    let visitors = join_all((0..VISITOR_COUNT).map(|_| chat_until_done(&cluster, &is_done)));
+    let kills = async {
+        kill_courier_repeatedly(&cluster, &receivers[0].1).await;
+        is_done.store(true, Ordering::Relaxed);
+    };
+    let (ids, ()) = tokio::join!(visitors, kills);
+
+    let (mut events, mut repeats) = (0, 0);
+    for id in ids.concat() {
+        let mut journal = read_journal(&mut admin, &id).await;
+        events += journal.len();
+        repeats += compare_with_journal(&receivers[0].1, &journal).await;
+        journal.retain(|event| event.audience() == Audience::Public);
+        repeats += compare_with_journal(&receivers[1].1, &journal).await;
+    }
+    println!("{KILL_COUNT} kills, {events} events, {repeats} repeated requests");
+    assert!(repeats > 0, "no kill has interrupted a delivery");
+    for (secret, receiver) in &receivers {
+        for request in receiver.requests() {
+            let event = request.payload.data.as_ref().expect("the request has no event");
+            assert_eq!(request.id(), format!("{}_{}", event.conversation_id, event.seq));
+        }
+        assert!(receiver.requests().last().is_some_and(|request| request.is_signed_with(secret)));
+    }
+    cluster.stop();
+}
