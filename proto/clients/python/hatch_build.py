@@ -12,6 +12,7 @@ from proto_schema_parser.parser import Parser
 
 SCHEMA_FILES = [
     "rules.proto",
+    "tickets.proto",
     "incoming_mail.proto",
     "mail.proto",
     "event.proto",

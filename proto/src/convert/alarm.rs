@@ -60,7 +60,7 @@ pub(super) fn raised_alarm_from_proto(
     })
 }
 
-fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Option<Millis> {
+pub(super) fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Option<Millis> {
     let seconds = u64::try_from(duration.seconds).ok()?;
     let nanos = u64::try_from(duration.nanos).ok()?;
     Some(Millis::new(seconds.checked_mul(1_000)?.checked_add(nanos / 1_000_000)?))

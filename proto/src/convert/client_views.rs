@@ -3,6 +3,7 @@
 use super::alarm::alarm_kind_to_proto;
 use super::consent_and_erasure::consent_to_proto;
 use super::customer::customer_to_proto;
+use super::tickets;
 use super::{participant_to_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{
@@ -10,6 +11,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_core::tickets::ConversationReference;
 
 /// The phase alone.
 pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase {
@@ -17,6 +19,7 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
         ConversationPhase::Waiting => v1::ConversationPhase::Waiting,
         ConversationPhase::Offered(_) => v1::ConversationPhase::Offered,
         ConversationPhase::Assigned { .. } => v1::ConversationPhase::Assigned,
+        ConversationPhase::Parked(_) => v1::ConversationPhase::Parked,
         ConversationPhase::Closed { .. } => v1::ConversationPhase::Closed,
     }
 }
@@ -43,6 +46,8 @@ pub fn summary_to_conversation_state(
         _ => None,
     };
     let strings = |v: &[std::sync::Arc<str>]| v.iter().map(ToString::to_string).collect();
+    let ticket = Some(&summary.ticket).filter(|_| is_staff);
+    let due_times = ticket.iter().flat_map(|ticket| &ticket.due_times);
     v1::ConversationState {
         conversation_id: summary.id.to_string(),
         phase: phase.into(),
@@ -79,6 +84,16 @@ pub fn summary_to_conversation_state(
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,
+        reference: ConversationReference::of_conversation(summary.id).to_string(),
+        customer_state: tickets::customer_state_to_proto(summary.phase.customer_state()).into(),
+        parked: summary.phase.parking().map(|parking| {
+            tickets::parked_to_proto(parking.owner.as_ref(), parking.until, parking.wakes_on)
+        }),
+        due_times: due_times.map(tickets::due_time_to_proto).collect(),
+        fields: ticket
+            .map(|t| tickets::field_values_to_proto(&t.fields).values)
+            .unwrap_or_default(),
+        preview: String::new(),
         in_quick_replies: summary.alarm_tracker.quick_replies.is_some(),
         flagged_by_rule: summary
             .alarm_tracker

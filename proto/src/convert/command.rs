@@ -15,6 +15,7 @@ use super::rules::{
     answer_input_to_proto, rule_action_from_proto, rule_action_to_proto,
 };
 use super::skills_and_invitations::{skills_from_proto, skills_to_proto};
+use super::tickets;
 use super::{
     ConvertError, alarm, consent_and_erasure, participant_from_proto, participant_to_proto,
     unserved_reason,
@@ -119,6 +120,15 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
         }
         Command::SetPriority { extra_priority_minutes: minutes } => {
             ProtoCommand::SetPriority(*minutes)
+        }
+        Command::Park(request) => ProtoCommand::Park(tickets::park_request_to_proto(request)),
+        Command::Wake => ProtoCommand::Wake(true),
+        Command::SetFields { values } => {
+            ProtoCommand::SetFields(tickets::field_values_to_proto(values))
+        }
+        Command::CheckTimers => ProtoCommand::CheckTimers(true),
+        Command::ParkForAbsentVisitor { answered_at } => {
+            ProtoCommand::ParkForAbsentVisitor(answered_at.as_millis())
         }
         Command::SetTags { tags } => ProtoCommand::SetTags(v1::TagsChanged {
             tags: tags.iter().map(ToString::to_string).collect(),
@@ -271,6 +281,15 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
         }
         ProtoCommand::SetPriority(minutes) => {
             Command::SetPriority { extra_priority_minutes: minutes }
+        }
+        ProtoCommand::Park(park) => Command::Park(tickets::park_request_from_proto(&park)?),
+        ProtoCommand::Wake(_) => Command::Wake,
+        ProtoCommand::SetFields(set) => {
+            Command::SetFields { values: tickets::field_values_from_proto(set.values)? }
+        }
+        ProtoCommand::CheckTimers(_) => Command::CheckTimers,
+        ProtoCommand::ParkForAbsentVisitor(at) => {
+            Command::ParkForAbsentVisitor { answered_at: Timestamp::from_millis(at) }
         }
         ProtoCommand::SetTags(set) => {
             Command::SetTags { tags: set.tags.into_iter().map(Into::into).collect() }

@@ -13,6 +13,7 @@ use frontdesk_core::mail::{MailKind, MailStatus};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::rules::{RuleAction, RuleActionKind};
 use frontdesk_core::skills::{SkillLevel, Skills};
+use frontdesk_core::tickets::{DueTime, Target};
 use proptest::prelude::*;
 use prost::Message as _;
 use std::collections::BTreeMap;
@@ -252,7 +253,18 @@ impl ArbitraryValues {
             Command::SetPriority { .. } => {
                 Command::SetTags { tags: vec![text, self.arbitrary_text(2)] }
             }
-            Command::SetTags { .. } => Command::Offer { offer, agent, expires_at: at },
+            Command::SetTags { .. } => Command::Park(ParkRequest {
+                wakes_on: self.choose_one(&[WakesOn::Time, WakesOn::Reply]),
+                until: self.arbitrary_option(1, at),
+                seen_seq: self.arbitrary_option(2, Seq::new(7)),
+            }),
+            Command::Park(_) => Command::Wake,
+            Command::Wake => {
+                Command::SetFields { values: [("order".parse().unwrap(), text)].into() }
+            }
+            Command::SetFields { .. } => Command::CheckTimers,
+            Command::CheckTimers => Command::ParkForAbsentVisitor { answered_at: at },
+            Command::ParkForAbsentVisitor { .. } => Command::Offer { offer, agent, expires_at: at },
             Command::Offer { .. } => Command::Accept { offer, agent: self.arbitrary_agent_id(1) },
             Command::Accept { .. } => Command::TakeOver { supervisor: agent },
             Command::TakeOver { .. } => {
@@ -331,6 +343,8 @@ impl ArbitraryValues {
         ];
         AlarmTracker {
             unanswered_since: self.arbitrary_option(1, self.arbitrary_timestamp(6)),
+            answered_at: self.arbitrary_option(6, self.arbitrary_timestamp(11)),
+            was_parked: self.arbitrary_bool(8),
             abandoned_at: self.arbitrary_option(2, self.arbitrary_timestamp(7)),
             pending_transfer: self.arbitrary_option(3, Box::new(pending_transfer)),
             last_visitor_action_at: self.arbitrary_timestamp(8),
@@ -356,6 +370,12 @@ impl ArbitraryValues {
                 agent: agent.clone(),
                 expires_at: self.arbitrary_timestamp(1),
             }),
+            ConversationPhase::Parked(Box::new(Parking {
+                owner: self.arbitrary_option(1, agent.clone()),
+                since: self.arbitrary_timestamp(1),
+                until: self.arbitrary_option(2, self.arbitrary_timestamp(2)),
+                wakes_on: self.choose_one(&[WakesOn::Time, WakesOn::Reply]),
+            })),
             ConversationPhase::Assigned { agent, since: self.arbitrary_timestamp(1) },
             ConversationPhase::Closed { at: self.arbitrary_timestamp(1) },
         ];
@@ -377,6 +397,16 @@ impl ArbitraryValues {
                 name: self.arbitrary_text(1),
             },
             phase: self.choose_one(&phases),
+            ticket: TicketState {
+                opened_at: self.arbitrary_timestamp(11),
+                due_times: vec![DueTime {
+                    at: self.arbitrary_timestamp(12),
+                    target: Target::Reply,
+                }],
+                paused_for: Millis::new(self.arbitrary_u32(9).into()),
+                missed_targets: vec![Target::Solve],
+                fields: [("order".parse().unwrap(), self.arbitrary_text(9))].into(),
+            },
             queue: self.arbitrary_queue_id(1),
             waiting_since: self.arbitrary_timestamp(2),
             arrival: QueueArrival { at: self.arbitrary_timestamp(3), reason },

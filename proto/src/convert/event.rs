@@ -10,6 +10,7 @@ use super::rules;
 use super::skills_and_invitations::{
     released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
 };
+use super::tickets;
 use super::unserved_reason;
 use super::{
     ConvertError, participant_from_proto, participant_to_proto, timestamp_from_proto,
@@ -20,6 +21,7 @@ use crate::v1::{self, event::Body as ProtoEventBody};
 use bytes::{Bytes, BytesMut};
 use frontdesk_core::conversation::{
     Attachment, ClosedReason, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason,
+    WakeReason,
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Audience, Participant};
@@ -148,6 +150,18 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 ClosedReason::Erased => v1::ClosedReason::Erased,
             }
             .into(),
+        }),
+        EventBody::Parked { owner, until, wakes_on } => {
+            ProtoEventBody::Parked(tickets::parked_to_proto(owner.as_ref(), *until, *wakes_on))
+        }
+        EventBody::FieldsChanged { values } => {
+            ProtoEventBody::FieldsChanged(tickets::field_values_to_proto(values))
+        }
+        EventBody::DueTimesChanged { due_times, paused_for } => {
+            ProtoEventBody::DueTimesChanged(tickets::due_times_to_proto(due_times, *paused_for))
+        }
+        EventBody::TargetMissed { target } => ProtoEventBody::TargetMissed(v1::TargetMissed {
+            target: tickets::target_to_proto(*target).into(),
         }),
         EventBody::Reopened => ProtoEventBody::Reopened(v1::Reopened {}),
         EventBody::Rated { score, comment } => ProtoEventBody::Rated(v1::Rated {
@@ -292,6 +306,17 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
                 }
             },
         },
+        ProtoEventBody::Parked(b) => tickets::parked_event_from_proto(b)?,
+        ProtoEventBody::FieldsChanged(b) => {
+            EventBody::FieldsChanged { values: tickets::field_values_from_proto(b.values)? }
+        }
+        ProtoEventBody::DueTimesChanged(b) => {
+            let (due_times, paused_for) = tickets::due_times_from_proto(b)?;
+            EventBody::DueTimesChanged { due_times, paused_for }
+        }
+        ProtoEventBody::TargetMissed(b) => {
+            EventBody::TargetMissed { target: tickets::target_from_proto(b.target())? }
+        }
         ProtoEventBody::Reopened(_) => EventBody::Reopened,
         ProtoEventBody::Rated(b) => EventBody::Rated {
             score: u8::try_from(b.score).map_err(|_| ConvertError::InvalidField("rated.score"))?,
@@ -365,6 +390,9 @@ pub(super) fn queued_reason_to_proto(reason: QueuedReason) -> v1::QueuedReason {
         QueuedReason::Alarm => v1::QueuedReason::Alarm,
         QueuedReason::Rule => v1::QueuedReason::Rule,
         QueuedReason::QuickReplies => v1::QueuedReason::QuickReplies,
+        QueuedReason::Woken(WakeReason::Time) => v1::QueuedReason::WakeTime,
+        QueuedReason::Woken(WakeReason::VisitorReplied) => v1::QueuedReason::VisitorReplied,
+        QueuedReason::Woken(WakeReason::Staff) => v1::QueuedReason::WokenByStaff,
     }
 }
 
@@ -382,6 +410,9 @@ pub(super) fn queued_reason_from_proto(
         v1::QueuedReason::Alarm => Ok(QueuedReason::Alarm),
         v1::QueuedReason::Rule => Ok(QueuedReason::Rule),
         v1::QueuedReason::QuickReplies => Ok(QueuedReason::QuickReplies),
+        v1::QueuedReason::WakeTime => Ok(QueuedReason::Woken(WakeReason::Time)),
+        v1::QueuedReason::VisitorReplied => Ok(QueuedReason::Woken(WakeReason::VisitorReplied)),
+        v1::QueuedReason::WokenByStaff => Ok(QueuedReason::Woken(WakeReason::Staff)),
         reason => unserved_reason::unserved_from_queued_reason(reason).map(QueuedReason::Unserved),
     }
 }
@@ -429,7 +460,7 @@ pub(super) fn parse_field<T: FromStr>(s: &str, field: &'static str) -> Result<T,
     s.parse().map_err(|_| ConvertError::InvalidField(field))
 }
 
-fn required_timestamp(
+pub(super) fn required_timestamp(
     t: Option<&protobuf_time::ProtoTimestamp>,
     field: &'static str,
 ) -> Result<frontdesk_core::time::Timestamp, ConvertError> {

@@ -21,6 +21,7 @@ mod received_mail;
 mod rules;
 mod skills_and_invitations;
 mod summary;
+mod tickets;
 mod trace;
 mod unserved_reason;
 
@@ -46,6 +47,10 @@ pub use fast_encoding::{
 pub use rules::{accepted_invitation_from_proto, answer_input_from_proto};
 pub use skills_and_invitations::{build_invitation_push, build_mention_push, skills_from_proto};
 pub use summary::{conversation_summary_from_proto, conversation_summary_to_proto};
+pub use tickets::{
+    field_definition_to_proto, field_values_from_proto, named_priorities_to_proto,
+    park_request_from_proto,
+};
 pub use trace::{trace_context_from_proto, trace_context_to_proto};
 
 use crate::{protobuf_time, v1};

@@ -164,6 +164,7 @@ pub(super) fn action_kinds_from_proto(names: &[String]) -> Vec<RuleActionKind> {
 pub(super) fn rule_action_to_proto(action: &RuleAction) -> internal::RuleAction {
     let action = match action {
         RuleAction::RaisePriority(minutes) => rule_action::Action::RaisePriority(*minutes),
+        RuleAction::SetPriority(name) => rule_action::Action::SetPriority(name.to_string()),
         RuleAction::MoveToQueue(queue) => rule_action::Action::MoveToQueue(queue.to_string()),
         RuleAction::Notify => rule_action::Action::Notify(true),
         RuleAction::Message(texts) => {
@@ -186,6 +187,9 @@ pub(super) fn rule_action_from_proto(
 ) -> Result<RuleAction, ConvertError> {
     Ok(match action.action.ok_or(ConvertError::InvalidField("alarm.action"))? {
         rule_action::Action::RaisePriority(minutes) => RuleAction::RaisePriority(minutes),
+        rule_action::Action::SetPriority(name) => {
+            RuleAction::SetPriority(parse_field(&name, "alarm.priority")?)
+        }
         rule_action::Action::MoveToQueue(queue) => {
             RuleAction::MoveToQueue(parse_field(&queue, "alarm.queue")?)
         }

@@ -9,6 +9,7 @@ use super::event::{
     parse_field, queued_reason_from_proto, queued_reason_to_proto, required_participant,
 };
 use super::skills_and_invitations::{skills_from_proto, skills_to_proto};
+use super::tickets;
 use super::{
     ConvertError, alarm, consent_and_erasure, participant_from_proto, participant_to_proto,
 };
@@ -44,6 +45,7 @@ pub fn conversation_summary_to_proto(
         }
         .into(),
         alarm_tracker: Some(alarm_tracker_to_proto(&summary.alarm_tracker)),
+        ticket: Some(tickets::ticket_state_to_proto(&summary.ticket)),
         extra_priority_minutes: summary.extra_priority_minutes,
         excluded_agent_ids: summary
             .excluded_agents
@@ -106,6 +108,7 @@ pub fn conversation_summary_from_proto(
         arrival: queue_arrival_from_proto(
             summary.arrival.ok_or(invalid_field("summary.arrival"))?,
         )?,
+        ticket: tickets::ticket_state_from_proto(summary.ticket.unwrap_or_default())?,
         alarm_tracker: alarm_tracker_from_proto(
             summary.alarm_tracker.ok_or(invalid_field("summary.alarm_tracker"))?,
         )?,
@@ -157,6 +160,9 @@ fn phase_to_proto(phase: &ConversationPhase) -> conversation_summary::Phase {
                 since_ms: since.as_millis(),
             })
         }
+        ConversationPhase::Parked(parking) => {
+            conversation_summary::Phase::Parked(tickets::parking_to_proto(parking))
+        }
         ConversationPhase::Closed { at } => conversation_summary::Phase::ClosedAtMs(at.as_millis()),
     }
 }
@@ -171,6 +177,9 @@ fn phase_from_proto(phase: conversation_summary::Phase) -> Result<ConversationPh
             agent: required_participant(assigned.agent, "assigned.agent")?,
             since: Timestamp::from_millis(assigned.since_ms),
         },
+        conversation_summary::Phase::Parked(parking) => {
+            ConversationPhase::Parked(tickets::parking_from_proto(parking)?)
+        }
         conversation_summary::Phase::ClosedAtMs(at) => {
             ConversationPhase::Closed { at: Timestamp::from_millis(at) }
         }
@@ -218,6 +227,8 @@ fn alarm_tracker_to_proto(tracker: &AlarmTracker) -> internal::AlarmTracker {
     });
     internal::AlarmTracker {
         unanswered_since_ms: tracker.unanswered_since.map(Timestamp::as_millis),
+        answered_at_ms: tracker.answered_at.map(Timestamp::as_millis),
+        was_parked: tracker.was_parked,
         abandoned_at_ms: tracker.abandoned_at.map(Timestamp::as_millis),
         pending_transfer: tracker.pending_transfer.as_ref().map(|transfer| {
             internal::PendingTransfer {
@@ -246,6 +257,8 @@ fn alarm_tracker_to_proto(tracker: &AlarmTracker) -> internal::AlarmTracker {
 fn alarm_tracker_from_proto(tracker: internal::AlarmTracker) -> Result<AlarmTracker, ConvertError> {
     Ok(AlarmTracker {
         unanswered_since: tracker.unanswered_since_ms.map(Timestamp::from_millis),
+        answered_at: tracker.answered_at_ms.map(Timestamp::from_millis),
+        was_parked: tracker.was_parked,
         abandoned_at: tracker.abandoned_at_ms.map(Timestamp::from_millis),
         pending_transfer: tracker.pending_transfer.map(pending_transfer_from_proto).transpose()?,
         last_visitor_action_at: Timestamp::from_millis(tracker.last_visitor_action_at_ms),

@@ -62,6 +62,9 @@ impl AuditAction {
     pub const CLOSE: Self = Self::new("close");
     pub const ADD_NOTE: Self = Self::new("add_note");
     pub const SET_TAGS: Self = Self::new("set_tags");
+    pub const SET_FIELDS: Self = Self::new("set_fields");
+    pub const PARK: Self = Self::new("park");
+    pub const WAKE: Self = Self::new("wake");
     pub const INVITE: Self = Self::new("invite");
     /// Put a configuration into force.
     pub const APPLY_CONFIGURATION: Self = Self::new("apply_configuration");

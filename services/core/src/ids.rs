@@ -158,6 +158,16 @@ slug_id!(
     "calendar"
 );
 slug_id!(
+    /// A named priority of a site. 1–64 characters of `[a-z0-9-]`.
+    PriorityId,
+    "priority"
+);
+slug_id!(
+    /// A field of a site's conversations. 1–64 characters of `[a-z0-9-]`.
+    FieldId,
+    "field"
+);
+slug_id!(
     /// A question of a site. 1–64 characters of `[a-z0-9-]`.
     QuestionId,
     "question"

@@ -41,6 +41,7 @@ pub mod skills;
 pub mod staffing;
 pub mod statistics;
 pub mod steady_time;
+pub mod tickets;
 pub mod time;
 pub mod trace_context;
 pub mod visitor_block;

@@ -13,6 +13,7 @@ use crate::queue::{AlarmRule, QueueLimits};
 use crate::queue_routes::QueueRoute;
 use crate::rules::SiteRules;
 use crate::sign_in_settings::SignInSettings;
+use crate::tickets::TicketSettings;
 use crate::time::{Millis, Timestamp};
 use crate::webhooks::WebhookConfig;
 use crate::widget_settings::WidgetSettings;
@@ -40,8 +41,14 @@ pub struct QueueConfig {
     pub hours: Option<CalendarId>,
     /// How many conversations may wait and how long, and what happens to the others.
     pub limits: QueueLimits,
-    /// The target for the wait. The service level is measured against it.
+    /// The target for the first answer. The service level measures the wait against it.
     pub answer_within: Option<Millis>,
+    /// The target for each further answer.
+    #[serde(default)]
+    pub reply_within: Option<Millis>,
+    /// The target for the end of the conversation.
+    #[serde(default)]
+    pub solve_within: Option<Millis>,
     pub alarms: Vec<AlarmRule>,
     /// How long a transferred conversation waits before it returns to the agent who transferred it;
     /// `None`: forever.
@@ -62,6 +69,8 @@ impl QueueConfig {
             hours: None,
             limits: QueueLimits::default(),
             answer_within: None,
+            reply_within: None,
+            solve_within: None,
             alarms: Vec::new(),
             return_transfer_after: None,
         }
@@ -95,6 +104,9 @@ pub struct SiteConfig {
     pub webhooks: Vec<WebhookConfig>,
     /// Opening hours to which queues can refer.
     pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+    /// Named priorities and fields.
+    #[serde(default)]
+    pub tickets: Arc<TicketSettings>,
     /// After so many missed offers in a row, an agent is set to Away; `None`: never.
     pub away_after_missed: Option<u32>,
     /// The difficulty of the proof of work for new anonymous visitors; `None`: no proof.

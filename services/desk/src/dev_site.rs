@@ -134,6 +134,7 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
         queues: queues.collect::<Result<_, DeskError>>()?,
         routes: Vec::new(),
         calendars: BTreeMap::new(),
+        tickets: Default::default(),
         away_after_missed: None,
         privacy: Default::default(),
         sign_in: Default::default(),

@@ -3,6 +3,7 @@
 
 use crate::error::DeskError;
 use crate::service::DeskService;
+use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_rpc::{RulesOfSite, SiteRulesUpdate};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -21,11 +22,13 @@ impl DeskService {
         let prompt_sites = stored.iter().filter(|site| site.value.has_prompt_subscribers());
         let sites_with_prompt_subscribers = prompt_sites.map(|s| s.value.id.clone()).collect();
         let configs = stored.into_iter().map(|site| site.value);
-        let sites = configs.filter(|config| !config.rules.is_empty()).map(|config| RulesOfSite {
+        let sites = configs.map(|config| RulesOfSite {
+            tickets: TicketPolicy::of_site(&config),
             site: config.id,
             rules: config.rules,
             calendars: config.calendars,
         });
+        let sites = sites.filter(|site| !site.rules.is_empty() || !site.tickets.is_empty());
         Ok(Some(SiteRulesUpdate { version, sites: sites.collect(), sites_with_prompt_subscribers }))
     }
 }

@@ -80,6 +80,7 @@ impl SessionBasis {
             | Request::GetHistory(_)
             | Request::ListConversations(_)
             | Request::ListMacros(_)
+            | Request::ListTickets(_)
             | Request::ListTeam(_) => ApiKeyScope::Read,
             _ => ApiKeyScope::Send,
         })

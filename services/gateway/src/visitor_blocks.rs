@@ -74,7 +74,9 @@ pub(crate) async fn block_visitor(
 fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool {
     let agent = match &summary.phase {
         ConversationPhase::Assigned { agent, .. } => Some(agent),
-        ConversationPhase::Closed { .. } => summary.last_agent.as_ref(),
+        ConversationPhase::Parked(_) | ConversationPhase::Closed { .. } => {
+            summary.last_agent.as_ref()
+        }
         ConversationPhase::Waiting | ConversationPhase::Offered(_) => None,
     };
     caller.role == UserRole::Supervisor || agent.is_some_and(|agent| agent.id == caller.id)

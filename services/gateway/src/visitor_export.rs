@@ -85,6 +85,7 @@ async fn send_conversation_pages(
     let state = v1::ConversationState {
         tags: Vec::new(),
         alarms: Vec::new(),
+        due_times: Vec::new(),
         extra_priority_minutes: 0,
         ..summary_to_conversation_state(summary, Audience::Internal)
     };

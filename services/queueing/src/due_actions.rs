@@ -102,6 +102,12 @@ async fn execute_due_action(
         DueAction::EndQuickReplies => {
             submit(Command::EndQuickReplies).await?;
         }
+        DueAction::CheckTimers => {
+            submit(Command::CheckTimers).await?;
+        }
+        DueAction::ParkForAbsentVisitor { answered_at } => {
+            submit(Command::ParkForAbsentVisitor { answered_at }).await?;
+        }
         DueAction::ReturnTransfer { transferred_at } => {
             submit(Command::ReturnTransfer { transferred_at }).await?;
             metrics::count_returned_transfer();

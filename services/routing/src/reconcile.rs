@@ -123,6 +123,8 @@ pub(crate) fn contradicts_agent_state(
                 r.conversation == conversation && matches!(r.state, ReservationState::Active)
             })
         }
-        ConversationPhase::Waiting | ConversationPhase::Closed { .. } => false,
+        ConversationPhase::Waiting
+        | ConversationPhase::Parked(_)
+        | ConversationPhase::Closed { .. } => false,
     }
 }

@@ -263,8 +263,8 @@ impl RoutedConversations {
         due
     }
 
-    /// Forgets a closed conversation for which no agent holds capacity. Otherwise returns whether
-    /// its state is contradictory.
+    /// Forgets a closed or parked conversation for which no agent holds capacity. Otherwise returns
+    /// whether its state is contradictory.
     pub(crate) fn remove_if_done_else_needs_repair(
         &mut self,
         conversation: ConversationId,
@@ -272,9 +272,7 @@ impl RoutedConversations {
         let Some(routed) = self.conversations.get(&conversation) else {
             return false;
         };
-        if matches!(routed.phase, ConversationPhase::Closed { .. })
-            && routed.held_capacity.is_none()
-        {
+        if !routed.phase.is_live() && routed.held_capacity.is_none() {
             self.forget_conversation(conversation);
             return false;
         }

@@ -200,7 +200,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let site: frontdesk_core::ids::SiteId = "demo".parse()?;
     if rule_count > 0 {
         let (site, rules) = (site.clone(), keyword_rules(rule_count));
-        let desk = DeskWithRules(RulesOfSite { site, rules, calendars: Default::default() });
+        let desk = DeskWithRules(RulesOfSite {
+            site,
+            rules,
+            tickets: Default::default(),
+            calendars: Default::default(),
+        });
         sessions.follow_site_rules(Arc::new(desk));
     }
     let participants: Vec<(ConversationId, Principal)> = (0..conversations)

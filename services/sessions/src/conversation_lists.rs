@@ -6,9 +6,10 @@ use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::{
-    ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
+    ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage, TicketPage,
     truncate_list_by_bytes,
 };
 use frontdesk_store::journal::{ConversationListQuery, RecordPageQuery};
@@ -123,6 +124,19 @@ impl SessionsService {
         Ok(ConversationSummaryPage { summaries, next_page })
     }
 
+    pub(crate) async fn read_ticket_page(
+        &self,
+        filter: &TicketFilter,
+        after: Option<TicketPosition>,
+        limit: u32,
+    ) -> Result<TicketPage, ApiError> {
+        let query = ConversationListQuery::Tickets(filter.clone(), after);
+        let ConversationSummaryPage { summaries, next_page } =
+            self.read_summary_page(query, limit).await?;
+        let last = summaries.last().filter(|_| next_page.is_some());
+        Ok(TicketPage { next_page: last.and_then(|last| filter.position_of(last)), summaries })
+    }
+
     /// Updates a row, whose sequence numbers may be out of date.
     async fn load_current_summary(
         &self,
@@ -169,6 +183,7 @@ fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQu
         ConversationListQuery::ChangedSince { .. }
         | ConversationListQuery::OpenChangedSince { .. }
         | ConversationListQuery::OpenOfVisitor(..)
+        | ConversationListQuery::Tickets(..)
         | ConversationListQuery::OfVisitorChangedSince { .. }
         | ConversationListQuery::InAnyQueue(_)
         | ConversationListQuery::AllAssigned(_) => true,

@@ -23,12 +23,13 @@ use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId}
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
     ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
     Courier, Desk, EventPage, EventPageQuery, FollowedEventPage, GatewayAttachReply,
-    GatewayAttachRequest, ScannedEventPage, Sessions, ShardHost, StatisticsRecordPage,
+    GatewayAttachRequest, ScannedEventPage, Sessions, ShardHost, StatisticsRecordPage, TicketPage,
 };
 use frontdesk_store::journal::{ConversationListQuery, Journal, JournalError};
 use frontdesk_telemetry::{tasks, traces};
@@ -435,6 +436,15 @@ impl Sessions for SessionsService {
         let query =
             ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id };
         self.read_summary_page(query, limit).await
+    }
+
+    async fn list_tickets(
+        &self,
+        filter: &TicketFilter,
+        after: Option<TicketPosition>,
+        limit: u32,
+    ) -> Result<TicketPage, ApiError> {
+        self.read_ticket_page(filter, after, limit).await
     }
 
     async fn begin_conversation_opening(

@@ -20,7 +20,7 @@ const FIRST_LOAD_WAIT: Duration = Duration::from_secs(1);
 /// The roles of a cluster start in any order, so the first failures are no news.
 const FAILURES_BEFORE_WARNING: u32 = 40;
 
-/// Contains only sites with rules or questions.
+/// Contains only sites with rules, questions or settings for tickets.
 type EnginesBySite = Arc<HashMap<SiteId, Arc<RuleEngine>>>;
 /// `None` until the rules have been loaded once.
 pub(crate) type SiteRulesSender = watch::Sender<Option<EnginesBySite>>;
@@ -98,12 +98,15 @@ pub(crate) async fn refresh_site_rules(
 
 /// Keeps the engines of sites whose rules have not changed.
 fn build_engines(sites: Vec<RulesOfSite>, previous: &EnginesBySite) -> EnginesBySite {
-    let to_engine = |RulesOfSite { site, rules, calendars }: RulesOfSite| {
+    let to_engine = |RulesOfSite { site, rules, tickets, calendars }: RulesOfSite| {
         let is_current = |engine: &&Arc<RuleEngine>| {
-            *engine.site_rules() == *rules && *engine.calendars() == calendars
+            *engine.site_rules() == *rules
+                && *engine.calendars() == calendars
+                && *engine.ticket_policy() == tickets
         };
         let unchanged = previous.get(&site).filter(is_current).cloned();
-        (site, unchanged.unwrap_or_else(|| Arc::new(RuleEngine::new(rules, calendars))))
+        let build = || Arc::new(RuleEngine::new(rules, calendars).with_ticket_policy(tickets));
+        (site, unchanged.unwrap_or_else(build))
     };
     Arc::new(sites.into_iter().map(to_engine).collect())
 }

@@ -11,6 +11,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, Epoch, QueueId, Seq, SiteId, 
 use frontdesk_core::principal::Audience;
 use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::shard::ShardId;
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
 use futures::future::BoxFuture;
@@ -185,7 +186,7 @@ pub struct StoredConversation {
 }
 
 /// Selects conversations. Lists begin with the latest activity, but lists of waiting conversations
-/// begin with the longest wait.
+/// begin with the longest wait. Parked conversations do not count as open here.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConversationListQuery {
     OfVisitor(SiteId, VisitorId),
@@ -213,6 +214,8 @@ pub enum ConversationListQuery {
     AllAssigned(SiteId),
     /// All conversations of a site.
     AllOfSite(SiteId),
+    /// The conversations of a list after a position, in the order that the filter defines.
+    Tickets(TicketFilter, Option<TicketPosition>),
     /// All open conversations of every site.
     AllOpen,
     /// Open conversations of every site, in the order of their last change, beginning at a position
@@ -330,7 +333,7 @@ pub trait Journal: Send + Sync + 'static {
     /// Lists at most `limit` conversations, like `load_conversation_summary`. They contain the
     /// latest saved read cursors, except in lists that are not for a reader: `AllOpen`,
     /// `OpenChangedSince`, `InAnyQueue`, `AllAssigned`, `ChangedSince`, `OpenOfVisitor`,
-    /// `OfVisitorChangedSince`.
+    /// `OfVisitorChangedSince`, `Tickets`.
     async fn list_conversation_summaries(
         &self,
         query: ConversationListQuery,

@@ -2,10 +2,13 @@
 //! The codes belong to the stored format.
 
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES};
-use frontdesk_core::conversation::{ConversationPhase, ErasedReason};
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, ErasedReason};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::AttachmentState;
+use frontdesk_core::tickets::{NO_TIMER, TicketPosition};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::Timestamp;
+use uuid::Uuid;
 
 /// Limit for `client_msg_id`, whose length takes one byte in packed records.
 pub(crate) const MAX_CLIENT_MSG_ID_BYTES: usize = u8::MAX as usize;
@@ -14,6 +17,8 @@ pub(crate) const PHASE_WAITING: u8 = 0;
 pub(crate) const PHASE_OFFERED: u8 = 1;
 pub(crate) const PHASE_ASSIGNED: u8 = 2;
 pub(crate) const PHASE_CLOSED: u8 = 3;
+/// Above `PHASE_CLOSED`, so that the lists of open conversations leave parked ones out.
+pub(crate) const PHASE_PARKED: u8 = 4;
 
 /// The code of a phase in its column.
 pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
@@ -22,6 +27,7 @@ pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
         ConversationPhase::Offered(_) => PHASE_OFFERED,
         ConversationPhase::Assigned { .. } => PHASE_ASSIGNED,
         ConversationPhase::Closed { .. } => PHASE_CLOSED,
+        ConversationPhase::Parked(_) => PHASE_PARKED,
     }
 }
 
@@ -32,6 +38,21 @@ pub(crate) fn time_to_column(time: Timestamp) -> i64 {
 
 pub(crate) fn time_from_column(millis: i64) -> Timestamp {
     Timestamp::from_millis(millis.cast_unsigned())
+}
+
+/// The columns `timer_at` and `due_at`.
+pub(crate) fn ticket_columns(summary: &ConversationSummary) -> (i64, Option<i64>) {
+    let timer_at = time_column(summary.next_timer_at().unwrap_or(NO_TIMER));
+    (timer_at, summary.ticket.earliest_due_time().map(time_column))
+}
+
+/// The time and the id after which a page of tickets begins.
+pub(crate) fn ticket_page_start(after: Option<TicketPosition>) -> (i64, Uuid) {
+    after.map_or((-1, Uuid::nil()), |after| (time_column(after.time), after.conversation.as_uuid()))
+}
+
+pub(crate) fn time_column(time: Timestamp) -> i64 {
+    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
 /// The name of an erasure's reason in its column.

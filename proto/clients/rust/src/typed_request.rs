@@ -6,10 +6,11 @@ use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, CloseConversation, ConversationList, ConversationState,
     DeclineOffer, Done, ForceRelease, GetHistory, History, InviteAgent, JoinConversation,
-    LeaveConversation, ListConversations, ListMacros, ListTeam, MacroList, MailTranscript,
-    MarkRead, ProvideContact, RateConversation, RefreshToken, ReopenConversation, RunMacro,
-    SendMessage, SendWhisper, Sent, SetPriority, SetStatus, SetTags, StartConversation, Subscribe,
-    TakeOver, Team, TokenRefreshed, TransferConversation, Unsubscribe, WatchBoard,
+    LeaveConversation, ListConversations, ListMacros, ListTeam, ListTickets, MacroList,
+    MailTranscript, MarkRead, ParkConversation, ProvideContact, RateConversation, RefreshToken,
+    ReopenConversation, RunMacro, SendMessage, SendWhisper, Sent, SetFields, SetPriority,
+    SetStatus, SetTags, StartConversation, Subscribe, TakeOver, Team, TicketList, TokenRefreshed,
+    TransferConversation, Unsubscribe, WakeConversation, WatchBoard,
 };
 
 /// A request with the type of its answer.
@@ -62,6 +63,10 @@ typed_requests! {
     AddNote(AddNote) => Sent(Sent),
     TransferConversation(Transfer) => Done(Done),
     SetTags(SetTags) => Done(Done),
+    ParkConversation(Park) => Done(Done),
+    WakeConversation(Wake) => Done(Done),
+    SetFields(SetFields) => Done(Done),
+    ListTickets(ListTickets) => TicketList(TicketList),
     ListTeam(ListTeam) => Team(Team),
     ListMacros(ListMacros) => MacroList(MacroList),
     RunMacro(RunMacro) => Sent(Sent),

@@ -4,6 +4,7 @@ import type { Delivery, Message } from "./chat-types.js";
 import { Conversation } from "./conversation.js";
 import { createRandomId } from "./ids.js";
 import { isVisitor } from "./messages.js";
+import type { ParkOptions } from "./tickets.js";
 import type { TransferTarget } from "./wire/client-requests.js";
 
 /** A chat of the staff. `Agent.chats`, `Agent.accept` and `Agent.watch` return one. */
@@ -55,6 +56,37 @@ export class AgentChat extends Conversation {
   async transfer(target: TransferTarget, note = ""): Promise<void> {
     while (this.messages.some((message) => message.status === "sending")) await this.nextChange();
     await this.host.request({ transfer: { ...target, conversationId: this.id, note } });
+  }
+
+  /**
+   * Puts the chat aside and frees its slot, after all earlier messages are stored. Rejects with
+   * `Refused`, also if a message of the visitor has not reached this client yet.
+   */
+  async park({ until, wakesOn = until ? "time" : "reply" }: ParkOptions = {}): Promise<void> {
+    while (this.messages.some((message) => message.status === "sending")) await this.nextChange();
+    await this.host.request({
+      park: {
+        conversationId: this.id,
+        wakesOn: wakesOn === "time" ? "WAKES_ON_TIME" : "WAKES_ON_REPLY",
+        seenSeq: this.state.events.at(-1)?.seq ?? 0,
+        ...(until && { until: until.toISOString() }),
+      },
+    });
+  }
+
+  /** Returns a parked chat to its queue, where its owner gets the first offer. Rejects with `Refused`. */
+  async wake(): Promise<void> {
+    await this.host.request({ wake: { conversationId: this.id } });
+  }
+
+  /** Changes the named fields. An empty value clears its field. Rejects with `Refused`. */
+  async setFields(values: Record<string, string>): Promise<void> {
+    await this.host.request({ setFields: { conversationId: this.id, values } });
+  }
+
+  /** Agents may set 0 or the `minutes` of a named priority. Rejects with `Refused`. */
+  async setPriority(extraPriorityMinutes: number): Promise<void> {
+    await this.host.request({ setPriority: { conversationId: this.id, extraPriorityMinutes } });
   }
 
   /** Replaces all tags. Rejects with `Refused`. */

@@ -9,10 +9,11 @@ import type { Refused } from "./errors.js";
 import { normalizeBaseUrl, requestStaffToken } from "./http/http-api.js";
 import { Observable } from "./observable.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
+import type { TicketView } from "./tickets.js";
 import type { ClientRequest } from "./wire/client-requests.js";
 import type { Participant } from "./wire/event-decoders.js";
 import type { AgentStatus, OfferPush, ServerFrame, Welcome } from "./wire/frame-decoders.js";
-import { type AgentState, type BoardPush, decodeServerBatch } from "./wire/staff-decoders.js";
+import { type AgentState, type BoardPush, decodeServerBatch, type FieldDefinition, type NamedPriority, type TicketList } from "./wire/staff-decoders.js";
 
 /** A bot's API key, or the password of a person. */
 export type AgentLogin = { key: string } | { site: string; email: string; password: string };
@@ -32,8 +33,12 @@ export interface AgentSnapshot extends ConnectionState {
   readonly presence?: AgentState | undefined;
   /** Offers that wait for `accept` or `decline`. */
   readonly offers: readonly OfferPush[];
-  /** The chats that this client follows. A chat leaves the list when it is closed or handed over. */
+  /** The chats that this client follows. A chat leaves the list when it is closed, parked or handed over. */
   readonly chats: readonly AgentChat[];
+  /** The site's priorities, the highest first. */
+  readonly priorities?: readonly NamedPriority[] | undefined;
+  /** The site's fields. */
+  readonly fields?: readonly FieldDefinition[] | undefined;
   /** For supervisors, after `watchBoard`. */
   readonly board?: BoardPush | undefined;
 }
@@ -131,6 +136,17 @@ export class Agent extends Observable {
     return this.#addChat(conversationId);
   }
 
+  /**
+   * Lists a page of parked, waiting or due chats. `pageToken` is the `nextPageToken` of the previous
+   * page. `watch` opens a chat of the list. Rejects with `Refused`.
+   */
+  async listTickets(
+    view: TicketView,
+    options: { onlyMine?: boolean; limit?: number; pageToken?: string } = {},
+  ): Promise<TicketList> {
+    return (await this.request({ listTickets: { ...options, view } })).ticketList ?? {};
+  }
+
   unwatch(conversationId: string): void {
     this.#dropChat(conversationId);
   }
@@ -157,9 +173,9 @@ export class Agent extends Observable {
     this.#standingRequests.set(kind, request);
   }
 
-  #handleWelcome({ participant, agentState }: Welcome): void {
+  #handleWelcome({ participant, agentState, priorities, fields }: Welcome): void {
     // The server sends the open offers again.
-    this.#update({ me: participant, presence: agentState, offers: [] });
+    this.#update({ me: participant, presence: agentState, priorities, fields, offers: [] });
     // These requests only fail when the client has stopped, which `state` reports.
     for (const request of this.#standingRequests.values()) this.request(request).catch(() => {});
     this.request({ listConversations: { limit: 100 } }).then(
@@ -190,7 +206,7 @@ export class Agent extends Observable {
         (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
       );
       const takesPart = state.agent?.id === myId || asGuest?.guestJoined;
-      if (state.phase === "closed" || !takesPart) this.#set.drop(id, true);
+      if (state.phase === "closed" || state.phase === "parked" || !takesPart) this.#set.drop(id, true);
     }
     this.#update({});
   }

@@ -1,7 +1,7 @@
 // Derives the state of a chat from the server's summaries and from the events. Pure.
 
 import type { ChatState } from "./chat-types.js";
-import type { ConversationEvent } from "./wire/event-decoders.js";
+import type { ConversationEvent, ParkedEvent } from "./wire/event-decoders.js";
 import type { ConversationPhase, ConversationState } from "./wire/frame-decoders.js";
 
 /** A change of the members of `ChatState` that are not computed from others. */
@@ -9,28 +9,39 @@ export type ChatFacts = Partial<Omit<ChatState, "events" | "unread" | "loaded">>
 
 const PHASES: Partial<Record<ConversationPhase, ChatState["phase"]>> = {
   CONVERSATION_PHASE_ASSIGNED: "assigned",
+  CONVERSATION_PHASE_PARKED: "parked",
   CONVERSATION_PHASE_CLOSED: "closed",
 };
 
+function parkedFacts({ owner, wakesOn }: ParkedEvent): ChatFacts {
+  const customerState = wakesOn === "WAKES_ON_REPLY" ? "your-turn" : "in-progress";
+  return { phase: "parked", customerState, agent: owner, queuePosition: undefined };
+}
+
 export function factsOfSummary(summary: ConversationState): ChatFacts {
   const phase = (summary.phase && PHASES[summary.phase]) ?? "waiting";
-  const { queue, agent, queuePosition } = summary;
+  const { queue, agent, queuePosition, parked } = summary;
   return {
     phase,
     queue,
+    customerState: phase === "closed" ? "solved" : "in-progress",
     // A summary can lack the position that a push has already brought.
     ...((queuePosition || phase !== "waiting") && { queuePosition }),
     // The summary of a closed chat does not name its last agent.
     ...(phase !== "closed" && { agent }),
+    ...(parked && parkedFacts(parked)),
   };
 }
 
 /** The facts that a summary also contains. An event that is older than the summary skips them. */
 export function summaryFactsOfEvent({ queued, assigned, ...event }: ConversationEvent): ChatFacts {
-  if (queued) return { phase: "waiting", queue: queued.queue, agent: undefined };
-  if (assigned) return { phase: "assigned", agent: assigned.agent, queuePosition: undefined };
-  if (event.closed) return { phase: "closed", queuePosition: undefined };
-  return event.released || event.reopened ? { phase: "waiting", agent: undefined } : {};
+  const open = { customerState: "in-progress", agent: undefined } as const;
+  if (queued) return { ...open, phase: "waiting", queue: queued.queue };
+  if (assigned)
+    return { ...open, phase: "assigned", agent: assigned.agent, queuePosition: undefined };
+  if (event.parked) return parkedFacts(event.parked);
+  if (event.closed) return { phase: "closed", customerState: "solved", queuePosition: undefined };
+  return event.released || event.reopened ? { ...open, phase: "waiting" } : {};
 }
 
 /** The facts that only events contain. */

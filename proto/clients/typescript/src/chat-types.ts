@@ -44,9 +44,14 @@ export interface Message {
 export interface ChatState {
   /**
    * `starting`: the server has not stored the start yet. `loading`: an existing chat is being
-   * fetched. `gone`: this client no longer follows the chat, for example after a logout.
+   * fetched. `gone`: this client no longer follows the chat, for example after a logout. `parked`: the
+   * staff has put the open chat aside, and the visitor's next message wakes it.
    */
-  readonly phase: "starting" | "loading" | "waiting" | "assigned" | "closed" | "gone";
+  readonly phase: "starting" | "loading" | "waiting" | "assigned" | "parked" | "closed" | "gone";
+  /** The state in the customer's words. Absent until the server has answered. */
+  readonly customerState?: "in-progress" | "your-turn" | "solved" | undefined;
+  /** A short name for people, such as `7K3M9-QTX2B`. Absent until the server has answered. */
+  readonly reference?: string | undefined;
   /** All events that this person may see, in order. Each has one body, such as `assigned`. */
   readonly events: readonly ConversationEvent[];
   /** Whether `events` has reached the end that the server reported when the chat was opened. */
@@ -55,7 +60,7 @@ export interface ChatState {
   /** Set while the chat waits. */
   readonly queuePosition?: QueuePosition | undefined;
   readonly visitor?: Participant | undefined;
-  /** The agent who has the chat, or who had it when it was closed. */
+  /** The agent who has the chat, or who had it when it was closed or parked. */
   readonly agent?: Participant | undefined;
   /** The other participant who is typing. It ends by itself after 6 s. */
   readonly typing?: Participant | undefined;

@@ -233,14 +233,14 @@ export class Conversation extends Observable {
 
   /** @internal */
   applySummary(summary: ConversationState): void {
-    const { headSeq = 0, visitor, visitorReadSeq = 0, agentReadSeq = 0 } = summary;
+    const { headSeq = 0, visitor, reference, visitorReadSeq = 0, agentReadSeq = 0 } = summary;
     if (this.#loadedSeq === Infinity) this.#loadedSeq = headSeq;
     this.#applyReadSeq(isVisitor(this.host.me), visitorReadSeq);
     this.#applyReadSeq(!isVisitor(this.host.me), agentReadSeq);
     // A reply is handled after the events of its batch, which may be newer.
     const isCurrent = headSeq >= Math.max(this.#summarySeq, this.#lastSeq());
     if (isCurrent) this.#summarySeq = headSeq;
-    this.update({ visitor, ...(isCurrent && factsOfSummary(summary)) });
+    this.update({ visitor, reference, ...(isCurrent && factsOfSummary(summary)) });
   }
 
   /** @internal */

@@ -28,6 +28,7 @@ export type {
   ConversationEvent,
   Customer,
   OfferOutcome,
+  ParkedEvent,
   Participant,
   QuestionKind,
   QueuedEvent,

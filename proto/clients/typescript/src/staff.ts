@@ -18,7 +18,9 @@ export { fetchJson, requestStaffToken } from "./http/http-api.js";
 export { createRandomId } from "./ids.js";
 export * from "./index.js";
 export { JsonStore } from "./storage.js";
+export { findMissingFields, findPriority, type ParkOptions, type TicketView } from "./tickets.js";
 export type * from "./wire/client-requests.js";
+export type { DueTime, Target } from "./wire/event-decoders.js";
 export type {
   AgentStatus,
   EventPush,
@@ -35,6 +37,9 @@ export type {
   BoardAgent,
   BoardPush,
   BoardQueue,
+  FieldDefinition,
   Macro,
+  NamedPriority,
   Team,
+  TicketList,
 } from "./wire/staff-decoders.js";

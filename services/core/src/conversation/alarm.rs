@@ -5,7 +5,6 @@
 use super::alarm_tracker::{AlarmInputs, ConversationPhaseKind};
 use super::event::{EventBody, QueuedReason};
 use super::state::{Conversation, ConversationPhase};
-use super::unserved::ContactStatus;
 use crate::ids::QueueId;
 use crate::rules::{RuleAction, RuleActionKind};
 use crate::time::{Millis, Timestamp};
@@ -101,7 +100,7 @@ impl AlarmInputs {
             // Only the owner knows whether the visitor is connected. This checks only that the
             // visitor has done nothing since.
             AlarmKind::VisitorLost => {
-                self.phase != ConversationPhaseKind::Closed
+                !matches!(self.phase, ConversationPhaseKind::Parked | ConversationPhaseKind::Closed)
                     && alarm.since >= self.alarm_tracker.last_visitor_action_at
             }
             kind => self.alarm_cause_since(kind) == Some(alarm.since),
@@ -121,7 +120,7 @@ impl AlarmInputs {
         };
         // A visitor who has left contact details does not have to stay connected, so the
         // conversation is not closed. An open offer is not taken away from its agent.
-        !(has_action(RuleActionKind::Close) && self.contact_status == ContactStatus::Provided
+        !(has_action(RuleActionKind::Close) && self.outlasts_visitor()
             || has_action(RuleActionKind::MoveToQueue)
                 && self.phase == ConversationPhaseKind::Offered)
     }

@@ -4,6 +4,7 @@
 use super::alarm::{AlarmKind, RaisedAlarm};
 use super::event::{ClosedReason, Event, EventBody, QueuedReason};
 use super::limits::MAX_REMEMBERED_ALARMS;
+use super::parking::WakesOn;
 use super::questions::QuestionPart;
 use super::rule_state::QuickReplyHold;
 use super::state::{Conversation, ConversationPhase};
@@ -49,6 +50,12 @@ pub enum VisitorConnection {
 pub struct AlarmTracker {
     /// When the visitor wrote the oldest message that the staff has not answered.
     pub unanswered_since: Option<Timestamp>,
+    /// When the staff last wrote to the visitor, since the start or reopening.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answered_at: Option<Timestamp>,
+    /// Whether the conversation was parked since the start or reopening.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_parked: bool,
     /// When the visitor left, or was lost, before an agent had the conversation.
     pub abandoned_at: Option<Timestamp>,
     /// Set until an agent takes the transfer.
@@ -93,6 +100,7 @@ pub enum ConversationPhaseKind {
     Assigned {
         since: Timestamp,
     },
+    Parked,
     Closed,
 }
 
@@ -106,6 +114,9 @@ pub struct AlarmInputs {
     /// When it came to its current queue.
     pub arrived_at: Timestamp,
     pub contact_status: ContactStatus,
+    pub has_mail_address: bool,
+    /// The next wake time or due time.
+    pub next_timer_at: Option<Timestamp>,
     pub alarm_tracker: AlarmTracker,
 }
 
@@ -118,12 +129,15 @@ impl AlarmInputs {
                 ConversationPhase::Assigned { since, .. } => {
                     ConversationPhaseKind::Assigned { since: *since }
                 }
+                ConversationPhase::Parked(_) => ConversationPhaseKind::Parked,
                 ConversationPhase::Closed { .. } => ConversationPhaseKind::Closed,
             },
             queue: summary.queue.clone(),
             waiting_since: summary.waiting_since,
             arrived_at: summary.arrival.at,
             contact_status: summary.contact_status,
+            has_mail_address: summary.mail_address.is_some(),
+            next_timer_at: summary.next_timer_at(),
             alarm_tracker: summary.alarm_tracker.clone(),
         }
     }
@@ -151,7 +165,10 @@ impl AlarmInputs {
             (AlarmKind::Abandoned, ConversationPhaseKind::Closed) => {
                 self.alarm_tracker.abandoned_at
             }
-            (AlarmKind::VisitorLost, ConversationPhaseKind::Closed) => None,
+            (
+                AlarmKind::VisitorLost,
+                ConversationPhaseKind::Parked | ConversationPhaseKind::Closed,
+            ) => None,
             (AlarmKind::VisitorLost, _) => match self.alarm_tracker.visitor_connection {
                 Some(VisitorConnection::Disconnected { since }) => {
                     Some(since.max(self.alarm_tracker.last_visitor_action_at))
@@ -160,6 +177,20 @@ impl AlarmInputs {
             },
             _ => None,
         }
+    }
+
+    /// Whether the conversation must outlast its visitor's absence, whatever the site's settings
+    /// are. The visitor was promised an answer, or the staff has put the conversation aside.
+    pub fn outlasts_visitor(&self) -> bool {
+        self.contact_status == ContactStatus::Provided || self.alarm_tracker.was_parked
+    }
+
+    /// When the staff last wrote, if that was during this assignment and the visitor has not written
+    /// since.
+    pub fn final_answer_at(&self) -> Option<Timestamp> {
+        let ConversationPhaseKind::Assigned { since } = self.phase else { return None };
+        let tracker = &self.alarm_tracker;
+        tracker.answered_at.filter(|at| *at >= since && tracker.unanswered_since.is_none())
     }
 
     /// Whether this rule of the current queue was applied already.
@@ -219,7 +250,14 @@ impl Conversation {
             }
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 tracker.unanswered_since = None;
+                tracker.answered_at = Some(event.at);
                 tracker.forget_alarms_of_kind(AlarmKind::Unanswered);
+            }
+            EventBody::Parked { wakes_on, .. } => {
+                tracker.was_parked = true;
+                tracker.pending_transfer = None;
+                tracker.raised_alarms.clear();
+                tracker.unanswered_since.take_if(|_| *wakes_on == WakesOn::Reply);
             }
             EventBody::Assigned { .. } => {
                 tracker.was_served = true;

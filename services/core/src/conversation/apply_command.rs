@@ -74,6 +74,7 @@ impl Conversation {
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
         let first_message = first_message.or(mail.map(|mail| &*mail.text));
         events.extend(RuleReaction::new(&mut state, rules, now).react_to_start(first_message));
+        events.extend(state.update_due_times(None, rules, now));
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }
 
@@ -96,6 +97,7 @@ impl Conversation {
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
         let decision = self.decide_command(origin, command, rules, now)?;
+        let clocks = self.target_clocks(rules);
         let mut events: Vec<Event> = decision
             .event_bodies
             .into_iter()
@@ -108,6 +110,9 @@ impl Conversation {
             self.advance_read_cursor(&decision.by, *seq);
         }
         RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
+        if let Some(clocks) = clocks {
+            events.extend(self.update_due_times(Some(&clocks), rules, now));
+        }
         Ok(AppliedCommand { events, outcome })
     }
 

@@ -26,14 +26,18 @@ impl Conversation {
         let limit = |past: &mut Timestamp| *past = now.min(*past);
         limit(&mut self.waiting_since);
         limit(&mut self.arrival.at);
-        if let ConversationPhase::Assigned { since, .. } = &mut self.phase {
-            limit(since);
+        limit(&mut self.ticket.opened_at);
+        match &mut self.phase {
+            ConversationPhase::Assigned { since, .. } => limit(since),
+            ConversationPhase::Parked(parking) => limit(&mut parking.since),
+            _ => {}
         }
         if let Some((_, until)) = self.reserved_for.as_deref_mut() {
             *until = *until - self.last_event_at.since(now);
         }
         let alarms = &mut *self.alarm_tracker;
         limit(&mut alarms.last_visitor_action_at);
+        alarms.answered_at.iter_mut().for_each(limit);
         alarms.unanswered_since.iter_mut().chain(&mut alarms.abandoned_at).for_each(limit);
         if let Some(QuickReplyHold::Until(end)) = &mut alarms.quick_replies {
             *end = (now + QUICK_REPLY_PATIENCE).min(*end);

@@ -3,12 +3,14 @@
 use super::alarm::DueQueueAlarm;
 use super::customer::{Customer, CustomerSignIn};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
+use super::parking::ParkRequest;
 use super::questions::AnswerInput;
 use super::received_mail::ReceivedMail;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::mail::MailStatus;
 use crate::principal::{Origin, Participant};
 use crate::skills::Skills;
+use crate::tickets::FieldValues;
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -159,7 +161,20 @@ pub enum Command {
         /// Applies only if this agent has the conversation; `None`: any agent.
         agent: Option<AgentId>,
     },
-    /// Supervisors only. Changes the place in the queue.
+    /// The assigned agent, the owner or a supervisor.
+    Park(ParkRequest),
+    /// The owner or a supervisor.
+    Wake,
+    /// Staff only. An empty value clears its field.
+    SetFields { values: FieldValues },
+    /// From queueing, when a wake time or a due time has come.
+    CheckTimers,
+    /// From queueing, when a visitor who can be reached later has left and has an answer.
+    ParkForAbsentVisitor {
+        /// Identifies the answer.
+        answered_at: Timestamp,
+    },
+    /// The assigned agent, the owner or a supervisor. Changes the place in the queue.
     SetPriority {
         /// Minutes of waiting time that are added to the queue's priority.
         extra_priority_minutes: i32,

@@ -7,6 +7,7 @@ use super::event::{
 };
 use super::input_checks::{check_message_content, check_start_request};
 use super::limits::*;
+use super::parking::WakeReason;
 use super::rule_reaction::events_for_macro;
 use super::state::{Conversation, ConversationPhase, Offer};
 use crate::ids::{AgentId, ClientMsgId, OfferId, QueueId, Seq};
@@ -101,7 +102,11 @@ impl Conversation {
         if let Origin::Client(principal) = origin {
             self.authorize_command(principal, command)?;
         }
-        let event_bodies = self.events_for_command(&by, command, rules, now)?;
+        self.check_ticket_policy(&by, command, rules)?;
+        let mut event_bodies = self.events_for_command(&by, command, rules, now)?;
+        if let Some(woken) = self.event_for_visitor_reply(&by, &event_bodies) {
+            event_bodies.push(woken);
+        }
         if !event_bodies.is_empty() && self.erased {
             return Err(CommandError::InvalidState("the conversation was erased"));
         }
@@ -174,6 +179,13 @@ impl Conversation {
                 self.events_for_priority(*extra_priority_minutes)?
             }
             Command::SetTags { tags } => self.events_for_tags(tags)?,
+            Command::SetFields { values } => self.events_for_fields(values, rules)?,
+            Command::Park(request) => self.events_for_park_request(request, now)?,
+            Command::Wake => self.event_for_waking(WakeReason::Staff).into_iter().collect(),
+            Command::CheckTimers => self.events_for_ended_timers(now),
+            Command::ParkForAbsentVisitor { answered_at } => {
+                self.events_for_absent_visitor(*answered_at, now)
+            }
             Command::Offer { offer, agent, expires_at } => {
                 self.events_for_offer(*offer, agent, *expires_at, now)?
             }
@@ -270,7 +282,9 @@ impl Conversation {
                     EventBody::Closed { reason },
                 ]
             }
-            ConversationPhase::Waiting | ConversationPhase::Assigned { .. } => {
+            ConversationPhase::Waiting
+            | ConversationPhase::Assigned { .. }
+            | ConversationPhase::Parked(_) => {
                 vec![EventBody::Closed { reason }]
             }
         }

@@ -77,6 +77,7 @@ impl Event {
             EventBody::MailStatusChanged(status) => status.reason = empty_text(),
             EventBody::TranscriptRequested { email } => *email = empty_text(),
             EventBody::TagsChanged { tags } => tags.clear(),
+            EventBody::FieldsChanged { values } => values.clear(),
             EventBody::Rated { comment, .. } => *comment = empty_text(),
             EventBody::ContactProvided(ContactDetails { email, phone, text }) => {
                 (*email, *phone, *text) = (empty_text(), empty_text(), empty_text());
@@ -87,6 +88,9 @@ impl Event {
             | EventBody::Released { .. }
             | EventBody::Closed { .. }
             | EventBody::Reopened
+            | EventBody::Parked { .. }
+            | EventBody::DueTimesChanged { .. }
+            | EventBody::TargetMissed { .. }
             | EventBody::ContactRequested { .. }
             | EventBody::GuestJoined { .. }
             | EventBody::GuestLeft { .. }

@@ -2,6 +2,7 @@
 
 use super::alarm::RaisedAlarm;
 use super::customer::Customer;
+use super::parking::{WakeReason, WakesOn};
 use super::questions::QuestionPart;
 use super::received_mail::MailOrigin;
 use super::rule_state::FiredRule;
@@ -9,7 +10,8 @@ use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Se
 use crate::mail::MailStatus;
 use crate::principal::{Audience, Participant};
 use crate::skills::Skills;
-use crate::time::Timestamp;
+use crate::tickets::{DueTime, FieldValues, Target};
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -59,6 +61,8 @@ pub enum QueuedReason {
     Rule,
     /// It has left the quick replies and begins to wait.
     QuickReplies,
+    /// It was parked.
+    Woken(WakeReason),
 }
 
 /// How an offer ended without an assignment.
@@ -195,6 +199,25 @@ pub enum EventBody {
         reason: ClosedReason,
     },
     Reopened,
+    /// The conversation is put aside. Its agent no longer has it, and its guests have left.
+    Parked {
+        /// The last agent.
+        owner: Option<Participant>,
+        until: Option<Timestamp>,
+        wakes_on: WakesOn,
+    },
+    /// Contains only the changed fields. An empty value clears its field.
+    FieldsChanged {
+        values: FieldValues,
+    },
+    /// Replaces these parts of `TicketState`.
+    DueTimesChanged {
+        due_times: Vec<DueTime>,
+        paused_for: Millis,
+    },
+    TargetMissed {
+        target: Target,
+    },
     Rated {
         /// 1–5.
         score: u8,
@@ -229,7 +252,7 @@ pub enum EventBody {
         /// Somebody else removed the guest, who may no longer read the conversation.
         dismissed: bool,
     },
-    /// A supervisor or an alarm changed the priority.
+    /// The staff, a rule or an alarm changed the priority.
     PriorityChanged {
         /// All minutes that are added to the queue's priority, not only the change.
         extra_priority_minutes: i32,
@@ -279,6 +302,9 @@ impl EventBody {
             | Self::OfferEnded { .. }
             | Self::Transferred { .. }
             | Self::TagsChanged { .. }
+            | Self::FieldsChanged { .. }
+            | Self::DueTimesChanged { .. }
+            | Self::TargetMissed { .. }
             | Self::Whisper { .. }
             | Self::AgentInvited { .. }
             | Self::MailStatusChanged(_)
@@ -294,6 +320,7 @@ impl EventBody {
             | Self::Released { .. }
             | Self::Closed { .. }
             | Self::Reopened
+            | Self::Parked { .. }
             | Self::Rated { .. }
             | Self::ContactRequested { .. }
             | Self::ContactProvided(_)

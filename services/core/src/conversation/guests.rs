@@ -211,7 +211,7 @@ impl InvolvedStaff {
                 self.clear_attention_requests(agent.id);
                 self.warm_transfer_sender = None;
             }
-            EventBody::Closed { .. } => {
+            EventBody::Closed { .. } | EventBody::Parked { .. } => {
                 self.guests.clear();
                 self.readers.iter_mut().for_each(StaffReader::clear_attention_requests);
                 self.warm_transfer_sender = None;
@@ -242,9 +242,10 @@ impl Conversation {
                 !mentions.is_empty() || self.involved_staff.is_some()
             }
             EventBody::Transferred { warm, .. } => *warm || self.involved_staff.is_some(),
-            EventBody::Assigned { .. } | EventBody::Closed { .. } | EventBody::GuestLeft { .. } => {
-                self.involved_staff.is_some()
-            }
+            EventBody::Assigned { .. }
+            | EventBody::Closed { .. }
+            | EventBody::Parked { .. }
+            | EventBody::GuestLeft { .. } => self.involved_staff.is_some(),
             EventBody::AgentInvited { .. } | EventBody::GuestJoined { .. } => true,
             _ => false,
         };
@@ -283,6 +284,7 @@ impl Conversation {
         note: &Arc<str>,
     ) -> Result<Vec<EventBody>, CommandError> {
         self.check_not_closed()?;
+        self.check_not_parked()?;
         if invited.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can be invited"));
         }
@@ -299,6 +301,7 @@ impl Conversation {
 
     pub(super) fn events_for_join(&self, by: &Participant) -> Result<Vec<EventBody>, CommandError> {
         self.check_not_closed()?;
+        self.check_not_parked()?;
         if by.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can join"));
         }

@@ -46,12 +46,12 @@ impl Conversation {
             }
             Command::Send { .. } | Command::Typing { .. } | Command::MarkRead { .. } => {
                 let takes_part =
-                    is_visitor || self.is_assigned_to(principal) || self.is_guest(principal);
+                    is_visitor || self.is_in_charge(principal) || self.is_guest(principal);
                 forbid_unless(takes_part, "only the assigned agent or a guest may do this")
             }
             Command::RequestTranscript { .. } => Ok(()),
             Command::Close => forbid_unless(
-                is_visitor || self.is_assigned_to(principal) || is_supervisor || self.is_closed(),
+                is_visitor || self.is_in_charge(principal) || is_supervisor || self.is_closed(),
                 "only the assigned agent or a supervisor may do this",
             ),
             Command::Note { mentions, .. } => {
@@ -67,9 +67,22 @@ impl Conversation {
                 )
             }
             Command::RunMacro { .. } => {
-                forbid_unless(self.is_assigned_to(principal), "only the assigned agent may do this")
+                forbid_unless(self.is_in_charge(principal), "only the assigned agent may do this")
             }
-            Command::SetTags { .. } => forbid_unless(!is_visitor, "only the staff may do this"),
+            Command::SetTags { .. } | Command::SetFields { .. } => {
+                forbid_unless(!is_visitor, "only the staff may do this")
+            }
+            Command::Park(_) | Command::SetPriority { .. } => forbid_unless(
+                self.is_in_charge(principal) || is_supervisor,
+                "only the assigned agent or a supervisor may do this",
+            ),
+            // A repetition finds the conversation awake, and changes nothing.
+            Command::Wake => forbid_unless(
+                self.is_in_charge(principal)
+                    || is_supervisor
+                    || !is_visitor && self.phase.parking().is_none(),
+                "only the owner or a supervisor may do this",
+            ),
             Command::Transfer { target, note, warm } => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 forbid_unless(
@@ -100,9 +113,7 @@ impl Conversation {
                     "only the assigned agent or a supervisor may remove others",
                 )
             }
-            Command::Whisper { .. }
-            | Command::ForceRelease { .. }
-            | Command::SetPriority { .. } => {
+            Command::Whisper { .. } | Command::ForceRelease { .. } => {
                 forbid_unless(is_supervisor, "only a supervisor may do this")
             }
             Command::Offer { .. }
@@ -113,6 +124,8 @@ impl Conversation {
             | Command::RecordMailStatus(_)
             | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
+            | Command::CheckTimers
+            | Command::ParkForAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }
             | Command::EndQuickReplies
             | Command::IdentifyCustomer(_)
@@ -130,6 +143,12 @@ impl Conversation {
 
     fn is_assigned_to(&self, principal: &Principal) -> bool {
         matches!(&self.phase, ConversationPhase::Assigned { agent, .. } if agent.id == principal.id)
+    }
+
+    /// Whether the caller has the conversation, or owns it while it is parked.
+    fn is_in_charge(&self, principal: &Principal) -> bool {
+        let owner = self.phase.parking().and_then(|parking| parking.owner.as_ref());
+        self.is_assigned_to(principal) || owner.is_some_and(|owner| owner.id == principal.id)
     }
 
     fn is_guest(&self, principal: &Principal) -> bool {

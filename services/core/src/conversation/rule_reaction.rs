@@ -49,7 +49,7 @@ pub(super) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
         .is_some_and(|number| number.parse() == Ok(seq.get()))
 }
 
-fn find_macro<'r>(engine: Option<&'r RuleEngine>, name: &str) -> Option<&'r Rule> {
+pub(super) fn find_macro<'r>(engine: Option<&'r RuleEngine>, name: &str) -> Option<&'r Rule> {
     engine?.site_rules().macros().find(|rule| &*rule.name == name)
 }
 
@@ -273,6 +273,11 @@ impl<'a> RuleReaction<'a> {
             RuleAction::RaisePriority(minutes) => {
                 conversation.event_for_raised_priority(*minutes, source)
             }
+            RuleAction::SetPriority(name) => {
+                let named =
+                    self.engine.and_then(|e| e.ticket_policy().settings.find_priority(name));
+                named.and_then(|named| conversation.events_for_priority(named.minutes).ok()?.pop())
+            }
             RuleAction::MoveToQueue(queue) => return conversation.events_for_move(queue, source),
             RuleAction::Close => {
                 return conversation.events_for_close(match source {
@@ -354,6 +359,10 @@ impl Conversation {
                 vec![queued(QueuedReason::QuickReplies)]
             }
             _ if *queue == self.queue => vec![],
+            (
+                ConversationPhase::Parked(_),
+                ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due),
+            ) => vec![queued(QueuedReason::Rule)],
             (ConversationPhase::Waiting, ActionSource::Alarm) => vec![queued(QueuedReason::Alarm)],
             (ConversationPhase::Waiting, _) => vec![queued(QueuedReason::Rule)],
             (ConversationPhase::Offered(offer), ActionSource::Rule(_) | ActionSource::Answer) => {

@@ -8,9 +8,11 @@ use super::event::{
 use super::guests::InvolvedStaff;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
 use super::mail_log::MailLog;
+use super::parking::Parking;
 use super::recent_messages::RecentMessageIds;
 use super::rule_reaction::is_rule_message_id;
 use super::rule_state::RuleState;
+use super::ticket_state::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
 use crate::principal::{Audience, Participant};
@@ -40,6 +42,8 @@ pub enum ConversationPhase {
         agent: Participant,
         since: Timestamp,
     },
+    /// Open, but put aside. Lists of open conversations leave it out.
+    Parked(Box<Parking>),
     Closed {
         at: Timestamp,
     },
@@ -57,7 +61,7 @@ impl ConversationPhase {
         match self {
             Self::Offered(offer) => Some(&offer.agent),
             Self::Assigned { agent, .. } => Some(agent),
-            Self::Waiting | Self::Closed { .. } => None,
+            Self::Waiting | Self::Parked(_) | Self::Closed { .. } => None,
         }
     }
 }
@@ -96,6 +100,7 @@ pub struct Conversation {
     pub(super) involved_staff: Option<Box<InvolvedStaff>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) rule_state: Option<Box<RuleState>>,
+    pub(super) ticket: Box<TicketState>,
     pub(super) extra_priority_minutes: i32,
     pub(super) last_agent: Option<Participant>,
     pub(super) tags: Box<[Arc<str>]>,
@@ -145,6 +150,7 @@ impl Conversation {
                 ..AlarmTracker::default()
             }
             .into(),
+            ticket: Box::new(TicketState { opened_at: event.at, ..TicketState::default() }),
             extra_priority_minutes: 0,
             contact_details: None,
             mail_log: None,
@@ -193,6 +199,7 @@ impl Conversation {
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
+        self.update_ticket_state(event);
         self.count_unanswered_mails(event);
         self.apply_event_body(event);
     }
@@ -201,6 +208,9 @@ impl Conversation {
         match &event.body {
             EventBody::Started { .. }
             | EventBody::Note { .. }
+            | EventBody::FieldsChanged { .. }
+            | EventBody::DueTimesChanged { .. }
+            | EventBody::TargetMissed { .. }
             | EventBody::Whisper { .. }
             | EventBody::AgentInvited { .. }
             | EventBody::GuestJoined { .. }
@@ -217,6 +227,7 @@ impl Conversation {
                 }
             }
             EventBody::Queued { queue, reason } => {
+                self.end_parking(event, *reason);
                 self.queue = queue.clone();
                 self.phase = ConversationPhase::Waiting;
                 self.arrival = QueueArrival { at: event.at, reason: *reason };
@@ -270,6 +281,11 @@ impl Conversation {
                 self.phase = ConversationPhase::Closed { at: event.at };
                 self.transfer_skills = None;
             }
+            EventBody::Parked { owner, until, wakes_on } => {
+                let (owner, until, wakes_on) = (owner.clone(), *until, *wakes_on);
+                let parking = Parking { owner, since: event.at, until, wakes_on };
+                self.phase = ConversationPhase::Parked(Box::new(parking));
+            }
             EventBody::Reopened => {
                 // The next episode gets its own rating, even if it is the same.
                 self.rating = None;
@@ -284,7 +300,7 @@ impl Conversation {
         }
     }
 
-    fn restart_wait(&mut self, since: Timestamp) {
+    pub(super) fn restart_wait(&mut self, since: Timestamp) {
         self.waiting_since = since;
         self.excluded_agents.clear();
         self.reserved_for = None;

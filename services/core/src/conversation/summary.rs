@@ -5,6 +5,7 @@ use super::customer::Customer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
 use super::state::{Conversation, ConversationPhase};
+use super::ticket_state::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
 use crate::principal::Participant;
@@ -36,6 +37,8 @@ pub struct ConversationSummary {
     pub transcript_requested: bool,
     /// The state on which alarms depend.
     pub alarm_tracker: AlarmTracker,
+    /// Its `fields` are left out together with `attributes`.
+    pub ticket: TicketState,
     /// Minutes that are added to the queue's priority.
     pub extra_priority_minutes: i32,
     /// Agents who declined or missed an offer. They are asked again only after the others.
@@ -95,6 +98,7 @@ impl Conversation {
             mail_address: self.mail_address().cloned(),
             transcript_requested: self.has_transcript_request(),
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
+            ticket: TicketState::clone(&self.ticket),
             extra_priority_minutes: self.extra_priority_minutes,
             excluded_agents: self.excluded_agents.clone(),
             reserved_for: self.reserved_for.as_deref().cloned(),
@@ -123,7 +127,8 @@ impl Conversation {
 
 impl ConversationSummary {
     /// For receivers that do not need the attributes, which may be most of a summary's bytes.
-    pub fn without_attributes(self) -> Self {
+    pub fn without_attributes(mut self) -> Self {
+        self.ticket.fields.clear();
         Self { attributes: BTreeMap::new(), customer: None, ..self }
     }
 

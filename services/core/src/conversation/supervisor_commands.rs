@@ -44,7 +44,9 @@ impl Conversation {
             ConversationPhase::Offered(offer) => {
                 vec![offer_ended_event(offer, OfferOutcome::Withdrawn, "")]
             }
-            ConversationPhase::Waiting | ConversationPhase::Closed { .. } => vec![],
+            ConversationPhase::Waiting
+            | ConversationPhase::Parked(_)
+            | ConversationPhase::Closed { .. } => vec![],
         };
         bodies.extend(self.events_for_assignment(supervisor));
         Ok(bodies)

@@ -19,6 +19,9 @@ impl Conversation {
             ConversationPhase::Assigned { agent, .. } => agent,
             // This repeats a transfer that was already carried out.
             ConversationPhase::Waiting | ConversationPhase::Offered(_) => return Ok(vec![]),
+            ConversationPhase::Parked(_) => {
+                return Err(CommandError::InvalidState("the conversation is parked"));
+            }
             ConversationPhase::Closed { .. } => {
                 return Err(CommandError::InvalidState("the conversation is closed"));
             }

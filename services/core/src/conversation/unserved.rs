@@ -40,7 +40,9 @@ impl Conversation {
         let allows_action = match self.phase {
             ConversationPhase::Waiting => true,
             ConversationPhase::Offered(_) => *action == UnservedAction::OfferCallback,
-            ConversationPhase::Assigned { .. } | ConversationPhase::Closed { .. } => false,
+            ConversationPhase::Assigned { .. }
+            | ConversationPhase::Parked(_)
+            | ConversationPhase::Closed { .. } => false,
         };
         if !allows_action || self.queue != *queue {
             return vec![];
@@ -75,7 +77,9 @@ impl Conversation {
             return Ok(vec![]);
         }
         match self.phase {
-            ConversationPhase::Waiting | ConversationPhase::Offered(_) => {}
+            ConversationPhase::Waiting
+            | ConversationPhase::Offered(_)
+            | ConversationPhase::Parked(_) => {}
             ConversationPhase::Closed { .. } if ended_unserved => {}
             ConversationPhase::Assigned { .. } | ConversationPhase::Closed { .. } => {
                 return Err(CommandError::InvalidState(

@@ -11,6 +11,8 @@ use jiff::{SignedDuration, Span as JiffSpan};
 
 /// How many days ahead the next change is searched.
 const MAX_SEARCH_DAYS: i64 = 400;
+/// How many days ahead a due time is searched.
+const MAX_DUE_DAYS: i64 = 10 * 365;
 
 /// Whether opening hours are open at a moment, and when that changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,6 +74,21 @@ impl OpeningHours {
             counted_to = counted_to.max(end);
         }
         Millis::new(open_millis)
+    }
+
+    /// The moment at which so much open time has passed since `from`; `None` if not within ten
+    /// years.
+    pub fn time_after_open_time(&self, from: Timestamp, open_time: Millis) -> Option<Timestamp> {
+        let (mut counted_to, mut remaining) = (from, open_time);
+        for interval in self.open_intervals(from, MAX_DUE_DAYS) {
+            let begin = interval.from.max(counted_to);
+            if interval.to >= begin + remaining {
+                return Some(begin + remaining);
+            }
+            remaining = remaining.saturating_sub(interval.to.since(begin));
+            counted_to = counted_to.max(interval.to);
+        }
+        None
     }
 
     /// The shifts of so many days in order, beginning with the day before `at`.

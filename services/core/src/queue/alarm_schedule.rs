@@ -11,6 +11,9 @@ use std::collections::{BTreeSet, HashMap};
 const RETRY_DELAY: Millis = Millis::from_secs(5);
 /// How long Frontdesk tries to raise the alarm for an abandoned conversation.
 pub const ABANDONED_ALARM_RETRY_TIME: Millis = Millis::from_mins(10);
+/// A parked conversation is scheduled only this long before its next timer. Until then it takes no
+/// memory, and the journal remembers the timer.
+pub const PARKED_TIMER_HORIZON: Millis = Millis::from_secs(60);
 
 #[derive(Debug, Clone)]
 struct ScheduledConversation {
@@ -35,7 +38,7 @@ impl AlarmSchedule {
         if existing.as_ref().is_some_and(|existing| existing.version >= summary.head_seq) {
             return;
         }
-        if can_raise_no_alarm(summary) {
+        if can_raise_no_alarm(summary, now) {
             self.remove_conversation(summary.id);
             return;
         }
@@ -69,7 +72,7 @@ impl AlarmSchedule {
 
     /// Applies the summary with which the owner has answered.
     pub fn apply_owner_answer(&mut self, summary: &ConversationSummary, now: Timestamp) {
-        if can_raise_no_alarm(summary) {
+        if can_raise_no_alarm(summary, now) {
             self.remove_conversation(summary.id);
             return;
         }
@@ -117,7 +120,9 @@ impl AlarmSchedule {
             let assessment = settings.map(|settings| {
                 scheduled.observed.assess_alarms(&settings, &is_agent_available, now)
             });
-            let assessment = assessment.unwrap_or_default();
+            let mut assessment = assessment.unwrap_or_default();
+            // Timers run also in a queue that the site no longer has.
+            scheduled.observed.assess_timers(now, &mut assessment);
             let mut next = assessment.next_check_at;
             if assessment.due_actions.is_empty() {
                 scheduled.must_ask_owner = false;
@@ -159,8 +164,11 @@ impl AlarmSchedule {
     }
 }
 
-/// Whether no alarm can become due any more.
-fn can_raise_no_alarm(summary: &ConversationSummary) -> bool {
+/// Whether no alarm can become due any more, or no timer of a parked conversation ends soon.
+fn can_raise_no_alarm(summary: &ConversationSummary, now: Timestamp) -> bool {
+    if summary.phase.parking().is_some() {
+        return summary.next_timer_at().is_none_or(|at| at > now + PARKED_TIMER_HORIZON);
+    }
     let alarm_inputs = AlarmInputs::inputs_from_summary(summary);
     alarm_inputs.phase == ConversationPhaseKind::Closed
         && alarm_inputs.alarm_tracker.abandoned_at.is_none()

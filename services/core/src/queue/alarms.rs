@@ -4,8 +4,8 @@
 
 use super::queue_limits::open_time_since;
 use crate::conversation::{
-    AlarmInputs, AlarmKind, ContactStatus, ConversationPhaseKind, ConversationSummary,
-    DueQueueAlarm, QuickReplyHold, VisitorConnection,
+    AlarmInputs, AlarmKind, ConversationPhaseKind, ConversationSummary, DueQueueAlarm,
+    QuickReplyHold, VisitorConnection,
 };
 use crate::ids::{AgentId, QueueId};
 use crate::opening_hours::{OpeningHours, OpeningState};
@@ -51,6 +51,8 @@ pub struct QueueAlarmSettings<'a> {
     pub return_transfer_after: Option<Millis>,
     /// `None`: always open.
     pub hours: Option<&'a OpeningHours>,
+    /// Whether the site mails answers to visitors who have left.
+    pub sends_mail: bool,
 }
 
 impl QueueAlarmSettings<'_> {
@@ -115,6 +117,12 @@ pub enum DueAction {
     },
     /// Put a conversation into its queue, because the visitor has clicked no quick reply.
     EndQuickReplies,
+    /// Wake the conversation, or record that it has missed a target.
+    CheckTimers,
+    /// Park a conversation whose visitor has left and gets this answer later.
+    ParkForAbsentVisitor {
+        answered_at: Timestamp,
+    },
     /// Ask the owner of the conversation for its current state.
     AskOwner,
 }
@@ -159,7 +167,7 @@ impl ObservedConversation {
                     self.assess_unanswered_alarm(rule, after, settings, now, &mut assessment)
                 }
                 AlarmKind::VisitorLost => {
-                    self.assess_lost_visitor_alarm(rule, after, now, &mut assessment)
+                    self.assess_lost_visitor_alarm(rule, after, settings, now, &mut assessment)
                 }
             }
         }
@@ -177,6 +185,14 @@ impl ObservedConversation {
         assessment
     }
 
+    pub(super) fn assess_timers(&self, now: Timestamp, assessment: &mut AlarmAssessment) {
+        match self.alarm_inputs.next_timer_at {
+            Some(at) if now < at => assessment.check_again_at(at),
+            Some(_) => assessment.due_actions.push(DueAction::CheckTimers),
+            None => {}
+        }
+    }
+
     /// No agent ever gets such a chat, so it must end even if the queue keeps lost visitors.
     fn assess_loss_in_quick_replies(
         &self,
@@ -192,7 +208,7 @@ impl ObservedConversation {
         let last_alarm = lost_rules().filter_map(|rule| rule.after).max().unwrap_or(Millis::ZERO);
         let after = Millis::new(last_alarm.get() + LOST_IN_QUICK_REPLIES_DELAY.get());
         let rule = AlarmRule { kind, after: Some(after), actions: vec![RuleAction::Close] };
-        self.assess_lost_visitor_alarm(&rule, after, now, assessment);
+        self.assess_lost_visitor_alarm(&rule, after, settings, now, assessment);
     }
 
     fn add_due_alarm(
@@ -266,15 +282,20 @@ impl ObservedConversation {
         &self,
         rule: &AlarmRule,
         after: Millis,
+        settings: &QueueAlarmSettings<'_>,
         now: Timestamp,
         assessment: &mut AlarmAssessment,
     ) {
         let inputs = &self.alarm_inputs;
-        let closes_conversation = rule.actions.contains(&RuleAction::Close);
-        if inputs.phase == ConversationPhaseKind::Closed
-            || closes_conversation && inputs.contact_status == ContactStatus::Provided
-        {
+        if matches!(inputs.phase, ConversationPhaseKind::Parked | ConversationPhaseKind::Closed) {
             return;
+        }
+        // A chat in the quick replies has no question that a mail could answer.
+        let gets_mail = settings.sends_mail
+            && inputs.has_mail_address
+            && inputs.alarm_tracker.quick_replies != Some(QuickReplyHold::UntilVisitorActs);
+        if rule.actions.contains(&RuleAction::Close) && (inputs.outlasts_visitor() || gets_mail) {
+            return self.assess_parking_for_absent_visitor(after, now, assessment);
         }
         let since = inputs.alarm_cause_since(rule.kind);
         let is_raised = since.is_some_and(|since| inputs.was_alarm_raised(rule.kind, after, since));
@@ -288,6 +309,30 @@ impl ObservedConversation {
             _ if now < due_at => assessment.check_again_at(due_at),
             Some(since) if self.connection_checked_at.is_some_and(|at| at >= due_at) => {
                 self.add_due_alarm(rule, after, since, assessment);
+            }
+            _ => assessment.add_owner_question(),
+        }
+    }
+
+    /// Replaces the end of a chat whose visitor is lost. It keeps its place or its agent until the
+    /// agent has answered, and is parked when nothing has happened for `after` since.
+    fn assess_parking_for_absent_visitor(
+        &self,
+        after: Millis,
+        now: Timestamp,
+        assessment: &mut AlarmAssessment,
+    ) {
+        let inputs = &self.alarm_inputs;
+        let ConversationPhaseKind::Assigned { since: assigned_at } = inputs.phase else { return };
+        let known_at = self.connection_checked_at.unwrap_or(self.first_seen_at).max(assigned_at);
+        let absent_since = inputs.alarm_cause_since(AlarmKind::VisitorLost);
+        let cause = inputs.final_answer_at().zip(absent_since);
+        let due_at =
+            cause.map_or(known_at, |(answered_at, absent)| answered_at.max(absent)) + after;
+        match cause {
+            _ if now < due_at => assessment.check_again_at(due_at),
+            Some((answered_at, _)) if self.connection_checked_at.is_some_and(|at| at >= due_at) => {
+                assessment.due_actions.push(DueAction::ParkForAbsentVisitor { answered_at });
             }
             _ => assessment.add_owner_question(),
         }

@@ -26,7 +26,13 @@ fn alarm_rule(kind: AlarmKind, after: u64) -> AlarmRule {
 fn alarm_settings(rules: &[AlarmRule]) -> QueueAlarmSettings<'_> {
     let answer_within = Some(Millis::from_secs(60));
     let return_transfer_after = Some(Millis::from_secs(120));
-    QueueAlarmSettings { rules, answer_within, return_transfer_after, hours: None }
+    QueueAlarmSettings {
+        rules,
+        answer_within,
+        return_transfer_after,
+        hours: None,
+        sends_mail: true,
+    }
 }
 
 fn assigned(since: u64) -> ConversationPhase {

@@ -94,10 +94,12 @@ impl QueueLimits {
             | QueuedReason::AgentLost
             | QueuedReason::ContactProvided
             | QueuedReason::Released
+            | QueuedReason::Woken(_)
             | QueuedReason::TransferReturned => false,
         };
         let concerns_arrival = reason != UnservedReason::WaitedTooLong;
         let was_transferred = entry.arrival.reason == QueuedReason::Transferred;
+        let was_parked = matches!(entry.arrival.reason, QueuedReason::Woken(_));
         match self.policy_for_reason(reason) {
             UnservedPolicy::Wait => None,
             _ if entry.contact_status == ContactStatus::Provided => None,
@@ -106,6 +108,7 @@ impl QueueLimits {
             {
                 Some(UnservedAction::MoveToQueue(queue.clone()))
             }
+            UnservedPolicy::Form if was_parked => None,
             UnservedPolicy::Form if !concerns_arrival || is_new_arrival => {
                 Some(UnservedAction::CloseWithForm)
             }

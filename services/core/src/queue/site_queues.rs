@@ -60,8 +60,15 @@ pub struct SiteQueuesChange {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum KnownPhase {
     InQuickReplies,
-    Waiting { queue: QueueId, key: OrderKey },
-    Assigned { queue: QueueId, since: Timestamp },
+    Waiting {
+        queue: QueueId,
+        key: OrderKey,
+    },
+    Assigned {
+        queue: QueueId,
+        since: Timestamp,
+    },
+    /// Also parked: the queues need nothing but the version of such a conversation.
     Closed,
 }
 
@@ -149,7 +156,9 @@ impl SiteQueues {
             ConversationPhase::Assigned { since, .. } => {
                 (KnownPhase::Assigned { queue: queue.clone(), since: *since }, None)
             }
-            ConversationPhase::Closed { .. } => (KnownPhase::Closed, None),
+            ConversationPhase::Parked(_) | ConversationPhase::Closed { .. } => {
+                (KnownPhase::Closed, None)
+            }
         };
         if matches!(phase, KnownPhase::Assigned { .. }) {
             self.queues.entry(queue.clone()).or_default().assigned_count += 1;
@@ -173,7 +182,7 @@ impl SiteQueues {
     }
 
     /// Removes a conversation from the count of assigned ones if its assignment has ended or
-    /// changed. If the conversation has closed, its handling time is recorded.
+    /// changed. If the conversation was closed or parked, its handling time is recorded.
     fn finish_assignment(
         &mut self,
         previous_phase: Option<&KnownPhase>,
@@ -182,9 +191,12 @@ impl SiteQueues {
         let Some(KnownPhase::Assigned { queue, since }) = previous_phase else { return };
         let waiting_queue = self.queues.entry(queue.clone()).or_default();
         waiting_queue.assigned_count = waiting_queue.assigned_count.saturating_sub(1);
-        if let ConversationPhase::Closed { at } = &summary.phase {
-            waiting_queue.handling_times.add_chat(*at, at.since(*since));
-        }
+        let at = match &summary.phase {
+            ConversationPhase::Closed { at } => *at,
+            ConversationPhase::Parked(parking) => parking.since,
+            _ => return,
+        };
+        waiting_queue.handling_times.add_chat(at, at.since(*since));
     }
 
     fn add_closed_tombstone(&mut self, conversation: ConversationId, version: Seq) {
@@ -292,6 +304,7 @@ impl SiteQueues {
             }
             (KnownPhase::Waiting { .. }, ConversationPhase::Offered(_)) => is_offered,
             (KnownPhase::Assigned { .. }, ConversationPhase::Assigned { .. }) => true,
+            (KnownPhase::Closed, ConversationPhase::Parked(_)) => known.version == listed.head_seq,
             _ => false,
         };
         let differs = !agrees && known.version >= listed.head_seq;

@@ -68,6 +68,7 @@ pub(super) fn build_summary(
         guests: vec![],
         attention_requests: vec![],
         consent: None,
+        ticket: Default::default(),
         erased: false,
         last_agent: None,
         tags: vec![],

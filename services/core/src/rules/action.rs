@@ -1,7 +1,7 @@
 //! The actions that rules, alarms and answers to questions share.
 
 use crate::conversation::LocalizedText;
-use crate::ids::{QuestionId, QueueId};
+use crate::ids::{PriorityId, QuestionId, QueueId};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -10,6 +10,8 @@ use std::sync::Arc;
 pub enum RuleAction {
     /// Adds this number of minutes to the conversation's priority.
     RaisePriority(u32),
+    /// Gives the conversation the minutes of this named priority.
+    SetPriority(PriorityId),
     /// Moves the conversation to another queue. Its waiting time is kept.
     MoveToQueue(QueueId),
     /// Marks the conversation on the supervisor board.
@@ -82,7 +84,7 @@ impl RuleActionKind {
 impl RuleAction {
     pub const fn action_kind(&self) -> RuleActionKind {
         match self {
-            Self::RaisePriority(_) => RuleActionKind::RaisePriority,
+            Self::RaisePriority(_) | Self::SetPriority(_) => RuleActionKind::RaisePriority,
             Self::MoveToQueue(_) => RuleActionKind::MoveToQueue,
             Self::Notify => RuleActionKind::Notify,
             Self::Message(_) => RuleActionKind::Message,

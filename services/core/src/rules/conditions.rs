@@ -6,6 +6,7 @@ use crate::ids::{CalendarId, QuestionId, QueueId};
 use crate::opening_hours::OpeningHours;
 use crate::principal::ParticipantKind;
 use crate::queue_routes::{RouteConditions, VisitContext, WordIndex};
+use crate::tickets::Target;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -28,6 +29,8 @@ pub struct RuleConditions {
     /// Whether an agent has had the conversation since it began to wait.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub served: Option<bool>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub target: Vec<Target>,
     /// The number of the visit, which only the widget knows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub visits: Option<NumberRange>,
@@ -85,6 +88,7 @@ pub(crate) enum RuleCause<'e> {
     Message(&'e str),
     Answered(&'e GivenAnswer),
     Overdue { kind: AlarmKind, after: Millis },
+    Due(Target),
     Closed(ClosingSide),
     DelayEnded { side: ClosingSide, chat_count: u32 },
     Rated,
@@ -105,6 +109,7 @@ impl<'e> RuleCause<'e> {
                 Some(Self::Closed(ClosingSide::Agent))
             }
             (EventBody::Rated { .. }, Visitor) => Some(Self::Rated),
+            (EventBody::TargetMissed { target }, _) => Some(Self::Due(*target)),
             (EventBody::AlarmRaised(alarm), _) => {
                 Some(Self::Overdue { kind: alarm.kind, after: alarm.after })
             }
@@ -120,6 +125,9 @@ impl<'e> RuleCause<'e> {
             | (Self::Message(_), RuleTrigger::Message)
             | (Self::Rated, RuleTrigger::Rated) => true,
             (Self::Answered(answer), RuleTrigger::Answered) => when.answer_holds(answer),
+            (Self::Due(target), RuleTrigger::Due) => {
+                when.target.is_empty() || when.target.contains(&target)
+            }
             (Self::Overdue { kind, after }, _) => {
                 let causing_alarm = rule.causing_alarm();
                 causing_alarm == Some((kind, None)) || causing_alarm == Some((kind, Some(after)))

@@ -7,6 +7,7 @@ use crate::conversation::Conversation;
 use crate::ids::CalendarId;
 use crate::opening_hours::OpeningHours;
 use crate::queue_routes::WordFilter;
+use crate::tickets::TicketPolicy;
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 pub struct RuleEngine {
     site_rules: Arc<SiteRules>,
     calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+    ticket_policy: TicketPolicy,
     /// The positions of the message rules without a condition about words.
     rules_for_any_text: Vec<usize>,
     /// Finds the positions of the other message rules.
@@ -37,7 +39,16 @@ impl RuleEngine {
             }
             phrases.iter().for_each(|phrase| rules_by_word.add_phrase(phrase, position));
         }
-        Self { site_rules, calendars, rules_for_any_text, rules_by_word }
+        let ticket_policy = TicketPolicy::default();
+        Self { site_rules, calendars, ticket_policy, rules_for_any_text, rules_by_word }
+    }
+
+    pub fn with_ticket_policy(self, ticket_policy: TicketPolicy) -> Self {
+        Self { ticket_policy, ..self }
+    }
+
+    pub fn ticket_policy(&self) -> &TicketPolicy {
+        &self.ticket_policy
     }
 
     pub fn site_rules(&self) -> &SiteRules {

@@ -58,6 +58,8 @@ pub enum RuleTrigger {
     Unanswered,
     /// The conversation waits too long in its queue.
     Late,
+    /// A target of the queue is missed.
+    Due,
     /// A person ends the conversation. With `after`, the rule is a delayed rule.
     Closed,
     Rated,
@@ -69,7 +71,7 @@ pub enum RuleTrigger {
 }
 
 impl RuleTrigger {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Visit,
         Self::Event,
         Self::Started,
@@ -77,6 +79,7 @@ impl RuleTrigger {
         Self::Answered,
         Self::Unanswered,
         Self::Late,
+        Self::Due,
         Self::Closed,
         Self::Rated,
         Self::Hand,
@@ -93,6 +96,7 @@ impl RuleTrigger {
             Self::Answered => "answered",
             Self::Unanswered => "unanswered",
             Self::Late => "late",
+            Self::Due => "due",
             Self::Closed => "closed",
             Self::Rated => "rated",
             Self::Hand => "hand",

@@ -105,6 +105,7 @@ fn record_of_outcome(
         staff_messages: vec![],
         rating: None,
         requeues: vec![],
+        parkings: vec![],
         forced_releases: vec![],
         follow_ups: vec![],
         nps: None,

@@ -7,6 +7,7 @@ use super::record::{
 };
 use crate::conversation::{
     ClosedReason, Event, EventBody, OfferOutcome, QuestionPart, QueuedReason, ReleasedReason,
+    WakesOn,
 };
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::principal::{Participant, ParticipantKind};
@@ -27,6 +28,7 @@ pub struct RecordBuilder {
     last_staff_author: Option<AgentId>,
     /// The episode begins only when the conversation leaves the quick replies.
     is_in_quick_replies: bool,
+    parked_since: Option<Timestamp>,
 }
 
 impl RecordBuilder {
@@ -43,6 +45,7 @@ impl RecordBuilder {
             unanswered_since: None,
             last_staff_author: None,
             is_in_quick_replies: false,
+            parked_since: None,
         }
     }
 
@@ -68,6 +71,7 @@ impl RecordBuilder {
                 self.record.routing_facts.attributes.extend(customer.attributes.clone());
             }
             EventBody::Reopened => self.begin_episode(at),
+            EventBody::Parked { wakes_on, .. } => self.apply_parking(*wakes_on, at),
             EventBody::Queued { queue, reason } => self.apply_queued_event(queue, *reason, at),
             EventBody::Message { text, question, .. } => {
                 if let Some(part) = question {
@@ -95,6 +99,9 @@ impl RecordBuilder {
             }
             EventBody::Note { .. }
             | EventBody::Whisper { .. }
+            | EventBody::FieldsChanged { .. }
+            | EventBody::DueTimesChanged { .. }
+            | EventBody::TargetMissed { .. }
             | EventBody::AgentInvited { .. }
             | EventBody::GuestJoined { .. }
             | EventBody::GuestLeft { .. }
@@ -139,6 +146,7 @@ impl RecordBuilder {
     }
 
     fn apply_queued_event(&mut self, queue: &QueueId, reason: QueuedReason, at: Timestamp) {
+        self.end_parking(at);
         self.current_queue = Some(queue.clone());
         if reason == QueuedReason::QuickReplies {
             self.is_in_quick_replies = false;
@@ -168,23 +176,45 @@ impl RecordBuilder {
                 staff_messages: Vec::new(),
                 rating: None,
                 requeues: Vec::new(),
+                parkings: Vec::new(),
                 follow_ups: Vec::new(),
                 nps: None,
                 agent_at_survey: None,
             });
             return;
         }
-        if let Some(episode) = self.unfinished_episode() {
+        let Some(episode) = self.unfinished_episode() else { return };
+        let is_repeated_wait = match reason {
+            QueuedReason::Woken(_) => episode.first_assigned.is_some(),
+            QueuedReason::Transferred | QueuedReason::AgentLost | QueuedReason::Released => true,
+            _ => false,
+        };
+        if !matches!(reason, QueuedReason::Woken(_)) {
             episode.requeues.push((at, queue.clone()));
         }
-        if let QueuedReason::Transferred | QueuedReason::AgentLost | QueuedReason::Released = reason
-            && let Some(episode) = self.unfinished_episode()
-        {
+        if is_repeated_wait {
             episode.repeated_waits.push(RepeatedWait {
                 queue: queue.clone(),
                 from: at,
                 assigned: None,
             });
+        }
+    }
+
+    fn apply_parking(&mut self, wakes_on: WakesOn, at: Timestamp) {
+        self.end_last_assignment(at);
+        self.parked_since.get_or_insert(at);
+        self.unanswered_since.take_if(|_| wakes_on == WakesOn::Reply);
+        if let Some(episode) = self.unfinished_episode() {
+            episode.repeated_waits.pop_if(|wait| wait.assigned.is_none());
+        }
+    }
+
+    fn end_parking(&mut self, at: Timestamp) {
+        if let Some(since) = self.parked_since.take()
+            && let Some(episode) = self.unfinished_episode()
+        {
+            episode.parkings.push((since, at));
         }
     }
 
@@ -247,6 +277,7 @@ impl RecordBuilder {
         {
             self.apply_queued_event(&queue, QueuedReason::QuickReplies, at);
         }
+        self.end_parking(at);
         self.end_last_offer(RecordedOfferOutcome::Accepted);
         let (Some(agent), Some(queue)) = (participant.agent_id(), self.current_queue.clone())
         else {
@@ -292,6 +323,7 @@ impl RecordBuilder {
 
     fn apply_close(&mut self, reason: ClosedReason, at: Timestamp) {
         (self.is_in_quick_replies, self.unqueued_episode) = (false, None);
+        self.end_parking(at);
         self.end_last_assignment(at);
         self.unanswered_since = None;
         if let Some(episode) = self.unfinished_episode() {

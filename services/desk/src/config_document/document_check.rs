@@ -4,7 +4,7 @@
 use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue};
 use super::{
     agent_check, agent_queue_rules, alarms, calendars, identity, mail, privacy, routes, rules,
-    waiting_limits, webhooks, widget,
+    tickets, waiting_limits, webhooks, widget,
 };
 use crate::validate;
 use frontdesk_core::ids::{CalendarId, QueueId};
@@ -24,10 +24,6 @@ const MAX_ORIGINS: usize = 1_000;
 const MIN_OFFER_TIMEOUT: Millis = Millis::from_secs(5);
 /// Highest priority of a queue: a day of waiting time.
 const MAX_QUEUE_PRIORITY: Millis = Millis::from_mins(24 * 60);
-/// Shortest target for the waiting time.
-const MIN_ANSWER_TARGET: Millis = Millis::from_secs(1);
-/// Longest target: a week.
-const MAX_ANSWER_TARGET: Millis = Millis::from_mins(7 * 24 * 60);
 /// Highest limit for the offers that an agent may miss in a row.
 const MAX_MISSED_OFFERS: u32 = 100;
 /// Highest difficulty of a proof of work: 17 million hashes on average.
@@ -76,6 +72,8 @@ pub(super) fn check_document(
     let routes =
         routes::check_and_convert_routes(&mut checker, &document.routes, is_queue, is_calendar);
     let rules = rules::check_and_convert_rules(&mut checker, &document, &queues, &calendars);
+    let tickets = tickets::check_and_convert_tickets(&mut checker, &document);
+    tickets::check_ticket_references(&mut checker, &document, (&queues, &rules), &tickets);
     let away_after_missed = checker.check_number(
         "away_after_missed",
         document.away_after_missed.as_ref(),
@@ -119,6 +117,7 @@ pub(super) fn check_document(
         rules: rules.into(),
         webhooks,
         calendars,
+        tickets: tickets.into(),
         away_after_missed,
         proof_of_work_bits,
         privacy,
@@ -234,14 +233,7 @@ impl DocumentChecker {
                 self.add_field_problem(at, setting, reason);
             }
         }
-        if let Some(span) = queue.answer_within
-            && !(MIN_ANSWER_TARGET..=MAX_ANSWER_TARGET).contains(&span.0)
-        {
-            let (least, most) = (YamlDuration(MIN_ANSWER_TARGET), YamlDuration(MAX_ANSWER_TARGET));
-            let reason =
-                format!("queue {name}: answer_within {span} is not within {least} to {most}");
-            self.add_field_problem(at, "answer_within", reason);
-        }
+        tickets::check_queue_targets(self, at, queue);
         let minutes = queue.priority.0.get() / 60_000;
         if Millis::from_mins(minutes) != queue.priority.0 {
             let reason =
@@ -276,6 +268,8 @@ impl DocumentChecker {
             hours: queue.hours.clone(),
             limits,
             answer_within: queue.answer_within.map(|span| span.0),
+            reply_within: queue.reply_within.map(|span| span.0),
+            solve_within: queue.solve_within.map(|span| span.0),
             alarms,
             return_transfer_after,
         }

@@ -2,7 +2,7 @@
 
 use super::document_tree::DocumentTree;
 use super::yaml_format::{self, SiteConfigDocument, YamlAgent, YamlQueue, without_position};
-use super::{alarms, calendars, identity, mail, privacy, routes, rules, webhooks, widget};
+use super::{alarms, calendars, identity, mail, privacy, routes, rules, tickets, webhooks, widget};
 use crate::error::DeskError;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
 use serde_json::{Value, json};
@@ -23,6 +23,10 @@ pub(super) fn to_document(site: &SiteConfig, accounts: &[AgentAccount]) -> SiteC
         mail: mail::to_yaml_mail(&site.mail).map(without_position),
         calendars: without_positions(site.calendars.iter().map(calendars::to_yaml_calendar)),
         routes: without_positions(site.routes.iter().map(routes::to_yaml_route)),
+        priorities: without_positions(
+            site.tickets.priorities.iter().map(tickets::to_yaml_priority),
+        ),
+        fields: without_positions(site.tickets.fields.iter().map(tickets::to_yaml_field)),
         rules: without_positions(site.rules.rules.iter().map(rules::to_yaml_rule)),
         questions: without_positions(site.rules.questions.iter().map(rules::to_yaml_question)),
         webhooks: without_positions(site.webhooks.iter().map(webhooks::to_yaml_webhook)),

@@ -19,6 +19,8 @@ pub(super) fn keep_omitted_parts(
         mail,
         calendars,
         routes,
+        priorities,
+        fields,
         rules,
         questions,
         webhooks,
@@ -37,6 +39,8 @@ pub(super) fn keep_omitted_parts(
     kept.keep_items("queue", &mut document.queues.value, queues.value, |q| q.name.to_string());
     kept.keep_items("calendar", &mut document.calendars, calendars, |c| c.name.to_string());
     kept.keep_items("route", &mut document.routes, routes, |route| route.name.clone());
+    kept.keep_items("priority", &mut document.priorities, priorities, |p| p.name.to_string());
+    kept.keep_items("field", &mut document.fields, fields, |field| field.name.to_string());
     kept.keep_items("rule", &mut document.rules, rules, |rule| rule.name.clone());
     kept.keep_items("question", &mut document.questions, questions, |q| q.name.to_string());
     kept.keep_items("webhook", &mut document.webhooks, webhooks, |w| w.name.to_string());

@@ -30,6 +30,7 @@ mod routes;
 mod rules;
 #[cfg(test)]
 pub(crate) mod tests;
+mod tickets;
 mod waiting_limits;
 mod webhooks;
 mod widget;
@@ -123,6 +124,7 @@ fn describe_config_changes(
     changes.extend(mail::describe_mail_changes(&site.mail, &checked.site.mail));
     changes.extend(identity::describe_identity_changes(&site.sign_in, &checked.site.sign_in));
     changes.extend(privacy::describe_privacy_changes(&site.privacy, &checked.site.privacy));
+    changes.extend(tickets::describe_ticket_changes(&site.tickets, &checked.site.tickets));
     changes.extend(calendars::describe_calendar_changes(&site.calendars, &checked.site.calendars));
     changes.extend(routes::describe_route_changes(&site.routes, &checked.site.routes));
     changes.extend(webhooks::describe_webhook_changes(&site.webhooks, &checked.site.webhooks));

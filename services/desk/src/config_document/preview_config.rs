@@ -44,6 +44,7 @@ pub fn preview_config(
         privacy: Default::default(),
         sign_in: Default::default(),
         proof_of_work_bits: None,
+        tickets: Default::default(),
         away_after_missed: None,
         rules: Default::default(),
     };

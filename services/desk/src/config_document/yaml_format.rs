@@ -9,6 +9,7 @@ use super::mail::YamlMail;
 use super::privacy::{YamlConsent, YamlRetention};
 use super::routes::YamlQueueRoute;
 use super::rules::{YamlQuestion, YamlRule};
+use super::tickets::{YamlField, YamlPriority};
 use super::waiting_limits;
 use super::webhooks::YamlWebhook;
 use super::widget::YamlWidget;
@@ -45,6 +46,12 @@ pub(super) struct SiteConfigDocument {
     /// Rules that choose the queue if a conversation names none. The first matching rule applies.
     #[serde(default)]
     pub(super) routes: Vec<Spanned<YamlQueueRoute>>,
+    /// Names for minutes of waiting time, which agents and rules give to conversations.
+    #[serde(default)]
+    pub(super) priorities: Vec<Spanned<YamlPriority>>,
+    /// Fields that the staff fills in.
+    #[serde(default)]
+    pub(super) fields: Vec<Spanned<YamlField>>,
     /// Invitations, automatic actions, macros and canned replies.
     #[serde(default)]
     pub(super) rules: Vec<Spanned<YamlRule>>,
@@ -115,9 +122,15 @@ pub(super) struct YamlQueue {
     /// Whether agents must accept a conversation or get it automatically.
     #[serde(default)]
     pub(super) acceptance: AcceptanceMode,
-    /// Target for the waiting time.
+    /// Target for the first answer.
     #[serde(default)]
     pub(super) answer_within: Option<YamlDuration>,
+    /// Target for each further answer.
+    #[serde(default)]
+    pub(super) reply_within: Option<YamlDuration>,
+    /// Target for the end of a conversation, without the customer's turns.
+    #[serde(default)]
+    pub(super) solve_within: Option<YamlDuration>,
     /// The name of a calendar with the opening hours. Always open if absent.
     #[serde(default)]
     pub(super) hours: Option<CalendarId>,
@@ -303,6 +316,8 @@ fn to_yaml_queue(stored: &QueueConfig) -> YamlQueue {
         max_active: stored.rules.max_active,
         acceptance: stored.rules.acceptance,
         answer_within: stored.answer_within.map(YamlDuration),
+        reply_within: stored.reply_within.map(YamlDuration),
+        solve_within: stored.solve_within.map(YamlDuration),
         hours: stored.hours.clone(),
         when_closed: policy_if_limited(stored.hours.is_some(), &limits.when_closed),
         max_waiting: limits.max_waiting,

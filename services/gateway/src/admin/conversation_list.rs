@@ -3,7 +3,9 @@
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::tickets::TicketFilter;
 use frontdesk_proto::convert::phase_to_client_phase;
+use frontdesk_proto::v1::ConversationPhase;
 use frontdesk_rpc::{ApiError, ConversationFilter};
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -28,6 +30,12 @@ pub(super) async fn list_conversations_in_phases(
         for filter in [ConversationFilter::InAnyQueue, ConversationFilter::AllAssigned] {
             let open = list(filter).await?;
             summaries.extend(open.into_iter().filter(|s| listed.insert(s.id)));
+        }
+        let parked = TicketFilter::Parked { site: site.clone(), owner: None };
+        if phases.contains(&ConversationPhase::Parked.into()) {
+            let call = shared.deps.sessions.list_tickets(&parked, None, MAX_LIST_LIMIT);
+            let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+            summaries.extend(page.summaries.into_iter().filter(|s| listed.insert(s.id)));
         }
         summaries.sort_by_key(|s| Reverse(s.last_event_at));
     }

@@ -14,7 +14,7 @@ use crate::connection::ConnectedClient;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::peer_address::PeerAddress;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, ConversationId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_rpc::ApiError;
@@ -182,12 +182,12 @@ fn conversation_audit_details(summary: &ConversationSummary) -> Value {
     json!({ "queue": summary.queue.as_str(), "agent": agent })
 }
 
-/// Whether the caller has the conversation, is offered it, or had it when it was closed.
+/// Whether the caller has the conversation, is offered it, or had it when it was closed or parked.
 fn is_own_conversation(principal: &Principal, summary: &ConversationSummary) -> bool {
     let was_last_agent =
         || summary.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id);
     match summary.phase.assigned_or_offered_agent() {
         Some(agent) => agent.id == principal.id,
-        None => matches!(summary.phase, ConversationPhase::Closed { .. }) && was_last_agent(),
+        None => !summary.phase.is_live() && was_last_agent(),
     }
 }

@@ -119,6 +119,10 @@ fn stored_bytes(frame: &ClientFrame) -> usize {
             | Request::Whisper(_)
             | Request::Transfer(_)
             | Request::Invite(_)
+            | Request::Park(_)
+            | Request::Wake(_)
+            | Request::SetFields(_)
+            | Request::SetPriority(_)
             | Request::RunMacro(_)
             | Request::SetTags(_)),
         ) => request.encoded_len() + EVENT_OVERHEAD_BYTES,

@@ -29,7 +29,7 @@ use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, build_offer_push, consent_text_to_proto, duration_to_proto,
-    participant_to_proto, timestamp_to_proto,
+    field_definition_to_proto, named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, ConversationFilter};
@@ -227,9 +227,13 @@ async fn load_site_fields_of_welcome(
     };
     let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
     let queues = site.queues.iter().filter(|_| principal.role != UserRole::Visitor);
+    let tickets = Some(&site.tickets).filter(|_| principal.role != UserRole::Visitor);
+    let fields = tickets.iter().flat_map(|tickets| &tickets.fields);
     Ok(v1::Welcome {
         consent: consent.map(consent_text_to_proto),
         file_extensions: site.privacy.file_extensions.clone(),
+        priorities: tickets.map(|t| named_priorities_to_proto(&t.priorities)).unwrap_or_default(),
+        fields: fields.map(field_definition_to_proto).collect(),
         sends_mail: site.mail.sends_mail(),
         queue_titles: queues.filter_map(|q| Some((q.id.to_string(), q.title.clone()?))).collect(),
         ..v1::Welcome::default()

@@ -225,6 +225,9 @@ fn write_event_as_text(
     zone: &NamedTimeZone,
     out: &mut String,
 ) -> std::fmt::Result {
+    if matches!(event.body, Some(EventBody::DueTimesChanged(_))) {
+        return Ok(());
+    }
     let at = event.at.as_ref().and_then(timestamp_from_proto);
     let timestamp = at.and_then(|at| zone.format_local_time(at)).unwrap_or_default();
     let author = event.by.as_ref().map_or("-", participant_name);
@@ -294,6 +297,19 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         }
         EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),
         EventBody::Erased(_) => "the messages were erased".to_owned(),
+        EventBody::Parked(b) if b.wakes_on() == v1::WakesOn::Reply => {
+            "waiting for the visitor's answer".to_owned()
+        }
+        EventBody::Parked(_) => format!("{author} put the conversation aside"),
+        EventBody::FieldsChanged(b) => {
+            let mut fields: Vec<_> = b.values.iter().map(|(k, v)| format!("{k}={v}")).collect();
+            fields.sort();
+            format!("{author} set the fields {}", fields.join(", "))
+        }
+        EventBody::TargetMissed(b) => {
+            let target = b.target().as_str_name().trim_start_matches("TARGET_").to_lowercase();
+            format!("the target {target}_within was missed")
+        }
         EventBody::Reopened(_) => format!("{author} reopened the conversation"),
         EventBody::Rated(b) => format!("{author} rated {} of 5: {}", b.score, b.comment),
         EventBody::AgentInvited(b) => format!("{author} invited {}", name_of(&b.agent)),
@@ -307,7 +323,10 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         EventBody::TransferReturned(b) => {
             format!("nobody accepted the transfer, returned to {}", name_of(&b.to_agent))
         }
-        EventBody::Message(_) | EventBody::Note(_) | EventBody::Whisper(_) => String::new(),
+        EventBody::Message(_)
+        | EventBody::Note(_)
+        | EventBody::Whisper(_)
+        | EventBody::DueTimesChanged(_) => String::new(),
     }
 }
 

@@ -16,6 +16,7 @@ mod request_names;
 mod request_tracing;
 mod rules;
 mod supervisor;
+mod tickets;
 mod transfer;
 mod typing;
 mod visitor;
@@ -87,6 +88,10 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
         Request::AddNote(r) => guests::add_private_note(client, r),
         Request::Transfer(r) => transfer::transfer_conversation(client, r),
         Request::SetTags(r) => agent::set_conversation_tags(client, r),
+        Request::Park(r) => tickets::park_conversation(client, &r),
+        Request::Wake(r) => tickets::wake_conversation(client, &r.conversation_id),
+        Request::SetFields(r) => tickets::set_fields(client, r),
+        Request::ListTickets(r) => tickets::list_tickets(client, r),
         Request::ListTeam(_) => agent::list_transfer_targets(client),
         Request::ListMacros(r) => rules::list_macros(client, &r),
         Request::RunMacro(r) => rules::run_macro(client, r),

@@ -24,6 +24,10 @@ pub(crate) const fn request_name(request: &Request) -> &'static str {
         Request::AddNote(_) => "add_note",
         Request::Transfer(_) => "transfer",
         Request::SetTags(_) => "set_tags",
+        Request::Park(_) => "park",
+        Request::Wake(_) => "wake",
+        Request::SetFields(_) => "set_fields",
+        Request::ListTickets(_) => "list_tickets",
         Request::ListTeam(_) => "list_team",
         Request::ListMacros(_) => "list_macros",
         Request::RunMacro(_) => "run_macro",
@@ -61,6 +65,9 @@ pub(crate) fn request_conversation_id(request: &Request) -> Option<&str> {
         Request::AddNote(r) => &r.conversation_id,
         Request::Transfer(r) => &r.conversation_id,
         Request::SetTags(r) => &r.conversation_id,
+        Request::Park(r) => &r.conversation_id,
+        Request::Wake(r) => &r.conversation_id,
+        Request::SetFields(r) => &r.conversation_id,
         Request::ListMacros(r) => &r.conversation_id,
         Request::RunMacro(r) => &r.conversation_id,
         Request::Invite(r) => &r.conversation_id,
@@ -76,6 +83,7 @@ pub(crate) fn request_conversation_id(request: &Request) -> Option<&str> {
         | Request::ListConversations(_)
         | Request::SetStatus(_)
         | Request::ListTeam(_)
+        | Request::ListTickets(_)
         | Request::WatchBoard(_) => return None,
     };
     (!id.is_empty()).then_some(id)

@@ -99,9 +99,12 @@ pub(super) fn set_conversation_priority(
     client: &Arc<ConnectedClient>,
     r: &v1::SetPriority,
 ) -> Result<RequestExecution, ApiError> {
-    client.require_supervisor()?;
-    let id: ConversationId = r.conversation_id.parse()?;
+    client.require_agent_or_supervisor()?;
     let command = Command::SetPriority { extra_priority_minutes: r.extra_priority_minutes };
+    if client.require_supervisor().is_err() {
+        return super::submit_and_answer_done(client, &r.conversation_id, command);
+    }
+    let id: ConversationId = r.conversation_id.parse()?;
     let details = json!({ "extra_priority_minutes": r.extra_priority_minutes });
     Ok(submit_with_audit(client.clone(), id, AuditAction::SET_PRIORITY, details, command))
 }

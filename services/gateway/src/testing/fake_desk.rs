@@ -71,6 +71,7 @@ impl FakeDesk {
             routes: vec![],
             queues: vec![QueueConfig::queue_with_defaults("sales".parse().unwrap())],
             calendars: BTreeMap::new(),
+            tickets: Default::default(),
             away_after_missed: None,
             privacy: Default::default(),
             sign_in: Default::default(),

@@ -2,7 +2,8 @@
 //! reach the terminal.
 
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{ClosedReason, Event, Participant, ParticipantKind};
+use frontdesk_proto::v1::{ClosedReason, Event, Participant, ParticipantKind, WakesOn};
+use serde_json::json;
 
 /// Prints a remark about the connection or the conversation.
 pub(crate) fn print_remark(text: &str) {
@@ -93,6 +94,27 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
         }
         Body::TranscriptRequested(t) => format!("transcript requested for {}", t.email),
         Body::Erased(_) => "the messages are erased".to_owned(),
+        Body::Parked(p) => {
+            let cause =
+                if p.wakes_on() == WakesOn::Reply { " for the visitor's answer" } else { "" };
+            let until = p.until.as_ref().map(|at| format!(" until {}", json!(at)));
+            format!("{author} parked the chat{cause}{}", until.unwrap_or_default().replace('"', ""))
+        }
+        Body::FieldsChanged(f) => {
+            let mut fields: Vec<_> = f.values.iter().map(|(k, v)| format!("{k}={v}")).collect();
+            fields.sort();
+            format!("fields: {}", fields.join(", "))
+        }
+        Body::DueTimesChanged(d) => match d.due_times.first() {
+            Some(due) => {
+                let target = enum_value_label(due.target().as_str_name());
+                format!("due: {target} by {}", json!(due.at)).replace('"', "")
+            }
+            None => "nothing is due".to_owned(),
+        },
+        Body::TargetMissed(m) => {
+            format!("missed the target: {}", enum_value_label(m.target().as_str_name()))
+        }
         Body::Reopened(_) => format!("{author} reopened the chat"),
         Body::ContactRequested(_) => {
             "no agent yet: type /contact EMAIL [message] to get an answer later".to_owned()

@@ -227,8 +227,13 @@ async fn list_conversations(
     only_open: bool,
 ) -> Result<(), CtlError> {
     let phases = if only_open {
-        [ConversationPhase::Waiting, ConversationPhase::Offered, ConversationPhase::Assigned]
-            .as_slice()
+        [
+            ConversationPhase::Waiting,
+            ConversationPhase::Offered,
+            ConversationPhase::Assigned,
+            ConversationPhase::Parked,
+        ]
+        .as_slice()
     } else {
         &[]
     };

@@ -3,14 +3,16 @@
 use super::fixture::{QueueingFixture, queue_id, site_id};
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::conversation::{Conversation, ConversationPhase, ConversationSummary};
+use frontdesk_core::conversation::{Conversation, ConversationSummary};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, NodeId, SiteId};
 use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::statistics::ConversationRecord;
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
+use frontdesk_rpc::TicketPage;
 use frontdesk_rpc::*;
 use prost::Message as _;
 use std::collections::BTreeMap;
@@ -98,7 +100,7 @@ impl Sessions for QueueingFixture {
             return Err(ApiError::unavailable("test"));
         }
         let mut listed: Vec<_> = state.conversations.values().map(Conversation::summary).collect();
-        listed.retain(|s| site.is_some() || !matches!(s.phase, ConversationPhase::Closed { .. }));
+        listed.retain(|s| site.is_some() || s.phase.is_live());
         listed.retain(|s| (s.last_event_at, Some(s.id)) > (from.changed_since, from.after_id));
         listed.sort_by_key(|s| (s.last_event_at, s.id));
         let has_more = listed.len() > 2;
@@ -108,6 +110,23 @@ impl Sessions for QueueingFixture {
             after_id: Some(s.id),
         });
         Ok(ConversationSummaryPage { summaries: listed, next_page: next.filter(|_| has_more) })
+    }
+
+    /// Pages of two conversations, so that there are several pages.
+    async fn list_tickets(
+        &self,
+        filter: &TicketFilter,
+        after: Option<TicketPosition>,
+        _: u32,
+    ) -> Result<TicketPage, ApiError> {
+        let state = self.lock_state();
+        let mut summaries: Vec<_> =
+            state.conversations.values().map(Conversation::summary).collect();
+        summaries.retain(|summary| filter.position_of(summary) > after);
+        summaries.sort_by_key(|summary| filter.position_of(summary));
+        summaries.truncate(2);
+        let next_page = summaries.get(1).and_then(|last| filter.position_of(last));
+        Ok(TicketPage { summaries, next_page })
     }
 
     async fn list_statistics_records(
@@ -181,6 +200,7 @@ impl Desk for QueueingFixture {
             routes: vec![],
             queues: vec![sales, night],
             calendars,
+            tickets: Default::default(),
             away_after_missed: None,
             privacy: Default::default(),
             sign_in: Default::default(),

@@ -105,6 +105,7 @@ impl RoutingFixture {
             routes: vec![],
             queues: vec![queue],
             calendars: BTreeMap::new(),
+            tickets: Default::default(),
             away_after_missed: None,
             privacy: Default::default(),
             sign_in: Default::default(),

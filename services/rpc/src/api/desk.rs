@@ -17,6 +17,7 @@ use frontdesk_core::rules::SiteRules;
 use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::site_images::{ImageId, ImageKey};
+use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_block::VisitorBlockRecord;
 use frontdesk_proto::v1;
@@ -86,7 +87,7 @@ pub struct AuditPage {
     pub next_page: Option<AuditPosition>,
 }
 
-/// The rules of all sites that have rules or questions.
+/// The rules of all sites that have rules, questions, priorities, fields or targets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SiteRulesUpdate {
     /// Changes with the configuration of any site.
@@ -100,6 +101,7 @@ pub struct SiteRulesUpdate {
 pub struct RulesOfSite {
     pub site: SiteId,
     pub rules: Arc<SiteRules>,
+    pub tickets: TicketPolicy,
     pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
 }
 

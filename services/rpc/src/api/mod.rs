@@ -54,7 +54,7 @@ pub use sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
     ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
     FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
-    StatisticsRecordPage, count_visitor_chats,
+    StatisticsRecordPage, TicketPage, count_visitor_chats,
 };
 pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, UnbindIdentitiesResult};
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};

@@ -18,6 +18,7 @@ use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::rules::{MAX_COUNTED_CHATS, count_chats_up_to};
 use frontdesk_core::shard::ShardId;
 use frontdesk_core::statistics::ConversationRecord;
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::v1;
@@ -167,7 +168,7 @@ pub enum ConversationFilter {
     AllAssigned,
     /// All conversations of the site.
     AllOfSite,
-    /// All open conversations of all sites; for reconcilers.
+    /// All open conversations of all sites that are not parked; for reconcilers.
     AllOpen,
 }
 
@@ -196,6 +197,16 @@ pub struct ConversationSummaryPage {
     pub summaries: Vec<ConversationSummary>,
     /// `None` after the last page.
     pub next_page: Option<ConversationPageStart>,
+}
+
+/// A part of a list of parked, waiting or due conversations.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TicketPage {
+    /// Without attributes. Read positions may be outdated, and so may head and last event of a
+    /// conversation that is not parked.
+    pub summaries: Vec<ConversationSummary>,
+    /// `None` after the last page.
+    pub next_page: Option<TicketPosition>,
 }
 
 /// The frequent calls of `Sessions`. Between processes they use ordered streams or Protobuf
@@ -284,7 +295,7 @@ role_calls! {
         ) -> Vec<ConversationSummary> => any_sessions_node_route();
 
         /// At most `limit` conversations of a site, longest unchanged first, starting at `from`.
-        /// Without a site: all open conversations of all sites, without their attributes. A
+        /// Without a site: all open, unparked conversations of all sites, without attributes. A
         /// conversation that changes in the meantime appears again.
         async fn list_changed_conversation_summaries(
             site: Option<SiteId>,
@@ -299,6 +310,13 @@ role_calls! {
             from: ConversationPageStart,
             limit: u32,
         ) -> ConversationSummaryPage => any_sessions_node_route();
+
+        /// At most `limit` conversations of a list, after a position.
+        async fn list_tickets(
+            &filter: TicketFilter,
+            after: Option<TicketPosition>,
+            limit: u32,
+        ) -> TicketPage => any_sessions_node_route();
 
         /// Must be called before a conversation is started or reopened. The conversation counts as
         /// open until `end_conversation_opening`, or for 30 s. `InvalidState` when the visitor has

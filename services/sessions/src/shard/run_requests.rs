@@ -183,7 +183,11 @@ impl Shard {
 /// know this.
 fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
     let command = &pending_command.envelope.command;
-    matches!(command, Command::RaiseAlarm(DueQueueAlarm { kind: AlarmKind::VisitorLost, .. }))
+    matches!(
+        command,
+        Command::RaiseAlarm(DueQueueAlarm { kind: AlarmKind::VisitorLost, .. })
+            | Command::ParkForAbsentVisitor { .. }
+    )
 }
 
 fn is_erasure(request: &ShardRequest) -> bool {

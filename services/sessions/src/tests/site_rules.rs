@@ -19,7 +19,12 @@ impl Desk for SlowDesk {
         let tag = self.0.lock().ok_or_else(|| ApiError::unavailable("no desk answers"))?;
         let rule = Rule::new("tag", RuleTrigger::Started, vec![RuleAction::Tag(tag.into())]);
         let rules = Arc::new(SiteRules { rules: vec![rule], questions: vec![] });
-        let site = RulesOfSite { site: test_visitor(1).site, rules, calendars: Default::default() };
+        let site = RulesOfSite {
+            site: test_visitor(1).site,
+            rules,
+            tickets: Default::default(),
+            calendars: Default::default(),
+        };
         Ok(Some(SiteRulesUpdate {
             version: 1,
             sites: vec![site],

@@ -176,6 +176,7 @@ pub(super) fn waiting_summary(
         visitor_read_seq: Seq::ZERO,
         agent_read_seq: Seq::ZERO,
         consent: None,
+        ticket: Default::default(),
         erased: false,
         customer: None,
     }

@@ -88,6 +88,10 @@ pub(super) fn request_name_and_permissions(
         Request::AddNote(_) => ("add_note", FOR_CONVERSATION_STAFF),
         Request::Transfer(_) => ("transfer", FOR_ASSIGNED_AGENT),
         Request::SetTags(_) => ("set_tags", FOR_CONVERSATION_STAFF),
+        Request::Park(_) => ("park", FOR_CONVERSATION_STAFF),
+        Request::Wake(_) => ("wake", FOR_CONVERSATION_STAFF),
+        Request::SetFields(_) => ("set_fields", FOR_CONVERSATION_STAFF),
+        Request::ListTickets(_) => ("list_tickets", FOR_STAFF),
         Request::ListTeam(_) => ("list_team", FOR_STAFF),
         Request::ListMacros(_) => ("list_macros", FOR_CONVERSATION_STAFF),
         Request::RunMacro(_) => ("run_macro", FOR_ASSIGNED_AGENT),
@@ -97,7 +101,7 @@ pub(super) fn request_name_and_permissions(
         Request::Whisper(_) => ("whisper", FOR_CONVERSATION_SUPERVISORS),
         Request::TakeOver(_) => ("take_over", FOR_CONVERSATION_SUPERVISORS),
         Request::ForceRelease(_) => ("force_release", FOR_CONVERSATION_SUPERVISORS),
-        Request::SetPriority(_) => ("set_priority", FOR_CONVERSATION_SUPERVISORS),
+        Request::SetPriority(_) => ("set_priority", FOR_CONVERSATION_STAFF),
         Request::WatchBoard(_) => ("watch_board", FOR_SUPERVISORS),
     }
 }
@@ -109,6 +113,7 @@ pub(super) fn may_change_assigned_agent(request: &Request) -> bool {
         Request::Close(_)
             | Request::Reopen(_)
             | Request::Transfer(_)
+            | Request::Park(_)
             | Request::Leave(_)
             | Request::TakeOver(_)
             | Request::ForceRelease(_)

@@ -6,9 +6,10 @@ use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
     AcceptOffer, AddNote, AgentStatus, CloseConversation, Cursor, DeclineOffer, ForceRelease,
     GetHistory, Hello, InviteAgent, JoinConversation, LeaveConversation, ListConversations,
-    ListMacros, ListTeam, MailTranscript, MarkRead, Pong, ProvideContact, RateConversation,
-    RefreshToken, ReopenConversation, RunMacro, SendWhisper, SetPriority, SetStatus, SetTags,
-    StartConversation, Subscribe, TakeOver, TransferConversation, Typing, Unsubscribe, WatchBoard,
+    ListMacros, ListTeam, ListTickets, MailTranscript, MarkRead, ParkConversation, Pong,
+    ProvideContact, RateConversation, RefreshToken, ReopenConversation, RunMacro, SendWhisper,
+    SetFields, SetPriority, SetStatus, SetTags, StartConversation, Subscribe, TakeOver, TicketView,
+    TransferConversation, Typing, Unsubscribe, WakeConversation, WakesOn, WatchBoard,
 };
 
 /// `id` is the conversation for requests that need one.
@@ -106,6 +107,17 @@ fn sample_agent_requests(id: &str, colleague_id: &str) -> Vec<Request> {
             conversation_id: conversation_id.clone(),
             tags: vec!["billing".into()],
         }),
+        Request::Park(ParkConversation {
+            conversation_id: conversation_id.clone(),
+            wakes_on: WakesOn::Reply.into(),
+            ..ParkConversation::default()
+        }),
+        Request::Wake(WakeConversation { conversation_id: conversation_id.clone() }),
+        Request::SetFields(SetFields {
+            conversation_id: conversation_id.clone(),
+            values: [("order".to_owned(), String::new())].into(),
+        }),
+        Request::ListTickets(ListTickets { view: TicketView::Parked.into(), ..Default::default() }),
         Request::ListTeam(ListTeam {}),
         Request::ListMacros(ListMacros { conversation_id: conversation_id.clone() }),
         Request::RunMacro(RunMacro {

@@ -43,6 +43,7 @@ impl SimulatedDesk {
             routes: vec![],
             queues: vec![queue],
             calendars: BTreeMap::new(),
+            tickets: Default::default(),
             away_after_missed: None,
             privacy: Default::default(),
             sign_in: Default::default(),

@@ -157,8 +157,7 @@ impl SimulatedJournalData {
     }
 
     fn list_summaries(&self, query: &ConversationListQuery) -> Vec<Arc<ConversationSummary>> {
-        let is_open =
-            |row: &ConversationSummary| !matches!(row.phase, ConversationPhase::Closed { .. });
+        let is_open = |row: &ConversationSummary| row.phase.is_live();
         let is_wanted = |row: &&Arc<ConversationSummary>| match query {
             ConversationListQuery::OfVisitor(site, visitor) => {
                 row.site == *site && row.visitor.id == visitor.as_uuid()
@@ -197,6 +196,7 @@ impl SimulatedJournalData {
             ConversationListQuery::ChangedSince { site, changed_since, after_id } => {
                 row.site == *site && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
             }
+            ConversationListQuery::Tickets(filter, after) => filter.position_of(row) > *after,
             ConversationListQuery::AllOpen => is_open(row),
             ConversationListQuery::OpenChangedSince { changed_since, after_id } => {
                 is_open(row) && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
@@ -211,6 +211,9 @@ impl SimulatedJournalData {
             ConversationListQuery::ChangedSince { .. }
             | ConversationListQuery::OpenChangedSince { .. } => {
                 rows.sort_by_key(|row| (row.last_event_at, row.id))
+            }
+            ConversationListQuery::Tickets(filter, _) => {
+                rows.sort_by_key(|row| filter.position_of(row))
             }
             _ => rows.sort_by_key(|row| std::cmp::Reverse(row.last_event_at)),
         }

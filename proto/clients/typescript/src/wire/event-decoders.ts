@@ -23,6 +23,7 @@ export type ClosedReason = EnumName<schema.ClosedReasonJson>;
 export type OfferOutcome = EnumName<schema.OfferOutcomeJson>;
 export type QueuedReason = EnumName<schema.QueuedReasonJson>;
 export type QuestionKind = EnumName<schema.QuestionKindJson>;
+export type Target = EnumName<schema.TargetJson>;
 export type UnservedReason = EnumName<schema.UnservedReasonJson>;
 
 /** Replaces a missing time. */
@@ -84,6 +85,22 @@ export const decodeAnswer = messageDecoder({
 } satisfies MemberDecoders<schema.AnswerJson>);
 export type Answer = Decoded<typeof decodeAnswer>;
 
+export const decodeParked = messageDecoder({
+  owner: decodeParticipant,
+  until: decodeTimestamp,
+  wakesOn: decodeEnumName<schema.WakesOnJson>,
+} satisfies MemberDecoders<schema.ParkedJson>);
+export type ParkedEvent = Decoded<typeof decodeParked>;
+
+export const decodeDueTime = messageDecoder(
+  {
+    target: decodeEnumName<schema.TargetJson>,
+    at: decodeTimestamp,
+  } satisfies MemberDecoders<schema.DueTimeJson>,
+  "at",
+);
+export type DueTime = Decoded<typeof decodeDueTime>;
+
 /** The events that visitors receive. `staff-decoders.ts` adds the others. */
 export const publicEventMembers = {
   conversationId: decodeId,
@@ -124,6 +141,7 @@ export const publicEventMembers = {
     reason: decodeEnumName<schema.ClosedReasonJson>,
   } satisfies MemberDecoders<schema.ClosedJson>),
   reopened: messageDecoder({} satisfies MemberDecoders<schema.ReopenedJson>),
+  parked: decodeParked,
   rated: messageDecoder({
     score: decodeUint32,
     comment: decodeString,

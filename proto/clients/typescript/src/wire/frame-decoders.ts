@@ -21,6 +21,8 @@ import {
 import {
   decodeConsent,
   decodeCustomer,
+  decodeDueTime,
+  decodeParked,
   decodeParticipant,
   publicEventMembers,
 } from "./event-decoders.js";
@@ -128,6 +130,12 @@ export const decodeConversationState = messageDecoder(
     waitingSince: decodeTimestamp,
     consent: decodeConsent,
     erased: decodeBool,
+    reference: decodeString,
+    customerState: decodeEnumName<schema.CustomerStateJson>,
+    parked: decodeParked,
+    dueTimes: listDecoder(decodeDueTime),
+    fields: mapDecoder(decodeString),
+    preview: decodeString,
     customer: decodeCustomer,
     warnings: listDecoder(decodeString),
     visitorLeftAt: decodeTimestamp,

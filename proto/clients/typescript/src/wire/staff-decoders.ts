@@ -17,7 +17,7 @@ import {
   mapDecoder,
   messageDecoder,
 } from "./decoder.js";
-import { decodeParticipant, publicEventMembers } from "./event-decoders.js";
+import { decodeDueTime, decodeParticipant, publicEventMembers } from "./event-decoders.js";
 import {
   decodeConversationState,
   decodeOfferPush,
@@ -54,6 +54,16 @@ export const decodeEvent = messageDecoder(
     tagsChanged: messageDecoder({
       tags: listDecoder(decodeString),
     } satisfies MemberDecoders<schema.TagsChangedJson>),
+    fieldsChanged: messageDecoder({
+      values: mapDecoder(decodeString),
+    } satisfies MemberDecoders<schema.FieldsChangedJson>),
+    dueTimesChanged: messageDecoder({
+      dueTimes: listDecoder(decodeDueTime),
+      pausedFor: decodeString,
+    } satisfies MemberDecoders<schema.DueTimesChangedJson>),
+    targetMissed: messageDecoder({
+      target: decodeEnumName<schema.TargetJson>,
+    } satisfies MemberDecoders<schema.TargetMissedJson>),
     whisper: messageDecoder({
       clientMsgId: decodeString,
       text: decodeString,
@@ -154,6 +164,35 @@ const decodeBoardPush = messageDecoder({
 } satisfies MemberDecoders<schema.BoardPushJson>);
 export type BoardPush = Decoded<typeof decodeBoardPush>;
 
+const decodeNamedPriority = messageDecoder(
+  {
+    name: decodeString,
+    title: decodeString,
+    minutes: (value) => decodeInt32(value) ?? 0,
+  } satisfies MemberDecoders<schema.NamedPriorityJson>,
+  "name",
+  "minutes",
+);
+export type NamedPriority = Decoded<typeof decodeNamedPriority>;
+
+const decodeFieldDefinition = messageDecoder(
+  {
+    name: decodeString,
+    title: decodeString,
+    kind: decodeEnumName<schema.FieldKindJson>,
+    choices: listDecoder(decodeString),
+    required: decodeBool,
+  } satisfies MemberDecoders<schema.FieldDefinitionJson>,
+  "name",
+);
+export type FieldDefinition = Decoded<typeof decodeFieldDefinition>;
+
+const decodeTicketList = messageDecoder({
+  conversations: listDecoder(decodeConversationState),
+  nextPageToken: decodeString,
+} satisfies MemberDecoders<schema.TicketListJson>);
+export type TicketList = Decoded<typeof decodeTicketList>;
+
 const decodeMacro = messageDecoder(
   {
     name: decodeString,
@@ -169,6 +208,8 @@ export const decodeServerFrame = messageDecoder({
   welcome: messageDecoder({
     ...visitorWelcomeMembers,
     queueTitles: mapDecoder(decodeString),
+    priorities: listDecoder(decodeNamedPriority),
+    fields: listDecoder(decodeFieldDefinition),
     agentState: decodeAgentState,
   } satisfies MemberDecoders<schema.WelcomeJson>),
   history: messageDecoder({
@@ -177,6 +218,7 @@ export const decodeServerFrame = messageDecoder({
     hasMore: decodeBool,
   } satisfies MemberDecoders<schema.HistoryJson>),
   team: decodeTeam,
+  ticketList: decodeTicketList,
 
   event: decodeEventPush,
   offer: decodeOfferPush,

@@ -12,6 +12,7 @@ const NO_ALARMS: QueueAlarmSettings<'static> = QueueAlarmSettings {
     rules: &[],
     answer_within: None,
     return_transfer_after: None,
+    sends_mail: false,
     hours: None,
 };
 

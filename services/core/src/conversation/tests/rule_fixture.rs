@@ -75,6 +75,7 @@ pub(super) fn site_with_rules(rules: Arc<SiteRules>) -> SiteConfig {
         routes: vec![],
         rules,
         calendars: BTreeMap::new(),
+        tickets: Default::default(),
         away_after_missed: None,
         proof_of_work_bits: None,
         privacy: Default::default(),

@@ -2,6 +2,7 @@
 
 use super::agent_rejections::requirement_mismatch_reason;
 use super::{MatchingRound, RequestConstraints};
+use crate::conversation::QueuedReason;
 use crate::ids::AgentId;
 use crate::language::Language;
 use crate::matching::request_classes::{CandidateIndex, RequestClassKey};
@@ -9,6 +10,7 @@ use crate::matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
 use crate::matching::{MatchRequest, MatchingRules};
+use crate::presence::AgentStatus;
 
 impl<'a> MatchingRound<'a> {
     pub(super) fn determine_constraints(
@@ -36,9 +38,15 @@ impl<'a> MatchingRound<'a> {
                 requirement_mismatch_reason(candidate, request, &requirements).is_none()
             })
         };
+        // A transfer waits for a colleague who is busy or away. A woken conversation does not.
+        let is_woken = matches!(entry.arrival.reason, QueuedReason::Woken(_));
+        let is_worth_waiting_for = |id: &AgentId| {
+            signed_in_candidate(id)
+                .is_some_and(|candidate| !is_woken || candidate.agent.status == AgentStatus::Online)
+        };
         RequestConstraints {
             queue,
-            reserved_for: reserved_for.filter(|id| signed_in_candidate(id).is_some()),
+            reserved_for: reserved_for.filter(is_worth_waiting_for),
             held_for_previous: held_for_previous.filter(is_suitable),
             is_queue_limit_reached: self.is_queue_limit_reached(request, queue),
             is_too_soon_to_repeat: request.ask_again_at.is_some_and(|at| now < at),

@@ -1,6 +1,7 @@
 //! The actions of rules, questions and alarms in the document, and the checks of their values.
 
 use super::{ItemChecker, RuleReferences};
+use crate::config_document::tickets::YamlPriorityChange;
 use crate::config_document::yaml_format::YamlDuration;
 use frontdesk_core::conversation::{LocalizedText, MAX_TAG_BYTES};
 use frontdesk_core::ids::{QuestionId, QueueId};
@@ -27,7 +28,7 @@ pub(in crate::config_document) type YamlTexts = BTreeMap<String, String>;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", expecting = "an action")]
 pub(in crate::config_document) enum YamlAction {
-    Priority(YamlDuration),
+    Priority(YamlPriorityChange),
     Queue(QueueId),
     Notify,
     Message(YamlTexts),
@@ -103,7 +104,10 @@ impl YamlAction {
     /// `None` for an invitation, and for an action that is refused.
     pub(in crate::config_document) fn to_rule_action(&self) -> Option<RuleAction> {
         Some(match self {
-            Self::Priority(span) => {
+            Self::Priority(YamlPriorityChange::Named(name)) => {
+                RuleAction::SetPriority(name.clone())
+            }
+            Self::Priority(YamlPriorityChange::Add(span)) => {
                 RuleAction::RaisePriority(u32::try_from(span.0.get() / 60_000).unwrap_or(u32::MAX))
             }
             Self::Queue(queue) => RuleAction::MoveToQueue(queue.clone()),
@@ -122,7 +126,11 @@ impl YamlAction {
     pub(in crate::config_document) fn from_rule_action(stored: &RuleAction) -> Self {
         match stored {
             RuleAction::RaisePriority(minutes) => {
-                Self::Priority(YamlDuration(Millis::from_mins(u64::from(*minutes))))
+                let span = YamlDuration(Millis::from_mins(u64::from(*minutes)));
+                Self::Priority(YamlPriorityChange::Add(span))
+            }
+            RuleAction::SetPriority(name) => {
+                Self::Priority(YamlPriorityChange::Named(name.clone()))
             }
             RuleAction::MoveToQueue(queue) => Self::Queue(queue.clone()),
             RuleAction::Notify => Self::Notify,
@@ -205,7 +213,7 @@ pub(super) fn check_actions(
 /// Checks one action by itself.
 pub(in crate::config_document) fn check_action_values(action: &YamlAction) -> Result<(), String> {
     match action {
-        YamlAction::Priority(span) => {
+        YamlAction::Priority(YamlPriorityChange::Add(span)) => {
             let is_whole = Millis::from_mins(span.0.get() / 60_000) == span.0;
             if is_whole && span.0 != Millis::ZERO && span.0 <= MAX_ADDED_PRIORITY {
                 return Ok(());
@@ -219,6 +227,7 @@ pub(in crate::config_document) fn check_action_values(action: &YamlAction) -> Re
         }
         YamlAction::Invite(invitation) => invitation.check_variants(),
         YamlAction::Tag(_)
+        | YamlAction::Priority(YamlPriorityChange::Named(_))
         | YamlAction::Mail(_)
         | YamlAction::Transcript
         | YamlAction::Webhook(_)

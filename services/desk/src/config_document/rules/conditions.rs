@@ -9,6 +9,7 @@ use frontdesk_core::rules::{
     AGREEING_CHOICE, ClosingSide, MAX_COUNTED_CHATS, NumberRange, PERSON_CHOICE, Question,
     QuestionKind, Rule, RuleAction, RuleConditions, RuleTrigger, SiteRules,
 };
+use frontdesk_core::tickets::Target;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 
@@ -35,6 +36,8 @@ pub(super) struct YamlRuleConditions {
     tag: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     served: Option<bool>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    target: Vec<Target>,
     #[serde(skip_serializing_if = "Option::is_none")]
     visits: Option<YamlRange>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -90,6 +93,7 @@ impl YamlRuleConditions {
             queue: self.queue.clone(),
             tag: self.tag.clone(),
             served: self.served,
+            target: self.target.clone(),
             visits: self.visits.map(|range| range.0),
             event: self.event.clone(),
             question: self.question.clone(),
@@ -117,6 +121,7 @@ impl YamlRuleConditions {
             queue: stored.queue.clone(),
             tag: stored.tag.clone(),
             served: stored.served,
+            target: stored.target.clone(),
             visits: stored.visits.map(YamlRange),
             event: stored.event.clone(),
             question: stored.question.clone(),
@@ -137,6 +142,7 @@ fn trigger_has_condition(trigger: RuleTrigger, condition: &str) -> bool {
         "page" | "language" | "during" | "outside" => trigger != Hand,
         "visits" => matches!(trigger, Visit | Event),
         "event" => trigger == Event,
+        "target" => trigger == RuleTrigger::Due,
         "text" => matches!(trigger, Started | Message),
         "question" | "answer" | "score" => trigger == Answered,
         "by" | "rated" | "chats" => trigger == Closed,

@@ -164,6 +164,7 @@ fn sample_site(name: &str, key: &str) -> SiteConfig {
         routes: vec![],
         queues: vec![QueueConfig::queue_with_defaults("general".parse().expect("a queue"))],
         calendars: BTreeMap::new(),
+        tickets: Default::default(),
         away_after_missed: Some(3),
         privacy: Default::default(),
         sign_in: Default::default(),

@@ -82,6 +82,7 @@ fn sample_site(name: &str) -> SiteConfig {
         queues: Vec::new(),
         routes: Vec::new(),
         calendars: BTreeMap::new(),
+        tickets: Default::default(),
         away_after_missed: None,
         privacy: Default::default(),
         sign_in: Default::default(),

@@ -5,7 +5,7 @@ use super::{epoch_from_column, epoch_to_column, seq_from_column, shard_column_of
 use crate::journal::{Append, AppendOutcome, Record};
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
-use crate::sql_common::phase_code;
+use crate::sql_common::{phase_code, ticket_columns};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Audience, Participant};
@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 const APPEND_GROUP: &str = "SELECT batch, kind, detail FROM append_group(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20,
-    $21)";
+    $21, $22, $23)";
 const SELECT_HEAD: &str = "SELECT coalesce((SELECT seq FROM events
     WHERE shard = $1 AND conversation = $2 ORDER BY seq DESC LIMIT 1), 0)";
 
@@ -201,6 +201,8 @@ struct SummaryColumns<'a> {
     waiting_since: Vec<i64>,
     updated_at: Vec<i64>,
     json: Vec<&'a str>,
+    timer_at: Vec<i64>,
+    due_at: Vec<Option<i64>>,
 }
 
 impl<'a> AppendColumns<'a> {
@@ -232,7 +234,7 @@ impl<'a> AppendColumns<'a> {
         self.payload.push(&record.payload);
     }
 
-    fn as_query_params(&self) -> [&(dyn tokio_postgres::types::ToSql + Sync); 21] {
+    fn as_query_params(&self) -> [&(dyn tokio_postgres::types::ToSql + Sync); 23] {
         let s = &self.summaries;
         [
             &self.shard,
@@ -256,6 +258,8 @@ impl<'a> AppendColumns<'a> {
             &s.waiting_since,
             &s.updated_at,
             &s.json,
+            &s.timer_at,
+            &s.due_at,
         ]
     }
 }
@@ -275,5 +279,8 @@ impl<'a> SummaryColumns<'a> {
         self.waiting_since.push(millis(summary.waiting_since));
         self.updated_at.push(millis(summary.last_event_at));
         self.json.push(json);
+        let (timer_at, due_at) = ticket_columns(summary);
+        self.timer_at.push(timer_at);
+        self.due_at.push(due_at);
     }
 }

@@ -13,6 +13,7 @@ mod erase_statements;
 mod read_queries;
 #[cfg(test)]
 mod tests;
+mod ticket_lists;
 
 use super::connection_pool::PostgresPool;
 use super::error::{PostgresOpenError, StatementError};

@@ -243,6 +243,9 @@ pub(super) async fn list_conversation_summaries(
         ConversationListQuery::AllOfSite(site) => {
             pool.query_rows(SELECT_SUMMARIES_BY_SITE, &[&site.as_str(), &limit]).await
         }
+        ConversationListQuery::Tickets(filter, after) => {
+            super::ticket_lists::list_ticket_rows(pool, filter, *after, limit).await
+        }
         ConversationListQuery::AllOpen => pool.query_rows(SELECT_SUMMARIES_OPEN, &[&limit]).await,
         ConversationListQuery::OpenChangedSince { changed_since, after_id } => {
             let (changed_since, after_id) = page_start_to_columns(*changed_since, *after_id);
@@ -267,6 +270,7 @@ pub(super) async fn list_conversation_summaries(
         query,
         ConversationListQuery::AllOpen
             | ConversationListQuery::OpenOfVisitor(..)
+            | ConversationListQuery::Tickets(..)
             | ConversationListQuery::OfVisitorChangedSince { .. }
             | ConversationListQuery::OpenChangedSince { .. }
             | ConversationListQuery::InAnyQueue(_)

@@ -10,7 +10,7 @@ use super::segments;
 use super::tail_cache::{TailBounds, TailCache};
 use super::writer_jobs::{AppendJob, NonAppendWrite, WriterJob};
 use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Snapshot};
-use crate::sql_common::phase_code;
+use crate::sql_common::{phase_code, ticket_columns};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
 use frontdesk_core::shard::ShardId;
@@ -24,12 +24,13 @@ const SELECT_EPOCH: &str = "SELECT epoch FROM shards WHERE shard = ?1";
 const RAISE_EPOCH: &str = "INSERT INTO shards (shard, epoch) VALUES (?1, ?2)
     ON CONFLICT (shard) DO UPDATE SET epoch = excluded.epoch";
 const PUT_SUMMARY: &str = "INSERT INTO conversations
-    (id, site, visitor, queue, phase, agent, last_agent, waiting_since, updated_at, summary)
-    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)
+    (id, site, visitor, queue, phase, agent, last_agent, waiting_since, updated_at, summary,
+        timer_at, due_at)
+    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
     ON CONFLICT (id) DO UPDATE SET visitor = excluded.visitor, queue = excluded.queue,
         phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
         waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
-        summary = excluded.summary";
+        summary = excluded.summary, timer_at = excluded.timer_at, due_at = excluded.due_at";
 const PUT_SNAPSHOT: &str = "INSERT INTO snapshots (conversation, seq, payload)
     VALUES (?1, ?2, ?3)
     ON CONFLICT (conversation) DO UPDATE SET seq = excluded.seq, payload = excluded.payload
@@ -268,6 +269,7 @@ impl<'w> GroupTransaction<'w> {
     fn put_summary(&mut self, summary: &ConversationSummary, json: &str) -> rusqlite::Result<()> {
         let (phase, agent) = (phase_code(&summary.phase), summary.assigned_or_offered_agent());
         let last_agent = summary.last_agent.as_ref().and_then(|agent| agent.agent_id());
+        let (timer_at, due_at) = ticket_columns(summary);
         self.connection.prepare_cached(PUT_SUMMARY)?.execute(params![
             summary.id.as_bytes(),
             summary.site.as_str(),
@@ -279,6 +281,8 @@ impl<'w> GroupTransaction<'w> {
             summary.waiting_since.as_millis().cast_signed(),
             summary.last_event_at.as_millis().cast_signed(),
             json,
+            timer_at,
+            due_at,
         ])?;
         Ok(())
     }

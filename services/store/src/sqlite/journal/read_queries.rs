@@ -318,6 +318,9 @@ pub(super) fn list_conversation_summaries(
             );
         }
         // These lists are not for readers, so read cursors do not matter.
+        ConversationListQuery::Tickets(filter, after) => {
+            return super::ticket_lists::list_tickets(connection, filter, *after, limit);
+        }
         ConversationListQuery::AllOpen => {
             return query_summaries(cached(SELECT_SUMMARIES_OPEN)?, params![limit]);
         }
@@ -357,7 +360,7 @@ fn page_start_to_params(from: Timestamp, after: Option<ConversationId>) -> (i64,
     (from, after.map_or(Uuid::nil(), ConversationId::as_uuid))
 }
 
-fn query_summaries(
+pub(super) fn query_summaries(
     mut statement: rusqlite::CachedStatement<'_>,
     params: impl rusqlite::Params,
 ) -> rusqlite::Result<Vec<Arc<ConversationSummary>>> {

@@ -1,0 +1,38 @@
+// Reads a conversation's priority and fields with the site's definitions from `Welcome`. Pure.
+
+import type { TicketViewJson } from "./generated/schema.js";
+import type { EnumName } from "./wire/decoder.js";
+import type { FieldDefinition, NamedPriority } from "./wire/staff-decoders.js";
+
+export type TicketView = EnumName<TicketViewJson>;
+
+/** How long a chat is parked. A message of the visitor always wakes it. */
+export interface ParkOptions {
+  /** When it returns to its queue, within 365 days. */
+  until?: Date;
+  /** `reply` makes it the customer's turn. Default: `time` with `until`, otherwise `reply`. */
+  wakesOn?: "time" | "reply";
+}
+
+/**
+ * The priority that a conversation with these minutes has reached, seen from 0. Rules can add any
+ * number of minutes, so it need not be that of a priority. `priorities` has the highest first.
+ */
+export function findPriority(
+  priorities: readonly NamedPriority[] = [],
+  extraPriorityMinutes = 0,
+): NamedPriority | undefined {
+  return extraPriorityMinutes < 0
+    ? priorities.findLast(({ minutes }) => minutes >= extraPriorityMinutes && minutes <= 0)
+    : priorities.find(({ minutes }) => minutes <= extraPriorityMinutes && minutes >= 0);
+}
+
+/** The required fields without a value. A person of the staff can close a chat only without any. */
+export function findMissingFields(
+  fields: readonly FieldDefinition[] = [],
+  values: Readonly<Record<string, string>> = {},
+): FieldDefinition[] {
+  return fields.filter(
+    ({ name, required }) => required && !(Object.hasOwn(values, name) && values[name]),
+  );
+}

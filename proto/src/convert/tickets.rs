@@ -1,0 +1,234 @@
+//! Parking, targets, fields and priorities, in both directions.
+
+use super::alarm::millis_from_proto;
+use super::command::convert_list;
+use super::event::{parse_field, required_timestamp};
+use super::{
+    ConvertError, millis_to_proto, participant_from_proto, participant_to_proto, timestamp_to_proto,
+};
+use crate::protobuf_time::ProtoTimestamp;
+use crate::{internal, v1};
+use frontdesk_core::conversation::{
+    CustomerState, EventBody, ParkRequest, Parking, TicketState, WakesOn,
+};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::Participant;
+use frontdesk_core::tickets::{
+    DueTime, FieldDefinition, FieldKind, FieldValues, NamedPriority, Target,
+};
+use frontdesk_core::time::{Millis, Timestamp};
+use std::collections::HashMap;
+
+fn wakes_on_to_proto(wakes_on: WakesOn) -> v1::WakesOn {
+    match wakes_on {
+        WakesOn::Time => v1::WakesOn::Time,
+        WakesOn::Reply => v1::WakesOn::Reply,
+    }
+}
+
+fn wakes_on_from_proto(wakes_on: v1::WakesOn) -> Result<WakesOn, ConvertError> {
+    match wakes_on {
+        v1::WakesOn::Time => Ok(WakesOn::Time),
+        v1::WakesOn::Reply => Ok(WakesOn::Reply),
+        v1::WakesOn::Unspecified => Err(ConvertError::InvalidField("wakes_on")),
+    }
+}
+
+fn wake_time_from_proto(until: Option<&ProtoTimestamp>) -> Result<Option<Timestamp>, ConvertError> {
+    until.map(|until| required_timestamp(Some(until), "until")).transpose()
+}
+
+pub(super) fn park_request_to_proto(request: &ParkRequest) -> v1::ParkConversation {
+    v1::ParkConversation {
+        conversation_id: String::new(),
+        wakes_on: wakes_on_to_proto(request.wakes_on).into(),
+        until: request.until.map(timestamp_to_proto),
+        seen_seq: request.seen_seq.map_or(0, Seq::get),
+    }
+}
+
+/// From the wire, without the conversation's id.
+pub fn park_request_from_proto(park: &v1::ParkConversation) -> Result<ParkRequest, ConvertError> {
+    Ok(ParkRequest {
+        wakes_on: wakes_on_from_proto(park.wakes_on())?,
+        until: wake_time_from_proto(park.until.as_ref())?,
+        seen_seq: (park.seen_seq != 0).then_some(Seq::new(park.seen_seq)),
+    })
+}
+
+pub(super) fn parked_to_proto(
+    owner: Option<&Participant>,
+    until: Option<Timestamp>,
+    wakes_on: WakesOn,
+) -> v1::Parked {
+    v1::Parked {
+        owner: owner.map(participant_to_proto),
+        until: until.map(timestamp_to_proto),
+        wakes_on: wakes_on_to_proto(wakes_on).into(),
+    }
+}
+
+fn parked_from_proto(parked: v1::Parked, since: Timestamp) -> Result<Parking, ConvertError> {
+    Ok(Parking {
+        wakes_on: wakes_on_from_proto(parked.wakes_on())?,
+        until: wake_time_from_proto(parked.until.as_ref())?,
+        owner: parked.owner.map(participant_from_proto).transpose()?,
+        since,
+    })
+}
+
+pub(super) fn parked_event_from_proto(parked: v1::Parked) -> Result<EventBody, ConvertError> {
+    let Parking { owner, until, wakes_on, .. } = parked_from_proto(parked, Timestamp::ZERO)?;
+    Ok(EventBody::Parked { owner, until, wakes_on })
+}
+
+pub(super) fn parking_to_proto(parking: &Parking) -> internal::Parking {
+    let parked = parked_to_proto(parking.owner.as_ref(), parking.until, parking.wakes_on);
+    internal::Parking { parked: Some(parked), since_ms: parking.since.as_millis() }
+}
+
+pub(super) fn parking_from_proto(parking: internal::Parking) -> Result<Box<Parking>, ConvertError> {
+    let since = Timestamp::from_millis(parking.since_ms);
+    parked_from_proto(parking.parked.unwrap_or_default(), since).map(Box::new)
+}
+
+pub(super) fn customer_state_to_proto(state: CustomerState) -> v1::CustomerState {
+    match state {
+        CustomerState::InProgress => v1::CustomerState::InProgress,
+        CustomerState::YourTurn => v1::CustomerState::YourTurn,
+        CustomerState::Solved => v1::CustomerState::Solved,
+    }
+}
+
+pub(super) fn target_to_proto(target: Target) -> v1::Target {
+    match target {
+        Target::Answer => v1::Target::Answer,
+        Target::Reply => v1::Target::Reply,
+        Target::Solve => v1::Target::Solve,
+    }
+}
+
+pub(super) fn target_from_proto(target: v1::Target) -> Result<Target, ConvertError> {
+    let found = Target::ALL.into_iter().find(|known| target_to_proto(*known) == target);
+    found.ok_or(ConvertError::InvalidField("target"))
+}
+
+pub(super) fn due_times_to_proto(due_times: &[DueTime], paused_for: Millis) -> v1::DueTimesChanged {
+    v1::DueTimesChanged {
+        due_times: due_times.iter().map(due_time_to_proto).collect(),
+        paused_for: Some(millis_to_proto(paused_for)),
+    }
+}
+
+pub(super) fn due_time_to_proto(due: &DueTime) -> v1::DueTime {
+    v1::DueTime { target: target_to_proto(due.target).into(), at: Some(timestamp_to_proto(due.at)) }
+}
+
+pub(super) fn due_times_from_proto(
+    changed: v1::DueTimesChanged,
+) -> Result<(Vec<DueTime>, Millis), ConvertError> {
+    let paused_for = changed.paused_for.as_ref().and_then(millis_from_proto);
+    let due_times = convert_list(changed.due_times, |due| {
+        let at = required_timestamp(due.at.as_ref(), "due_time.at")?;
+        Ok(DueTime { at, target: target_from_proto(due.target())? })
+    })?;
+    Ok((due_times, paused_for.ok_or(ConvertError::InvalidField("paused_for"))?))
+}
+
+pub(super) fn field_values_to_proto(values: &FieldValues) -> v1::FieldsChanged {
+    let values = values.iter().map(|(name, value)| (name.to_string(), value.to_string()));
+    v1::FieldsChanged { values: values.collect() }
+}
+
+/// From the wire. The owner of the conversation checks the values.
+pub fn field_values_from_proto(
+    values: HashMap<String, String>,
+) -> Result<FieldValues, ConvertError> {
+    let to_entry =
+        |(name, value): (String, String)| Ok((parse_field(&name, "a field's name")?, value.into()));
+    values.into_iter().map(to_entry).collect()
+}
+
+pub(super) fn ticket_state_to_proto(ticket: &TicketState) -> internal::TicketState {
+    let missed = |target: &Target| v1::TargetMissed { target: target_to_proto(*target).into() };
+    internal::TicketState {
+        opened_at_ms: ticket.opened_at.as_millis(),
+        due: Some(due_times_to_proto(&ticket.due_times, ticket.paused_for)),
+        missed_targets: ticket.missed_targets.iter().map(missed).collect(),
+        fields: Some(field_values_to_proto(&ticket.fields)),
+    }
+}
+
+pub(super) fn ticket_state_from_proto(
+    ticket: internal::TicketState,
+) -> Result<TicketState, ConvertError> {
+    let (due_times, paused_for) = due_times_from_proto(ticket.due.unwrap_or_default())?;
+    Ok(TicketState {
+        opened_at: Timestamp::from_millis(ticket.opened_at_ms),
+        due_times,
+        paused_for,
+        missed_targets: convert_list(ticket.missed_targets, |m| target_from_proto(m.target()))?,
+        fields: field_values_from_proto(ticket.fields.unwrap_or_default().values)?,
+    })
+}
+
+/// To the wire, the highest first.
+pub fn named_priorities_to_proto(priorities: &[NamedPriority]) -> Vec<v1::NamedPriority> {
+    let to_proto = |priority: &NamedPriority| v1::NamedPriority {
+        name: priority.name.to_string(),
+        title: priority.title.clone().unwrap_or_default(),
+        minutes: priority.minutes,
+    };
+    let mut priorities: Vec<_> = priorities.iter().map(to_proto).collect();
+    priorities.sort_by_key(|priority| std::cmp::Reverse(priority.minutes));
+    priorities
+}
+
+/// To the wire.
+pub fn field_definition_to_proto(field: &FieldDefinition) -> v1::FieldDefinition {
+    let kind = match field.kind {
+        FieldKind::Text => v1::FieldKind::Text,
+        FieldKind::Number => v1::FieldKind::Number,
+        FieldKind::Date => v1::FieldKind::Date,
+        FieldKind::Choice => v1::FieldKind::Choice,
+    };
+    v1::FieldDefinition {
+        name: field.name.to_string(),
+        title: field.title.clone().unwrap_or_default(),
+        kind: kind.into(),
+        choices: field.choices.clone(),
+        required: field.required,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::convert::{decode_event, encode_event};
+    use frontdesk_core::conversation::{Event, QueuedReason, WakeReason};
+    use frontdesk_core::ids::{AgentId, ConversationId};
+    use uuid::Uuid;
+
+    #[test]
+    fn ticket_events_round_trip() {
+        let at = Timestamp::from_millis(1_763_877_600_123);
+        let by = Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(7)), "Ana");
+        let due_times = Target::ALL.map(|target| DueTime { at, target }).to_vec();
+        let bodies = [
+            EventBody::Parked { owner: Some(by.clone()), until: Some(at), wakes_on: WakesOn::Time },
+            EventBody::Parked { owner: None, until: None, wakes_on: WakesOn::Reply },
+            EventBody::FieldsChanged { values: [("order".parse().unwrap(), "".into())].into() },
+            EventBody::DueTimesChanged { due_times, paused_for: Millis::new(90_001) },
+            EventBody::TargetMissed { target: Target::Solve },
+        ];
+        let woken = [WakeReason::Time, WakeReason::VisitorReplied, WakeReason::Staff].map(|why| {
+            EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::Woken(why) }
+        });
+        let conversation = ConversationId::from_uuid(Uuid::from_u128(1));
+        for body in bodies.into_iter().chain(woken) {
+            let (seq, previous_public_seq) = (Seq::new(2), Seq::new(1));
+            let event = Event { conversation, seq, previous_public_seq, at, by: by.clone(), body };
+            assert_eq!(decode_event(&encode_event(&event), previous_public_seq), Ok(event));
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Checks commands against the site's fields and named priorities.
+
+use super::command::{Command, CommandError};
+use super::event::EventBody;
+use super::rule_reaction::find_macro;
+use super::state::Conversation;
+use crate::principal::{Participant, ParticipantKind};
+use crate::rules::{RuleAction, RuleEngine};
+use crate::tickets::{FieldValues, MAX_FIELDS};
+
+/// Leaves room for the values of fields that the site no longer has.
+const MAX_STORED_FIELDS: usize = 2 * MAX_FIELDS;
+
+impl Conversation {
+    pub(super) fn events_for_fields(
+        &self,
+        values: &FieldValues,
+        engine: Option<&RuleEngine>,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        let stored = &self.ticket.fields;
+        let mut changed = FieldValues::new();
+        for (name, value) in values {
+            let value = value.trim();
+            if stored.get(name).map_or("", |stored| &**stored) == value {
+                continue;
+            }
+            if !value.is_empty() {
+                let field = engine.and_then(|e| e.ticket_policy().settings.find_field(name));
+                let field = field.ok_or(CommandError::Invalid("the site has no such field"))?;
+                field.check_value(value).map_err(CommandError::Invalid)?;
+            }
+            changed.insert(name.clone(), value.into());
+        }
+        let added = changed.keys().filter(|name| !stored.contains_key(*name)).count();
+        if stored.len() + added > MAX_STORED_FIELDS {
+            return Err(CommandError::Invalid("more than 64 fields have a value"));
+        }
+        let event = (!changed.is_empty()).then_some(EventBody::FieldsChanged { values: changed });
+        Ok(event.into_iter().collect())
+    }
+
+    pub(super) fn check_ticket_policy(
+        &self,
+        by: &Participant,
+        command: &Command,
+        engine: Option<&RuleEngine>,
+    ) -> Result<(), CommandError> {
+        let settings = || engine.map(|engine| &engine.ticket_policy().settings).into_iter();
+        let closes = match command {
+            Command::Close => true,
+            Command::RunMacro { name, .. } => find_macro(engine, name)
+                .is_some_and(|rule| rule.actions.contains(&RuleAction::Close)),
+            Command::SetPriority { extra_priority_minutes: minutes } => {
+                let is_named =
+                    settings().flat_map(|s| &s.priorities).any(|p| p.minutes == *minutes);
+                let is_agent = matches!(by.kind, ParticipantKind::Agent | ParticipantKind::Bot);
+                if is_agent && *minutes != 0 && !is_named {
+                    return Err(CommandError::Forbidden("an agent may set only named priorities"));
+                }
+                false
+            }
+            _ => false,
+        };
+        // A bot cannot know what a new field means, and must be able to end its chats.
+        let is_person = matches!(by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor);
+        if !closes || !is_person || self.is_closed() {
+            return Ok(());
+        }
+        let mut fields = settings().flat_map(|settings| &settings.fields);
+        match fields.any(|field| field.required && !self.ticket.fields.contains_key(&field.name)) {
+            true => Err(CommandError::InvalidState("a required field is empty")),
+            false => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The due times and fields of a conversation. They are computed from its events.
+
+use super::event::{Event, EventBody, QueuedReason};
+use super::parking::WakesOn;
+use super::state::{Conversation, ConversationPhase};
+use super::summary::ConversationSummary;
+use crate::tickets::{DueTime, FieldValues, Target};
+use crate::time::{Millis, Timestamp};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TicketState {
+    /// When the conversation started, was reopened, or left the quick replies.
+    pub opened_at: Timestamp,
+    /// The running targets, the earliest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub due_times: Vec<DueTime>,
+    /// The opening hours of the customer's finished turns since `opened_at`.
+    pub paused_for: Millis,
+    /// Each target is missed only once, also if its due time moves. An answer begins a new `Reply`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missed_targets: Vec<Target>,
+    /// No value is empty.
+    #[serde(skip_serializing_if = "FieldValues::is_empty")]
+    pub fields: FieldValues,
+}
+
+impl TicketState {
+    pub fn earliest_due_time(&self) -> Option<Timestamp> {
+        self.due_times.first().map(|due| due.at)
+    }
+
+    pub(super) fn unmissed_due_times(&self) -> impl Iterator<Item = &DueTime> {
+        self.due_times.iter().filter(|due| !self.missed_targets.contains(&due.target))
+    }
+
+    pub(super) fn next_timer_at(&self, phase: &ConversationPhase) -> Option<Timestamp> {
+        let wake_time = phase.parking().and_then(|parking| parking.until);
+        self.unmissed_due_times().map(|due| due.at).chain(wake_time).min()
+    }
+}
+
+impl ConversationSummary {
+    /// When `Command::CheckTimers` next has an effect.
+    pub fn next_timer_at(&self) -> Option<Timestamp> {
+        self.ticket.next_timer_at(&self.phase)
+    }
+}
+
+impl Conversation {
+    pub(super) fn update_ticket_state(&mut self, event: &Event) {
+        let ticket = &mut *self.ticket;
+        match &event.body {
+            EventBody::Message { .. } if event.by.agent_id().is_some() => {
+                ticket.missed_targets.retain(|target| *target != Target::Reply);
+            }
+            EventBody::Parked { wakes_on: WakesOn::Reply, .. } => {
+                ticket.missed_targets.retain(|target| *target != Target::Reply);
+            }
+            EventBody::DueTimesChanged { due_times, paused_for } => {
+                ticket.due_times.clone_from(due_times);
+                ticket.paused_for = *paused_for;
+            }
+            EventBody::TargetMissed { target } => ticket.missed_targets.push(*target),
+            EventBody::FieldsChanged { values } => {
+                ticket.fields.extend(values.clone());
+                ticket.fields.retain(|_, value| !value.is_empty());
+            }
+            EventBody::Closed { .. } => {
+                let fields = std::mem::take(&mut ticket.fields);
+                *ticket = TicketState { opened_at: ticket.opened_at, fields, ..Default::default() };
+            }
+            EventBody::Reopened
+            | EventBody::Queued {
+                reason: QueuedReason::ContactProvided | QueuedReason::QuickReplies,
+                ..
+            } => ticket.opened_at = event.at,
+            EventBody::Erased { .. } => ticket.fields.clear(),
+            _ => {}
+        }
+    }
+}

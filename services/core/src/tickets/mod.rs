@@ -1,0 +1,65 @@
+//! A site's settings for conversations that take days, and their references and lists. A ticket is
+//! a conversation that lives longer, so its state and commands are in `conversation`.
+
+mod fields;
+mod lists;
+mod reference;
+mod targets;
+
+pub use fields::{FieldDefinition, FieldKind, FieldValues, MAX_FIELD_TEXT_BYTES, MAX_FIELDS};
+pub use lists::{NO_TIMER, TicketFilter, TicketPosition};
+pub use reference::{ConversationReference, InvalidReference};
+pub use targets::{DueTime, QueueTargets, Target};
+
+use crate::ids::{FieldId, PriorityId, QueueId};
+use crate::site::SiteConfig;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// A name for minutes of waiting time. Conversations store only the minutes, so there is one order.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedPriority {
+    pub name: PriorityId,
+    /// The name that staff see; `None`: `name`.
+    pub title: Option<String>,
+    pub minutes: i32,
+}
+
+/// The sections `priorities` and `fields` of a site, in the order of its document.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TicketSettings {
+    pub priorities: Vec<NamedPriority>,
+    pub fields: Vec<FieldDefinition>,
+}
+
+impl TicketSettings {
+    pub fn find_priority(&self, name: &PriorityId) -> Option<&NamedPriority> {
+        self.priorities.iter().find(|priority| priority.name == *name)
+    }
+
+    pub fn find_field(&self, name: &FieldId) -> Option<&FieldDefinition> {
+        self.fields.iter().find(|field| field.name == *name)
+    }
+}
+
+/// The part of a site's configuration that the owners of its conversations need for tickets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TicketPolicy {
+    pub settings: Arc<TicketSettings>,
+    /// Only the queues that have a target.
+    pub targets: BTreeMap<QueueId, QueueTargets>,
+}
+
+impl TicketPolicy {
+    pub fn of_site(site: &SiteConfig) -> Self {
+        let queues = site.queues.iter();
+        let targets =
+            queues.filter_map(|queue| Some((queue.id.clone(), QueueTargets::of_queue(queue)?)));
+        Self { settings: site.tickets.clone(), targets: targets.collect() }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}

@@ -1,0 +1,54 @@
+//! A queue's time limits for the first answer, the next answer and the solution.
+
+use crate::ids::CalendarId;
+use crate::site::QueueConfig;
+use crate::time::{Millis, Timestamp};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", expecting = "answer, reply or solve")]
+pub enum Target {
+    /// The staff's first message.
+    Answer,
+    /// The staff's next message after one of the visitor.
+    Reply,
+    /// The end of the conversation.
+    Solve,
+}
+
+impl Target {
+    pub const ALL: [Self; 3] = [Self::Answer, Self::Reply, Self::Solve];
+}
+
+/// Sorted by time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct DueTime {
+    pub at: Timestamp,
+    pub target: Target,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueueTargets {
+    pub answer_within: Option<Millis>,
+    pub reply_within: Option<Millis>,
+    pub solve_within: Option<Millis>,
+    /// The hours that count; `None`: all.
+    pub hours: Option<CalendarId>,
+}
+
+impl QueueTargets {
+    /// `None` if the queue has no target.
+    pub fn of_queue(queue: &QueueConfig) -> Option<Self> {
+        let QueueConfig { answer_within, reply_within, solve_within, .. } = *queue;
+        answer_within.or(reply_within).or(solve_within)?;
+        Some(Self { answer_within, reply_within, solve_within, hours: queue.hours.clone() })
+    }
+
+    pub fn allowed_time(&self, target: Target) -> Option<Millis> {
+        match target {
+            Target::Answer => self.answer_within,
+            Target::Reply => self.reply_within,
+            Target::Solve => self.solve_within,
+        }
+    }
+}
