@@ -72,7 +72,7 @@ pub fn settings_as_env_variables(
 }
 
 impl TestCluster {
-    /// Starts a cluster with additional arguments.
+    /// Starts a cluster with additional arguments. It has a courier only with `--couriers`.
     pub async fn start(arguments: &[&str]) -> Self {
         Self::start_with_settings(arguments, &[]).await
     }
@@ -90,6 +90,9 @@ impl TestCluster {
         command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
         command.args(["cluster", "up", "--base-port", "0", "--output", "json", "--data"]);
         command.arg(folder.path()).args(arguments);
+        if !arguments.contains(&"--couriers") {
+            command.args(["--couriers", "0"]);
+        }
         let mut process = TestProcess::start(&mut command);
         let first_line =
             with_timeout(START_TIMEOUT, "the cluster is ready", process.next_stdout_line()).await;

@@ -1,34 +1,196 @@
-//! Starts and stops the tasks of the sites that this process owns.
+//! Starts and stops the tasks of the sites that this process owns, and passes notices to them.
 
 use super::Subject;
+use super::followed_site::FollowedSite;
+use super::metrics::publish_backlog_gauges;
+use super::stoppable_task::{FailureStreak, StoppableTask};
+use super::subscriptions::follow_site;
 use crate::CourierContext;
+use crate::context::store_error_to_api_error;
 use async_trait::async_trait;
-use frontdesk_core::ids::Epoch;
+use frontdesk_core::ids::{Epoch, SiteId};
 use frontdesk_core::shard::ShardId;
-use frontdesk_rpc::{AcquireError, Courier, ShardHost, ShardOwnership};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_rpc::{
+    AcquireError, ApiError, COURIER_SINGLETON_SHARD, Courier, HeadNotice, ShardHost, ShardOwnership,
+};
+use frontdesk_store::desk::Versioned;
+use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, Semaphore, watch};
 
-pub(crate) struct Follower;
+/// Time between two looks at the versions of the sites.
+const SITE_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Pages of events that all sites read at once.
+const MAX_CONCURRENT_READS: usize = 64;
+
+pub(crate) struct Follower {
+    context: CourierContext,
+    subjects: Arc<[Arc<dyn Subject>]>,
+    /// Changed only while `running` is locked, so that no task starts for a released shard.
+    owned_shards: ShardOwnership,
+    running: Mutex<RunningTasks>,
+    new_shards: Notify,
+    read_permits: Arc<Semaphore>,
+}
+
+#[derive(Default)]
+struct RunningTasks {
+    site_poll: Option<StoppableTask>,
+    singletons: Vec<StoppableTask>,
+    sites: HashMap<SiteId, RunningSite>,
+}
+
+struct RunningSite {
+    site: Arc<FollowedSite>,
+    version: u64,
+    config: watch::Sender<Arc<SiteConfig>>,
+    task: StoppableTask,
+}
 
 impl Follower {
     pub(crate) fn start_following(
-        _: &CourierContext,
-        _: Vec<Arc<dyn Subject>>,
-        _: ShardOwnership,
+        context: &CourierContext,
+        subjects: Vec<Arc<dyn Subject>>,
+        owned_shards: ShardOwnership,
     ) -> Arc<Self> {
-        Arc::new(Self)
+        let follower = Arc::new(Self {
+            context: context.clone(),
+            subjects: subjects.into(),
+            owned_shards,
+            running: Mutex::default(),
+            new_shards: Notify::new(),
+            read_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
+        });
+        let polling = follower.clone();
+        let site_poll = StoppableTask::spawn("courier.sites", |stop| async move {
+            stop.run_until_cancelled(polling.poll_sites()).await;
+        });
+        follower.running.lock().site_poll = Some(site_poll);
+        follower.add_shards(&[]);
+        follower
     }
 
-    pub(crate) async fn stop_following(&self) {}
+    pub(crate) async fn stop_following(&self) {
+        let site_poll = self.running.lock().site_poll.take();
+        StoppableTask::stop_all(site_poll).await;
+        self.release_shards(&ShardId::all().collect::<Vec<_>>()).await;
+    }
+
+    fn add_shards(&self, shards: &[(ShardId, Epoch)]) {
+        let mut running = self.running.lock();
+        self.owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
+        if running.singletons.is_empty() && self.owned_shards.owns_shard(COURIER_SINGLETON_SHARD) {
+            let start_singleton = |subject: Arc<dyn Subject>| {
+                StoppableTask::spawn("courier.singleton", |stop| async move {
+                    subject.run_singleton(stop).await;
+                })
+            };
+            running.singletons = self.subjects.iter().cloned().map(start_singleton).collect();
+        }
+        self.new_shards.notify_one();
+    }
+
+    fn owns_site(&self, site: &SiteId) -> bool {
+        self.owned_shards.owns_shard(ShardId::of_site(site))
+    }
+
+    /// Never returns.
+    async fn poll_sites(&self) {
+        let mut failures = FailureStreak::default();
+        loop {
+            let mut pause = SITE_POLL_INTERVAL;
+            match self.refresh_sites().await {
+                Ok(()) => failures.reset(),
+                Err(error) => pause = failures.record_failure("sites", &error),
+            }
+            let sites: Vec<_> =
+                self.running.lock().sites.values().map(|s| s.site.clone()).collect();
+            publish_backlog_gauges(&sites, self.context.clock.now());
+            drop(sites);
+            // The pause may end early.
+            let _ = tokio::time::timeout(pause, self.new_shards.notified()).await;
+        }
+    }
+
+    /// A site that cannot be read does not hold up the others. Returns the first error.
+    async fn refresh_sites(&self) -> Result<(), ApiError> {
+        let store = &self.context.store;
+        let versions = store.list_site_versions().await.map_err(store_error_to_api_error)?;
+        let versions: HashMap<SiteId, u64> = versions.into_iter().collect();
+        self.running.lock().sites.retain(|id, _| versions.contains_key(id));
+        let mut result = Ok(());
+        for (id, version) in versions {
+            let running_version = self.running.lock().sites.get(&id).map(|site| site.version);
+            if self.owns_site(&id) && running_version != Some(version) {
+                match store.find_site(&id).await {
+                    Ok(found) => found.into_iter().for_each(|site| self.start_or_update_site(site)),
+                    Err(error) => result = result.and(Err(store_error_to_api_error(error))),
+                }
+            }
+        }
+        result
+    }
+
+    fn start_or_update_site(&self, Versioned { version, value }: Versioned<SiteConfig>) {
+        let (id, config) = (value.id.clone(), Arc::new(value));
+        let mut running = self.running.lock();
+        if let Some(site) = running.sites.get_mut(&id) {
+            site.version = version;
+            site.config.send_replace(config);
+        } else if self.owns_site(&id) {
+            let site = Arc::new(FollowedSite::new(&id, &self.context, self.read_permits.clone()));
+            let (config, config_updates) = watch::channel(config);
+            let task = StoppableTask::spawn("courier.site", |stop| {
+                follow_site(site.clone(), self.subjects.clone(), config_updates, stop)
+            });
+            running.sites.insert(id, RunningSite { site, version, config, task });
+        }
+    }
+
+    /// Returns the tasks that must stop.
+    fn remove_shards(&self, shards: &[ShardId]) -> Vec<StoppableTask> {
+        let mut running = self.running.lock();
+        self.owned_shards.remove_shards(shards);
+        let lost = running.sites.extract_if(|id, _| !self.owns_site(id));
+        let mut tasks: Vec<_> = lost.map(|(_, site)| site.task).collect();
+        if shards.contains(&COURIER_SINGLETON_SHARD) {
+            tasks.append(&mut running.singletons);
+        }
+        tasks
+    }
 }
 
-impl Courier for Follower {}
+#[async_trait]
+impl Courier for Follower {
+    async fn notice_new_heads(
+        &self,
+        site: &SiteId,
+        notices: Vec<HeadNotice>,
+    ) -> Result<(), ApiError> {
+        if !self.owns_site(site) {
+            return Err(ApiError::OwnedByOtherNode);
+        }
+        // A site that has not started yet finds these events with its first check.
+        let followed = self.running.lock().sites.get(site).map(|running| running.site.clone());
+        if let Some(followed) = followed {
+            followed.queue_notices(notices);
+        }
+        Ok(())
+    }
+}
 
+/// Epochs are not needed: the revision of each cursor refuses the changes of a former owner.
 #[async_trait]
 impl ShardHost for Follower {
-    async fn acquire_shards(&self, _: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {
+    async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {
+        self.add_shards(shards);
         Ok(())
     }
 
-    async fn release_shards(&self, _: &[ShardId]) {}
+    async fn release_shards(&self, shards: &[ShardId]) {
+        StoppableTask::stop_all(self.remove_shards(shards)).await;
+    }
 }

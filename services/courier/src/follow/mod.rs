@@ -1,8 +1,21 @@
-//! Follows conversations for the subscribers.
+//! Follows conversations for the subscribers. No event may be missed, although notices may be lost.
+//!
+//! The table of cursors is the only queue. Notices from `sessions` and regular checks raise the
+//! heads in it, which makes cursors due. One lane for each subscriber of a site reads the due
+//! cursors, calls the subscriber, and stores the new cursors.
 
+mod call;
+mod catch_up;
+mod checks;
 mod cursors;
+mod followed_site;
 mod follower;
+mod lane;
+mod metrics;
+mod pages;
+mod stoppable_task;
 mod subscriber;
+mod subscriptions;
 
 pub(crate) use cursors::{CatchUpProgress, Cursors};
 pub(crate) use follower::Follower;

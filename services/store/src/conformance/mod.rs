@@ -72,6 +72,7 @@ macro_rules! journal_conformance {
             fencing_affects_only_lost_shard,
             forward_pages_begin_after_cursor,
             backward_pages_end_before_cursor,
+            heads_are_scanned_in_the_given_order,
             public_pages_omit_internal_records,
             pages_end_at_byte_limit,
             conversation_without_events_is_not_loaded,

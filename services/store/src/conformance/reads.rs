@@ -41,6 +41,14 @@ pub async fn forward_pages_begin_after_cursor(subject: &mut dyn JournalSubject) 
     );
 }
 
+pub async fn heads_are_scanned_in_the_given_order(subject: &mut dyn JournalSubject) {
+    let journal = subject.journal();
+    let ids = [(); 3].map(|()| new_conversation_id());
+    append_first_records(&*journal, ids[0], 7).await;
+    append_first_records(&*journal, ids[2], 2).await;
+    assert_eq!(journal.scan_heads(&ids).await, Ok([7, 0, 2].map(Seq::new).to_vec()));
+}
+
 /// Pages towards the beginning, each in rising order.
 pub async fn backward_pages_end_before_cursor(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());

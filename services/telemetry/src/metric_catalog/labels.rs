@@ -62,7 +62,11 @@ pub(super) const REDIS_CONNECTION_SIDE: MetricLabel =
     define_metric_label("side", &["publisher", "subscriber"]);
 
 pub(super) const SHARD_ROLE: MetricLabel =
-    define_metric_label("shard_role", &["sessions", "queueing", "routing"]);
+    define_metric_label("shard_role", &["sessions", "queueing", "routing", "courier"]);
+pub(super) const SUBSCRIBER_KIND: MetricLabel =
+    define_metric_label("kind", &["search", "mail", "rules", "webhook"]);
+pub(super) const BATCH_OUTCOME: MetricLabel =
+    define_metric_label("outcome", &["ok", "failed", "stuck", "unreadable"]);
 pub(super) const SHARD_MOVE_STEP: MetricLabel =
     define_metric_label("step", &["acquired", "released", "release_reported", "acquire_failed"]);
 

@@ -7,6 +7,7 @@
 //! here.
 
 mod client_and_agent_metrics;
+mod courier_metrics;
 mod infrastructure_metrics;
 mod labels;
 mod ownership_metrics;
@@ -121,10 +122,11 @@ const fn define_histogram(name: &'static str, help: &'static str) -> Metric {
 }
 
 /// The `<part>` values that a metric name may contain.
-pub const METRIC_NAME_PARTS: [&str; 18] = [
+pub const METRIC_NAME_PARTS: [&str; 19] = [
     "bus",
     "clock",
     "commands",
+    "courier",
     "desk",
     "file",
     "gateway",
@@ -159,6 +161,7 @@ values listed here. A histogram has the series `_bucket`, `_sum` and `_count`.
 pub fn all_metrics() -> Vec<Metric> {
     let lists = [
         client_and_agent_metrics::METRICS,
+        courier_metrics::METRICS,
         ownership_metrics::METRICS,
         infrastructure_metrics::METRICS,
     ];

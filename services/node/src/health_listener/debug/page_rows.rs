@@ -21,7 +21,6 @@ const MAX_TOP_ROWS: usize = 100;
 /// Maximum number of sites whose queues are shown.
 const MAX_QUEUE_SITES: usize = 200;
 /// Roles whose shards are placed on nodes.
-const SHARDED_ROLES: [NodeRole; 3] = [NodeRole::Sessions, NodeRole::Queueing, NodeRole::Routing];
 
 pub(super) fn rows_as_json<T: Serialize>(rows: &[T]) -> Value {
     // Numbers and strings can always be converted to JSON.
@@ -68,8 +67,9 @@ pub(super) fn placement_rows(cluster: &ClusterClient) -> Value {
             "moving_to": shard_placement.pending_move.as_ref().map(|moving| moving.to.to_string()),
         }))
     };
-    let role_shards =
-        SHARDED_ROLES.into_iter().flat_map(|role| ShardId::all().map(move |shard| (role, shard)));
+    let role_shards = NodeRole::SHARDED
+        .into_iter()
+        .flat_map(|role| ShardId::all().map(move |shard| (role, shard)));
     Value::Array(role_shards.filter_map(row).collect())
 }
 

@@ -15,6 +15,7 @@ mod reference_model;
 mod rule_counts;
 mod site_setup;
 mod sites;
+mod subscribers;
 
 pub use accounts::*;
 pub use attachment_records::*;
@@ -28,6 +29,7 @@ pub use reference_model::desk_store_agrees_with_model;
 pub use rule_counts::*;
 pub use site_setup::*;
 pub use sites::*;
+pub use subscribers::*;
 
 use crate::desk::{DeskStore, DeskStoreError};
 use async_trait::async_trait;
@@ -72,6 +74,11 @@ macro_rules! desk_conformance {
             config_history_is_limited_by_count_and_bytes,
             image_is_kept_while_any_site_has_it,
             only_latest_seen_origins_are_kept,
+            subscriptions_keep_their_start_and_replays,
+            new_heads_make_cursors_due,
+            outdated_cursor_update_is_refused,
+            failed_cursors_wait_until_they_are_resumed,
+            cursors_of_removed_subscribers_and_erased_chats_go_away,
             accounts_are_visible_only_in_their_site,
             email_is_unique_within_site,
             one_of_concurrent_accounts_gets_email,

@@ -232,6 +232,12 @@ impl Journal for PostgresJournal {
             .map_err(statement_error_to_journal_error)
     }
 
+    async fn scan_heads(&self, conversations: &[ConversationId]) -> Result<Vec<Seq>, JournalError> {
+        read_queries::read_heads(&self.long_query_pool, conversations)
+            .await
+            .map_err(statement_error_to_journal_error)
+    }
+
     async fn load_conversation_summary(
         &self,
         conversation: ConversationId,

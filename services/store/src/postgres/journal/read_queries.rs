@@ -41,6 +41,9 @@ const SELECT_READ_CURSORS: &str =
 const SELECT_SEQ_BY_DEDUP_KEY: &str =
     "SELECT seq FROM events WHERE shard = $1 AND conversation = $2
     AND sender = $3 AND client_msg_id = $4";
+const SELECT_HEADS: &str = "SELECT coalesce((SELECT e.seq FROM events e
+        WHERE e.shard = c.shard AND e.conversation = c.id ORDER BY e.seq DESC LIMIT 1), 0)
+    FROM unnest($1::smallint[], $2::uuid[]) WITH ORDINALITY AS c (shard, id, n) ORDER BY c.n";
 const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1 AND id = $2";
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
@@ -108,6 +111,16 @@ pub(super) async fn load_conversation(
         cursors: cursors.unwrap_or_default(),
         page_after_snapshot,
     }))
+}
+
+pub(super) async fn read_heads(
+    pool: &PostgresPool,
+    conversations: &[ConversationId],
+) -> Result<Vec<Seq>, StatementError> {
+    let (shards, ids): (Vec<i16>, Vec<Uuid>) =
+        conversations.iter().map(|&id| (shard_column_of_conversation(id), id.as_uuid())).unzip();
+    let rows = pool.query_rows(SELECT_HEADS, &[&shards, &ids]).await?;
+    Ok(rows.iter().map(|row| seq_from_column(row.get(0))).collect())
 }
 
 pub(super) async fn read_record_page(

@@ -1,0 +1,165 @@
+//! One call of a subscriber: reads the events after its cursor, and computes the new cursor.
+
+use super::followed_site::FollowedSite;
+use super::lane::LaneHandle;
+use super::metrics::count_batch;
+use super::pages::{ConversationPage, PageKey};
+use super::stoppable_task::with_jitter;
+use super::{BatchOutcome, EventBatch, NextCall};
+use frontdesk_core::conversation::Event;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::subscribers::{CursorUpdate, SubscriberCursor, Subscription};
+use std::sync::Arc;
+use std::time::Duration;
+
+const MAX_CALL_TIME: Duration = Duration::from_secs(5 * 60);
+/// The pause after a failure that is not the subscriber's, while `sessions` or the database is away.
+const PAUSE_WHILE_UNAVAILABLE: Duration = Duration::from_secs(3);
+/// The pause after a failure that will probably happen again, such as a damaged conversation.
+pub(super) const PAUSE_AFTER_DEFECT: Duration = Duration::from_secs(10 * 60);
+const MAX_ERROR_CHARS: usize = 300;
+
+pub(super) async fn call_subscriber(
+    site: &FollowedSite,
+    lane: &LaneHandle,
+    subscription: &Subscription,
+    cursor: SubscriberCursor,
+) -> CursorUpdate {
+    let (clock, kind) = (&site.context.clock, lane.profile.kind);
+    let (cursor, page) = match read_from_cursor(site, subscription, cursor.clone()).await {
+        Ok(found) => found,
+        Err(error) => {
+            count_batch(kind, "unreadable");
+            let pause = pause_after_read_error(&cursor, &error);
+            return postpone_cursor(cursor, clock.now(), pause);
+        }
+    };
+    let (subscriber, config) = lane.subscriber_and_config();
+    let batch = EventBatch {
+        site: config,
+        summary: page.summary.clone(),
+        cursor: cursor.seq,
+        events: page.events.iter().filter(|event| event.seq > cursor.seq).cloned().collect(),
+        has_more: page.has_more,
+        attempts: cursor.attempts,
+        failing_since: cursor.failing_since,
+        now: clock.now(),
+    };
+    let outcome = tokio::time::timeout(MAX_CALL_TIME, subscriber.handle_events(&batch)).await;
+    let outcome = outcome.unwrap_or_else(|_| BatchOutcome {
+        cursor: batch.cursor,
+        next: NextCall::Retry { at: clock.now(), error: "no result within 5 minutes".into() },
+    });
+    count_batch(kind, outcome_label(&outcome.next));
+    let update = advance_cursor(cursor, &batch, outcome);
+    // An earlier call may have stored something after the desk erased the conversation.
+    if batch.summary.erased
+        && let Err(error) = site.context.store.erase_courier_data(&site.id, batch.summary.id).await
+    {
+        tracing::debug!(%error, "failed to erase a conversation again, retrying");
+        return postpone_cursor(update.cursor, clock.now(), PAUSE_WHILE_UNAVAILABLE);
+    }
+    update
+}
+
+fn pause_after_read_error(cursor: &SubscriberCursor, error: &ApiError) -> Duration {
+    let conversation = cursor.conversation;
+    if !matches!(error, ApiError::Internal(_) | ApiError::NotFound(_)) {
+        tracing::debug!(%conversation, %error, "failed to read events, retrying");
+        return PAUSE_WHILE_UNAVAILABLE;
+    }
+    tracing::warn!(
+        event = "courier.conversation_unreadable",
+        %conversation,
+        %error,
+        "cannot read a conversation, its mail, webhooks and search wait; retrying in 10 minutes"
+    );
+    PAUSE_AFTER_DEFECT
+}
+
+/// A cursor of an earlier generation first goes back to the start of the subscription or replay.
+async fn read_from_cursor(
+    site: &FollowedSite,
+    subscription: &Subscription,
+    cursor: SubscriberCursor,
+) -> Result<(SubscriberCursor, Arc<ConversationPage>), ApiError> {
+    let (conversation, head) = (cursor.conversation, cursor.head);
+    let read =
+        |after| site.pages.read_page(&subscription.name, PageKey { conversation, after, head });
+    if cursor.generation >= subscription.generation {
+        let page = read(cursor.seq).await?;
+        return Ok((cursor, page));
+    }
+    let (from, last_handled) = match cursor.generation {
+        0 => (subscription.starts_at, Seq::new(u32::MAX)),
+        _ => (subscription.replay_from, cursor.seq),
+    };
+    let mut seq = Seq::ZERO;
+    loop {
+        let page = read(seq).await?;
+        let is_wanted = |event: &Event| event.at >= from || event.seq > last_handled;
+        let left_out = page.events.iter().position(is_wanted).unwrap_or(page.events.len());
+        seq = page.events[..left_out].last().map_or(seq, |event| event.seq);
+        if left_out < page.events.len() || !page.has_more {
+            let generation = subscription.generation;
+            let rewound = SubscriberCursor { seq, generation, ..without_failure(cursor) };
+            return Ok((rewound, page));
+        }
+    }
+}
+
+fn without_failure(cursor: SubscriberCursor) -> SubscriberCursor {
+    SubscriberCursor { attempts: 0, failing_since: None, last_error: None, ..cursor }
+}
+
+/// Tries again later, without counting a failure of the subscriber.
+pub(super) fn postpone_cursor(
+    cursor: SubscriberCursor,
+    now: Timestamp,
+    pause: Duration,
+) -> CursorUpdate {
+    let due_at = Some(now + Millis::from(with_jitter(pause)));
+    CursorUpdate { cursor: SubscriberCursor { due_at, ..cursor }, keeps_due_time: true }
+}
+
+fn advance_cursor(
+    old: SubscriberCursor,
+    batch: &EventBatch,
+    outcome: BatchOutcome,
+) -> CursorUpdate {
+    let seq = outcome.cursor.clamp(batch.cursor, batch.last_seq());
+    let (timer, error) = match outcome.next {
+        NextCall::OnNewEvents => (None, None),
+        NextCall::At(at) => (Some(at), None),
+        NextCall::Retry { at, error } => (Some(at), Some(error)),
+        NextCall::Stuck { error } => (None, Some(error)),
+    };
+    let has_failed = error.is_some();
+    let mut cursor = if has_failed && seq == old.seq { old } else { without_failure(old) };
+    if let Some(error) = error {
+        cursor.attempts = cursor.attempts.saturating_add(1);
+        cursor.failing_since.get_or_insert(batch.now);
+        // PostgreSQL refuses NUL.
+        let printable = error.chars().filter(|c| !c.is_control());
+        cursor.last_error = Some(printable.take(MAX_ERROR_CHARS).collect());
+    }
+    // The next page keeps the conversation's place in the queue, so a catch-up waits for it.
+    if has_failed || !batch.has_more || seq < batch.last_seq() {
+        cursor.due_at = timer;
+    }
+    cursor.seq = seq;
+    cursor.head = cursor.head.max(batch.last_seq());
+    cursor.is_live = batch.summary.phase.is_live() && !batch.summary.erased;
+    cursor.erased_at = (batch.summary.erased && !has_failed).then_some(batch.now);
+    CursorUpdate { cursor, keeps_due_time: has_failed }
+}
+
+fn outcome_label(next: &NextCall) -> &'static str {
+    match next {
+        NextCall::OnNewEvents | NextCall::At(_) => "ok",
+        NextCall::Retry { .. } => "failed",
+        NextCall::Stuck { .. } => "stuck",
+    }
+}

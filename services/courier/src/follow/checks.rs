@@ -1,0 +1,116 @@
+//! Finds the events of which no notice has arrived. Changed summaries are listed from a stored time
+//! on. Only live conversations get events without a summary, so only their heads are compared.
+
+use super::followed_site::{FollowedSite, lane_names};
+use super::lane::LaneHandle;
+use super::stoppable_task::{FailureStreak, with_jitter};
+use crate::context::store_error_to_api_error;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, ConversationPageStart};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+/// A commit may land this long after the time of its event.
+pub(super) const LATE_COMMIT_MARGIN: Millis = Millis::from_secs(60);
+/// The margin of a deep check. It covers clocks that were set back while no courier ran.
+const DEEP_MARGIN: Millis = Millis::from_mins(25 * 60);
+const DEEP_CHECK_INTERVAL: Duration = Duration::from_secs(60 * 60);
+/// Delay of the first deep check, which must not hold up the start.
+const FIRST_DEEP_CHECK_DELAY: Duration = Duration::from_secs(5 * 60);
+/// Owners of conversations need up to 2 s to learn that a site wants all notices.
+const REQUESTED_CHECK_DELAY: Duration = Duration::from_secs(3);
+pub(super) const CONVERSATIONS_PER_PAGE: u32 = 500;
+/// Limits a check to 5,000 conversations a second.
+const PAUSE_BETWEEN_PAGES: Duration = Duration::from_millis(100);
+
+/// Checks at once and then regularly. Never returns.
+pub(super) async fn run_checks(site: &FollowedSite) {
+    let interval = Duration::from_secs(site.context.settings.check_secs.clamp(1, 3_600));
+    let mut failures = FailureStreak::default();
+    let mut last_check = Instant::now();
+    let mut next_deep_check = last_check + FIRST_DEEP_CHECK_DELAY;
+    loop {
+        let started = Instant::now();
+        let is_deep = started >= next_deep_check;
+        if let Err(error) = check_site(site, started - last_check, is_deep).await {
+            sleep(failures.record_failure("check", &error)).await;
+            continue;
+        }
+        failures.reset();
+        last_check = started;
+        if is_deep {
+            next_deep_check = started + with_jitter(DEEP_CHECK_INTERVAL);
+        }
+        if timeout(with_jitter(interval), site.check_request.notified()).await.is_ok() {
+            sleep(REQUESTED_CHECK_DELAY.min(interval)).await;
+        }
+    }
+}
+
+async fn check_site(
+    site: &FollowedSite,
+    since_last_check: Duration,
+    is_deep: bool,
+) -> Result<(), ApiError> {
+    site.pages.forget_pages();
+    let (lanes, store, now) = (site.lanes(), &site.context.store, site.context.clock.now());
+    let stored = store.list_subscriptions(&site.id).await.map_err(store_error_to_api_error)?;
+    let Some(checked_at) = stored.iter().map(|s| s.checked_at).min() else { return Ok(()) };
+    // The stored time is too late if the clock was set back since.
+    let from = checked_at.min(now - Millis::from(since_last_check));
+    let margin = if is_deep { DEEP_MARGIN } else { LATE_COMMIT_MARGIN };
+    raise_changed_heads(site, &lanes, from - margin).await?;
+    let names = lane_names(&lanes);
+    store.save_check_time(&site.id, &names, now).await.map_err(store_error_to_api_error)?;
+    raise_live_heads(site, &lanes).await?;
+    for lane in &lanes {
+        lane.set_counts(site.context.cursors.count(&site.id, &lane.profile.name).await?);
+        // Another process may have changed cursors.
+        lane.wake.notify_one();
+    }
+    if is_deep {
+        // No later check lists these conversations, so their cursors are not created again.
+        let removed = store.remove_erased_cursors(&site.id, from - margin - margin).await;
+        removed.map_err(store_error_to_api_error)?;
+    }
+    Ok(())
+}
+
+async fn raise_changed_heads(
+    site: &FollowedSite,
+    lanes: &[Arc<LaneHandle>],
+    changed_since: Timestamp,
+) -> Result<(), ApiError> {
+    let mut from = ConversationPageStart { changed_since, after_id: None };
+    loop {
+        let (sessions, id) = (&site.context.sessions, Some(site.id.clone()));
+        let page =
+            sessions.list_changed_conversation_summaries(id, from, CONVERSATIONS_PER_PAGE).await?;
+        let heads: Vec<_> = page.summaries.iter().map(|s| (s.id, s.head_seq)).collect();
+        site.raise_heads(lanes, &heads).await?;
+        let Some(next_page) = page.next_page else { return Ok(()) };
+        from = next_page;
+        sleep(PAUSE_BETWEEN_PAGES).await;
+    }
+}
+
+async fn raise_live_heads(site: &FollowedSite, lanes: &[Arc<LaneHandle>]) -> Result<(), ApiError> {
+    let mut after = None;
+    loop {
+        let known =
+            site.context.store.list_live_cursor_heads(&site.id, after, CONVERSATIONS_PER_PAGE);
+        let known = known.await.map_err(store_error_to_api_error)?;
+        let Some(&(last, _)) = known.last() else { return Ok(()) };
+        let ids = known.iter().map(|&(id, _)| id).collect();
+        let heads = site.context.sessions.read_stored_heads(ids).await?;
+        let risen = known.iter().zip(heads).filter(|((_, known_head), head)| head > known_head);
+        let risen: Vec<_> = risen.map(|(&(id, _), head)| (id, head)).collect();
+        site.raise_heads(lanes, &risen).await?;
+        if known.len() < CONVERSATIONS_PER_PAGE as usize {
+            return Ok(());
+        }
+        after = Some(last);
+        sleep(PAUSE_BETWEEN_PAGES).await;
+    }
+}

@@ -1,0 +1,253 @@
+//! The task of one subscriber of one site. It takes due cursors from the table, calls the
+//! subscriber for many conversations at once, and stores their new cursors together. It never has
+//! two calls for one conversation.
+
+use super::call::{PAUSE_AFTER_DEFECT, call_subscriber, postpone_cursor};
+use super::catch_up::advance_catch_up;
+use super::followed_site::FollowedSite;
+use super::metrics::LaneBacklog;
+use super::stoppable_task::FailureStreak;
+use super::{Pace, Subscriber, SubscriberProfile};
+use crate::context::store_error_to_api_error;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::subscribers::{CursorCounts, CursorUpdate, SubscriberCursor, Subscription};
+use frontdesk_telemetry::tasks;
+use parking_lot::Mutex;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, Semaphore};
+use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+/// Calls that may run or wait in memory. All others wait in the table.
+const MAX_STARTED_CALLS: usize = 256;
+/// Pause after a round, so that the next one stores many cursors in one transaction.
+const PROMPT_PAUSE: Duration = Duration::from_millis(20);
+const LAZY_PAUSE: Duration = Duration::from_millis(150);
+/// Another process may have started a replay.
+const MAX_SUBSCRIPTION_AGE: Duration = Duration::from_secs(2);
+/// Time that running calls get to finish when the lane stops.
+const STOP_GRACE: Duration = Duration::from_secs(2);
+
+/// The part of a lane that other tasks use.
+pub(super) struct LaneHandle {
+    pub(super) profile: SubscriberProfile,
+    /// Fires when cursors may have become due.
+    pub(super) wake: Notify,
+    current: Mutex<(Arc<dyn Subscriber>, Arc<SiteConfig>)>,
+    backlog: Mutex<LaneBacklog>,
+    call_permits: Semaphore,
+}
+
+impl LaneHandle {
+    pub(super) fn new(subscriber: Arc<dyn Subscriber>, config: Arc<SiteConfig>) -> Self {
+        let profile = subscriber.profile();
+        Self {
+            call_permits: Semaphore::new(profile.max_concurrency.clamp(1, MAX_STARTED_CALLS)),
+            profile,
+            wake: Notify::new(),
+            current: Mutex::new((subscriber, config)),
+            backlog: Mutex::default(),
+        }
+    }
+
+    pub(super) fn subscriber_and_config(&self) -> (Arc<dyn Subscriber>, Arc<SiteConfig>) {
+        self.current.lock().clone()
+    }
+
+    /// Running calls finish with the previous subscriber.
+    pub(super) fn replace_subscriber(
+        &self,
+        subscriber: Arc<dyn Subscriber>,
+        config: Arc<SiteConfig>,
+    ) {
+        *self.current.lock() = (subscriber, config);
+    }
+
+    pub(super) fn backlog(&self) -> LaneBacklog {
+        *self.backlog.lock()
+    }
+
+    pub(super) fn set_counts(&self, counts: CursorCounts) {
+        self.backlog.lock().counts = counts;
+    }
+}
+
+/// `None` if the lane stopped before the call began.
+type CallResult = Option<CursorUpdate>;
+
+struct Lane {
+    site: Arc<FollowedSite>,
+    handle: Arc<LaneHandle>,
+    subscription: Option<(Arc<Subscription>, Instant)>,
+    calls: JoinSet<CallResult>,
+    started: HashMap<Id, (SubscriberCursor, AbortHandle)>,
+    unsaved: Vec<CursorUpdate>,
+}
+
+/// When the next round must begin, unless something else happens first.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NextRound {
+    Now,
+    /// More cursors may be due, but there is no room for their calls.
+    WhenCallEnds,
+    AtTimer(Option<Timestamp>),
+}
+
+pub(super) async fn run_lane(
+    site: Arc<FollowedSite>,
+    handle: Arc<LaneHandle>,
+    stop: CancellationToken,
+) {
+    let (calls, started, unsaved) = (JoinSet::new(), HashMap::new(), Vec::new());
+    let mut lane = Lane { site, handle, subscription: None, calls, started, unsaved };
+    stop.run_until_cancelled(lane.run_rounds()).await;
+    lane.finish_calls().await;
+}
+
+impl Lane {
+    /// Never returns.
+    async fn run_rounds(&mut self) {
+        let mut cursor_changes = self.site.cursor_changes.subscribe();
+        let (clock, handle) = (self.site.context.clock.clone(), self.handle.clone());
+        let mut failures = FailureStreak::default();
+        loop {
+            let next_round = match self.run_round().await {
+                Ok(next_round) => next_round,
+                Err(error) => {
+                    sleep(failures.record_failure("cursors", &error)).await;
+                    continue;
+                }
+            };
+            failures.reset();
+            let (is_idle, timer) = match next_round {
+                NextRound::Now => (false, Some(Timestamp::ZERO)),
+                NextRound::WhenCallEnds => (false, None),
+                NextRound::AtTimer(timer) => (true, timer),
+            };
+            let is_lazy = is_idle && handle.profile.pace == Pace::Lazy;
+            sleep(if is_lazy { LAZY_PAUSE } else { PROMPT_PAUSE }).await;
+            tokio::select! {
+                biased;
+                Ok(()) = cursor_changes.changed() => self.handle_cursor_change(),
+                () = handle.wake.notified() => {}
+                Some(ended) = self.calls.join_next_with_id() => self.record_ended_call(ended),
+                () = clock.sleep_until(timer.unwrap_or_default()), if timer.is_some() => {}
+            }
+        }
+    }
+
+    async fn run_round(&mut self) -> Result<NextRound, ApiError> {
+        self.save_ended_calls().await?;
+        if self.started.len() > MAX_STARTED_CALLS / 2 {
+            let oldest_due = self.started.values().filter_map(|(cursor, _)| cursor.due_at).min();
+            self.handle.backlog.lock().oldest_due = oldest_due;
+            return Ok(NextRound::WhenCallEnds);
+        }
+        let subscription = self.load_subscription().await?;
+        let (site, now) = (self.site.clone(), self.site.context.clock.now());
+        let (store, name) = (&site.context.store, &subscription.name);
+        let due = store.list_due_cursors(&site.id, name, now, MAX_STARTED_CALLS as u32).await;
+        let due = due.map_err(store_error_to_api_error)?;
+        self.handle.backlog.lock().oldest_due = due.first().and_then(|cursor| cursor.due_at);
+        let has_backlog = due.len() >= MAX_STARTED_CALLS;
+        self.start_calls(&subscription, due);
+        if has_backlog {
+            return Ok(NextRound::WhenCallEnds);
+        }
+        if advance_catch_up(&site, &self.handle, &subscription).await? {
+            self.subscription = None;
+            return Ok(NextRound::Now);
+        }
+        let timer = store.find_next_due_time(&site.id, name, now).await;
+        timer.map(NextRound::AtTimer).map_err(store_error_to_api_error)
+    }
+
+    async fn load_subscription(&mut self) -> Result<Arc<Subscription>, ApiError> {
+        if let Some((subscription, loaded_at)) = &self.subscription
+            && loaded_at.elapsed() < MAX_SUBSCRIPTION_AGE
+        {
+            return Ok(subscription.clone());
+        }
+        let all = self.site.context.store.list_subscriptions(&self.site.id).await;
+        let mut all = all.map_err(store_error_to_api_error)?.into_iter();
+        let own = all.find(|subscription| subscription.name == self.handle.profile.name);
+        let own = Arc::new(own.ok_or_else(|| ApiError::NotFound("subscriber".into()))?);
+        self.subscription = Some((own.clone(), Instant::now()));
+        Ok(own)
+    }
+
+    /// Cursors stay due in the table while their calls run, so `due` contains these too.
+    fn start_calls(&mut self, subscription: &Arc<Subscription>, due: Vec<SubscriberCursor>) {
+        let busy: HashSet<ConversationId> =
+            self.started.values().map(|(cursor, _)| cursor.conversation).collect();
+        for cursor in due.into_iter().filter(|cursor| !busy.contains(&cursor.conversation)) {
+            let (site, handle) = (self.site.clone(), self.handle.clone());
+            let (subscription, read_cursor) = (subscription.clone(), cursor.clone());
+            let call = async move {
+                let _permit = handle.call_permits.acquire().await.ok()?;
+                Some(call_subscriber(&site, &handle, &subscription, read_cursor).await)
+            };
+            let task = tasks::spawn_in_set(&mut self.calls, "courier.call", call);
+            self.started.insert(task.id(), (cursor, task));
+        }
+    }
+
+    fn record_ended_call(&mut self, ended: Result<(Id, CallResult), JoinError>) {
+        match ended {
+            Ok((id, update)) => {
+                self.started.remove(&id);
+                self.unsaved.extend(update);
+            }
+            Err(error) => {
+                let panicked = self.started.remove(&error.id()).filter(|_| error.is_panic());
+                if let Some((cursor, _)) = panicked {
+                    let now = self.site.context.clock.now();
+                    self.unsaved.push(postpone_cursor(cursor, now, PAUSE_AFTER_DEFECT));
+                }
+            }
+        }
+    }
+
+    /// Keeps the updates after a failure. Repeating them is harmless, because of their revisions.
+    async fn save_ended_calls(&mut self) -> Result<(), ApiError> {
+        while let Some(ended) = self.calls.try_join_next_with_id() {
+            self.record_ended_call(ended);
+        }
+        if !self.unsaved.is_empty() {
+            let (context, name) = (&self.site.context, &self.handle.profile.name);
+            let (updates, now) = (self.unsaved.clone(), context.clock.now());
+            let saved = context.store.save_cursors(&self.site.id, name, updates, now).await;
+            saved.map_err(store_error_to_api_error)?;
+            self.unsaved.clear();
+        }
+        Ok(())
+    }
+
+    /// The operator may have skipped the events of failed cursors, so their calls must not go on.
+    fn handle_cursor_change(&mut self) {
+        self.subscription = None;
+        let failed = self.started.values().filter(|(cursor, _)| cursor.attempts > 0);
+        failed.for_each(|(_, task)| task.abort());
+    }
+
+    async fn finish_calls(&mut self) {
+        self.handle.call_permits.close();
+        let all_ended = async {
+            while let Some(ended) = self.calls.join_next_with_id().await {
+                self.record_ended_call(ended);
+            }
+        };
+        // The next owner repeats the calls that are not finished and stored.
+        let _ = timeout(STOP_GRACE, all_ended).await;
+        self.calls.abort_all();
+        if let Err(error) = self.save_ended_calls().await {
+            tracing::debug!(%error, "failed to store cursors at the stop, some calls are repeated");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! The metrics of following. Sites and names of webhooks must not be labels, because their number
+//! is unlimited.
+
+use super::followed_site::FollowedSite;
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::subscribers::CursorCounts;
+use metrics::{counter, gauge};
+use std::sync::Arc;
+
+const SUBSCRIBER_KINDS: [&str; 4] = ["search", "mail", "rules", "webhook"];
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct LaneBacklog {
+    /// As of the lane's last round.
+    pub(super) oldest_due: Option<Timestamp>,
+    /// As of the site's last check.
+    pub(super) counts: CursorCounts,
+}
+
+pub(super) fn count_batch(kind: &'static str, outcome: &'static str) {
+    counter!("frontdesk_courier_batches_total", "kind" => kind, "outcome" => outcome).increment(1);
+}
+
+pub(super) fn publish_backlog_gauges(sites: &[Arc<FollowedSite>], now: Timestamp) {
+    let lanes: Vec<_> = sites.iter().flat_map(|site| site.lanes()).collect();
+    let age = |time: Option<Timestamp>| now.since(time.unwrap_or(now)).to_duration().as_secs_f64();
+    for kind in SUBSCRIBER_KINDS {
+        let of_kind = lanes.iter().filter(|lane| lane.profile.kind == kind);
+        let backlogs: Vec<_> = of_kind.map(|lane| lane.backlog()).collect();
+        let oldest_due = backlogs.iter().filter_map(|b| b.oldest_due).min();
+        let oldest_failure = backlogs.iter().filter_map(|b| b.counts.oldest_failure).min();
+        let stuck: u64 = backlogs.iter().map(|b| b.counts.stuck).sum();
+        gauge!("frontdesk_courier_lag_seconds", "kind" => kind).set(age(oldest_due));
+        gauge!("frontdesk_courier_failing_seconds", "kind" => kind).set(age(oldest_failure));
+        gauge!("frontdesk_courier_stuck_conversations", "kind" => kind).set(stuck as f64);
+    }
+}

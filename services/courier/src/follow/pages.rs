@@ -1,0 +1,112 @@
+//! Reads pages of events for the lanes of one site. Lanes that need the same page at about the same
+//! time share one read.
+
+use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_proto::convert::event_from_proto;
+use frontdesk_rpc::{ApiError, FollowedEvent, Sessions};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{OnceCell, Semaphore};
+use tokio::time::Instant;
+
+/// Half of the reads of the process, so that one site cannot hold up the others.
+const MAX_CONCURRENT_READS_OF_SITE: usize = 32;
+const MAX_SHARED_PAGES: usize = 512;
+const MAX_SHARING_TIME: Duration = Duration::from_secs(1);
+
+pub(super) struct ConversationPage {
+    pub(super) summary: Arc<ConversationSummary>,
+    pub(super) events: Vec<Event>,
+    pub(super) has_more: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct PageKey {
+    pub(super) conversation: ConversationId,
+    pub(super) after: Seq,
+    /// The head that the reader knows of. An earlier read may not contain it.
+    pub(super) head: Seq,
+}
+
+type PageCell = Arc<OnceCell<Arc<ConversationPage>>>;
+
+#[derive(Default)]
+struct SharedPage {
+    cell: PageCell,
+    readers: Vec<String>,
+}
+
+struct SharedPages {
+    since: Instant,
+    by_key: HashMap<PageKey, SharedPage>,
+}
+
+impl SharedPages {
+    fn new() -> Self {
+        Self { since: Instant::now(), by_key: HashMap::new() }
+    }
+}
+
+pub(super) struct PageReader {
+    sessions: Arc<dyn Sessions>,
+    site_permits: Semaphore,
+    process_permits: Arc<Semaphore>,
+    shared: Mutex<SharedPages>,
+}
+
+impl PageReader {
+    pub(super) fn new(sessions: Arc<dyn Sessions>, process_permits: Arc<Semaphore>) -> Self {
+        let site_permits = Semaphore::new(MAX_CONCURRENT_READS_OF_SITE);
+        Self { sessions, site_permits, process_permits, shared: Mutex::new(SharedPages::new()) }
+    }
+
+    pub(super) async fn read_page(
+        &self,
+        reader: &str,
+        key: PageKey,
+    ) -> Result<Arc<ConversationPage>, ApiError> {
+        let cell = self.find_or_add_cell(reader, key);
+        cell.get_or_try_init(|| self.fetch_page(key)).await.cloned()
+    }
+
+    pub(super) fn forget_pages(&self) {
+        *self.shared.lock() = SharedPages::new();
+    }
+
+    /// A reader never gets the same page twice, because it may have appended events since.
+    fn find_or_add_cell(&self, reader: &str, key: PageKey) -> PageCell {
+        if key.after >= key.head {
+            // A timer has fired. No new head proves that an earlier read is recent enough.
+            return PageCell::default();
+        }
+        let mut shared = self.shared.lock();
+        if shared.since.elapsed() > MAX_SHARING_TIME || shared.by_key.len() >= MAX_SHARED_PAGES {
+            *shared = SharedPages::new();
+        }
+        let page = shared.by_key.entry(key).or_default();
+        if page.readers.iter().any(|name| name == reader) {
+            *page = SharedPage::default();
+        }
+        page.readers.push(reader.to_owned());
+        page.cell.clone()
+    }
+
+    async fn fetch_page(&self, key: PageKey) -> Result<Arc<ConversationPage>, ApiError> {
+        // Nothing closes these semaphores.
+        let _site_permit = self.site_permits.acquire().await;
+        let _process_permit = self.process_permits.acquire().await;
+        let page = self.sessions.follow_event_page(key.conversation, key.after).await?;
+        let decode = |FollowedEvent { previous_public_seq, event }: FollowedEvent| {
+            event_from_proto(event, previous_public_seq)
+                .map_err(|error| ApiError::Internal(format!("cannot decode an event: {error}")))
+        };
+        Ok(Arc::new(ConversationPage {
+            summary: Arc::new(page.summary),
+            events: page.events.into_iter().map(decode).collect::<Result<_, _>>()?,
+            has_more: page.has_more,
+        }))
+    }
+}

@@ -1,0 +1,129 @@
+//! The task of one site. It keeps the stored subscriptions and the running lanes in line with the
+//! site's configuration.
+
+use super::checks::run_checks;
+use super::followed_site::FollowedSite;
+use super::lane::{LaneHandle, run_lane};
+use super::stoppable_task::{FailureStreak, StoppableTask};
+use super::{Subject, Subscriber, SubscriberStart};
+use crate::context::store_error_to_api_error;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_store::desk::DeskStoreError;
+use frontdesk_store::subscribers::Subscription;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// A check may run this long after a change of the configuration without knowing of it.
+const CONFIG_DELAY: Millis = Millis::from_secs(3);
+
+struct SiteLanes {
+    site: Arc<FollowedSite>,
+    subjects: Arc<[Arc<dyn Subject>]>,
+    config: watch::Receiver<Arc<SiteConfig>>,
+    running: BTreeMap<String, (Arc<LaneHandle>, StoppableTask)>,
+}
+
+pub(super) async fn follow_site(
+    site: Arc<FollowedSite>,
+    subjects: Arc<[Arc<dyn Subject>]>,
+    config: watch::Receiver<Arc<SiteConfig>>,
+    stop: CancellationToken,
+) {
+    let mut lanes = SiteLanes { site: site.clone(), subjects, config, running: BTreeMap::new() };
+    let following = async {
+        lanes.apply_latest_config().await;
+        let config_changes = async {
+            while lanes.config.changed().await.is_ok() {
+                lanes.apply_latest_config().await;
+            }
+        };
+        tokio::join!(config_changes, site.store_notices(), run_checks(&site));
+    };
+    stop.run_until_cancelled(following).await;
+    let tasks: Vec<_> = lanes.running.into_values().map(|(_, task)| task).collect();
+    StoppableTask::stop_all(tasks).await;
+}
+
+impl SiteLanes {
+    async fn apply_latest_config(&mut self) {
+        let mut failures = FailureStreak::default();
+        loop {
+            let config = self.config.borrow_and_update().clone();
+            let Err(error) = self.apply_config(&config).await else { return };
+            let pause = failures.record_failure("subscriptions", &store_error_to_api_error(error));
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    async fn apply_config(&mut self, config: &Arc<SiteConfig>) -> Result<(), DeskStoreError> {
+        let wanted = self.subscribers_by_name(config);
+        let removed = self.running.extract_if(.., |name, _| !wanted.contains_key(name));
+        let removed: Vec<_> = removed.map(|(_, (_, task))| task).collect();
+        StoppableTask::stop_all(removed).await;
+
+        let (store, id) = (self.site.context.store.clone(), self.site.id.clone());
+        let stored = store.list_subscriptions(&id).await?;
+        for (name, subscriber) in &wanted {
+            if stored.iter().all(|subscription| subscription.name != *name) {
+                let starts_at = resolve_start(subscriber.profile().start, &stored);
+                store.add_subscription(&id, name, starts_at, self.site.context.clock.now()).await?;
+            }
+        }
+        self.start_or_update_lanes(wanted, config);
+        for subscription in &stored {
+            if !self.running.contains_key(&subscription.name) {
+                store.remove_subscription(&id, &subscription.name).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn subscribers_by_name(
+        &self,
+        config: &Arc<SiteConfig>,
+    ) -> BTreeMap<String, Arc<dyn Subscriber>> {
+        let subscribers = self.subjects.iter().flat_map(|s| s.subscribers_of_site(config));
+        subscribers.map(|subscriber| (subscriber.profile().name, subscriber)).collect()
+    }
+
+    fn start_or_update_lanes(
+        &mut self,
+        wanted: BTreeMap<String, Arc<dyn Subscriber>>,
+        config: &Arc<SiteConfig>,
+    ) {
+        let mut lanes = Vec::new();
+        for (name, subscriber) in wanted {
+            lanes.push(match self.running.get(&name) {
+                Some((lane, _)) => {
+                    lane.replace_subscriber(subscriber, config.clone());
+                    lane.clone()
+                }
+                None => Arc::new(LaneHandle::new(subscriber, config.clone())),
+            });
+        }
+        // A lane must get notices before it catches up, or events in between would be late.
+        self.site.set_lanes(lanes.clone());
+        for lane in lanes {
+            self.running.entry(lane.profile.name.clone()).or_insert_with(|| {
+                self.site.check_request.notify_one();
+                let run = |stop| run_lane(self.site.clone(), lane.clone(), stop);
+                let task = StoppableTask::spawn("courier.lane", run);
+                (lane, task)
+            });
+        }
+    }
+}
+
+fn resolve_start(start: SubscriberStart, others: &[Subscription]) -> Timestamp {
+    match start {
+        SubscriberStart::Beginning => Timestamp::ZERO,
+        SubscriberStart::At(time) => time,
+        SubscriberStart::WhenAdded => {
+            let last_check = others.iter().map(|other| other.checked_at).min();
+            last_check.map_or(Timestamp::ZERO, |time| time - CONFIG_DELAY)
+        }
+    }
+}

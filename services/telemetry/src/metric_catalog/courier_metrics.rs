@@ -1,0 +1,28 @@
+//! Metrics of the courier: following conversations, webhooks, mail and search.
+
+use super::labels::{BATCH_OUTCOME, SUBSCRIBER_KIND};
+use super::{Metric, define_counter, define_gauge};
+
+pub(super) const METRICS: &[Metric] = &[
+    define_counter(
+        "frontdesk_courier_batches_total",
+        "Calls of subscribers with the events of one conversation, by result. stuck: failed for \
+         good. unreadable: the events could not be read, the courier retries.",
+    )
+    .with_labels(&[SUBSCRIBER_KIND, BATCH_OUTCOME]),
+    define_gauge(
+        "frontdesk_courier_lag_seconds",
+        "Longest time for which a conversation has been due for a subscriber.",
+    )
+    .with_labels(&[SUBSCRIBER_KIND]),
+    define_gauge(
+        "frontdesk_courier_failing_seconds",
+        "Longest time for which a subscriber has been failing in one conversation.",
+    )
+    .with_labels(&[SUBSCRIBER_KIND]),
+    define_gauge(
+        "frontdesk_courier_stuck_conversations",
+        "Conversations in which a subscriber has given up and waits for an operator.",
+    )
+    .with_labels(&[SUBSCRIBER_KIND]),
+];
