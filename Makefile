@@ -10,7 +10,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench webhook-bench click-bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench webhook-bench click-bench search-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -83,6 +83,9 @@ webhook-bench: pages ## Measure the webhooks per second to a receiver that answe
 
 click-bench: pages ## Time clicks in the browser with 10,000 open chats: make click-bench ARGS="--chats 500"
 	tests/browser/click-bench/run.sh $(ARGS)
+
+search-bench: ## Time searches in 1,000,000 conversations: make search-bench ARGS="--conversations 50000 --database sqlite"
+	cargo run --release --locked -p frontdesk-store --features conformance --example search_bench -- $(ARGS)
 
 rivals: rivals-needs pages $(RIVALS)/node_modules/.installed ## Compare Frontdesk with Socket.IO and a minimal relay.
 	cargo build --profile dist --locked -p frontdesk-node -p frontdesk-rivals

@@ -32,6 +32,7 @@ pub mod queue_routes;
 pub mod repeat_filter;
 pub mod rule_counts;
 pub mod rules;
+pub mod search;
 pub mod shard;
 pub mod sign_in_settings;
 pub mod simulator;

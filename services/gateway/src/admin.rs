@@ -3,6 +3,7 @@
 mod callers;
 mod configuration;
 mod conversation_list;
+mod search;
 mod streams;
 mod supervisor_calls;
 mod webhooks;
@@ -18,12 +19,11 @@ use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use crate::limiter::LimitPermit;
 use crate::passwords::{create_password_link, list_password_links};
 use crate::peer_address::PeerAddress;
-use crate::request_handlers::common::{history_event_to_push, resolve_page_limit};
+use crate::request_handlers::common::history_event_to_push;
 use crate::route_explanation::explain_queue_choice;
 use crate::statistics_requests::{check_period, check_statistics_request};
 use crate::visitor_blocks::{block_visitor, lift_visitor_block, list_visitor_blocks};
 use crate::{api_keys, identity_secrets};
-use conversation_list::{MAX_LIST_LIMIT, list_conversations_in_phases};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -37,8 +37,6 @@ use frontdesk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use std::sync::Arc;
 use supervisor_calls::{CallingSupervisor, supervisor_calls};
 use tonic::{Request, Response, Status};
-
-const DEFAULT_LIST_LIMIT: u32 = 100;
 
 pub(crate) struct GrpcAdminService {
     shared: Arc<GatewayState>,
@@ -88,6 +86,16 @@ impl AdminService for GrpcAdminService {
         retry_webhook(RetryWebhookRequest) -> RetryWebhookResponse = webhooks::retry;
         replay_webhook(ReplayWebhookRequest) -> ReplayWebhookResponse = webhooks::replay;
         skip_webhook(SkipWebhookRequest) -> SkipWebhookResponse = webhooks::skip;
+        list_conversations(AdminListConversationsRequest) -> ConversationList
+            = conversation_list::list_conversations;
+        rebuild_search_index(RebuildSearchIndexRequest) -> RebuildSearchIndexResponse
+            = search::rebuild_search_index;
+    }
+
+    search::search_calls! {
+        search_conversations(SearchConversationsRequest) -> SearchConversationsResponse;
+        list_customers(ListCustomersRequest) -> ListCustomersResponse;
+        get_customer(GetCustomerRequest) -> GetCustomerResponse;
     }
 
     async fn list_agents(
@@ -114,25 +122,6 @@ impl AdminService for GrpcAdminService {
             .map_err(|e| error_to_client_grpc_status(&e))?;
         let queues = queues.iter().map(queue_view_to_proto).collect();
         Ok(Response::new(v1::ListQueuesResponse { queues }))
-    }
-
-    async fn list_conversations(
-        &self,
-        request: Request<v1::AdminListConversationsRequest>,
-    ) -> Result<Response<v1::ConversationList>, Status> {
-        let principal = self.authenticate_supervisor(&request).await?;
-        let request = request.into_inner();
-        let limit = resolve_page_limit(request.limit, DEFAULT_LIST_LIMIT, MAX_LIST_LIMIT)
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        let selected = list_conversations_in_phases(&self.shared, &principal.site, &request.phases)
-            .await
-            .map_err(|e| error_to_client_grpc_status(&e))?;
-        let conversations = selected
-            .iter()
-            .take(limit as usize)
-            .map(|s| summary_to_conversation_state(s, Audience::Internal))
-            .collect();
-        Ok(Response::new(v1::ConversationList { conversations }))
     }
 
     async fn sign_out_account(

@@ -10,6 +10,7 @@ use crate::incoming_mail::IncomingMailStore;
 use crate::mail::MailStore;
 use crate::people::{OwnAccountStore, VisitorBlockStore};
 use crate::rule_counts::RuleCountStore;
+use crate::search_index::SearchIndexStore;
 use crate::site_setup::SiteSetupStore;
 use crate::subscribers::SubscriberStore;
 use async_trait::async_trait;
@@ -76,6 +77,7 @@ pub trait DeskStore:
     + OwnAccountStore
     + MailStore
     + RuleCountStore
+    + SearchIndexStore
     + VisitorBlockStore
     + SiteSetupStore
     + Send

@@ -20,6 +20,7 @@ pub mod people;
 pub mod postgres;
 pub mod rule_counts;
 pub mod s3;
+pub mod search_index;
 pub mod site_setup;
 mod sql_common;
 pub mod sqlite;

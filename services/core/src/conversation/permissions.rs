@@ -6,10 +6,17 @@ use super::state::{Conversation, ConversationPhase};
 use crate::principal::{Participant, Principal, UserRole};
 
 impl Conversation {
-    /// Whether the caller may know of this conversation. A supervisor may read all conversations of
-    /// the site. An agent may read those that it has, had last or is offered. An agent may also
-    /// read those in which it takes part, was invited or was mentioned.
+    /// Whether the caller may know of this conversation. Every agent of the site may read it while
+    /// it is closed or parked, so that a returning visitor need not repeat anything.
     pub fn may_read_conversation(&self, principal: &Principal) -> bool {
+        let is_agent_of_site = principal.role == UserRole::Agent && principal.site == self.site;
+        self.takes_part(principal) || (is_agent_of_site && !self.phase.is_live())
+    }
+
+    /// Whether the caller may send any command at all. A supervisor takes part in all conversations
+    /// of the site. An agent takes part in those that it has, had last or is offered, and in those
+    /// that it has joined or in which it was invited or mentioned.
+    pub(super) fn takes_part(&self, principal: &Principal) -> bool {
         if principal.site != self.site {
             return false;
         }
@@ -30,7 +37,7 @@ impl Conversation {
         principal: &Principal,
         command: &Command,
     ) -> Result<(), CommandError> {
-        if !self.may_read_conversation(principal) {
+        if !self.takes_part(principal) {
             return Err(CommandError::NotFound);
         }
         let is_visitor = principal.role == UserRole::Visitor;

@@ -1,19 +1,37 @@
 //! Lists a site's conversations for `AdminService`.
 
+use super::CallingSupervisor;
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::request_handlers::common::resolve_page_limit;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::principal::Audience;
 use frontdesk_core::tickets::TicketFilter;
-use frontdesk_proto::convert::phase_to_client_phase;
+use frontdesk_proto::convert::{phase_to_client_phase, summary_to_conversation_state};
+use frontdesk_proto::v1;
 use frontdesk_proto::v1::ConversationPhase;
 use frontdesk_rpc::{ApiError, ConversationFilter};
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
-pub(super) const MAX_LIST_LIMIT: u32 = 500;
+const DEFAULT_LIST_LIMIT: u32 = 100;
+const MAX_LIST_LIMIT: u32 = 500;
+
+pub(super) async fn list_conversations(
+    shared: &GatewayState,
+    caller: &CallingSupervisor,
+    request: v1::AdminListConversationsRequest,
+) -> Result<v1::ConversationList, ApiError> {
+    let limit = resolve_page_limit(request.limit, DEFAULT_LIST_LIMIT, MAX_LIST_LIMIT)?;
+    let site = &caller.principal.site;
+    let selected = list_conversations_in_phases(shared, site, &request.phases).await?;
+    let listed = selected.iter().take(limit as usize);
+    let conversations = listed.map(|s| summary_to_conversation_state(s, Audience::Internal));
+    Ok(v1::ConversationList { conversations: conversations.collect() })
+}
 
 /// Conversations of a site in these phases, newest first. No phases select all.
-pub(super) async fn list_conversations_in_phases(
+async fn list_conversations_in_phases(
     shared: &GatewayState,
     site: &SiteId,
     phases: &[i32],
@@ -53,7 +71,7 @@ mod tests {
     use crate::testing::{GatewayFixture, test_principal};
     use frontdesk_core::conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
-    use frontdesk_proto::v1::{self, admin_service_server::AdminService as _};
+    use frontdesk_proto::v1::admin_service_server::AdminService as _;
     use tonic::Request;
     use uuid::Uuid;
 

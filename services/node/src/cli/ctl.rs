@@ -2,8 +2,8 @@
 
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
-    GatewaySignInArgs, IdentityCommand, OutputFormat, ReplayArgs, RestoreArgs, RulesCommand,
-    StaffingArgs, VisitorDataCommand, WebhooksCommand,
+    ConversationsArgs, GatewaySignInArgs, IdentityCommand, OutputFormat, RebuildCommand,
+    ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, VisitorDataCommand, WebhooksCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -42,15 +42,11 @@ pub(crate) enum CtlCommand {
     Webhooks(WebhooksCommand),
     /// List queues with the number of visitors and the estimated wait.
     Queues,
-    /// List conversations, newest activity first.
-    Conversations {
-        /// Largest number of conversations to list.
-        #[arg(long, default_value_t = 100)]
-        limit: u32,
-        /// List only conversations that are not closed.
-        #[arg(long)]
-        open: bool,
-    },
+    /// Search conversations, newest first. Without a filter, list those with the newest activity.
+    Conversations(Box<ConversationsArgs>),
+    /// Compute derived data again from the journal.
+    #[command(subcommand)]
+    Rebuild(RebuildCommand),
     /// Show a conversation with its events.
     Show {
         /// Id of the conversation.

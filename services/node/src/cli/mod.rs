@@ -6,6 +6,7 @@ mod ctl;
 mod people;
 mod replay;
 mod rules;
+mod search;
 mod staffing;
 mod stored_data;
 mod webhooks;
@@ -20,6 +21,7 @@ pub(crate) use ctl::{
 pub(crate) use people::{AgentsCommand, BlocksCommand};
 pub(crate) use replay::ReplayArgs;
 pub(crate) use rules::RulesCommand;
+pub(crate) use search::{ConversationsArgs, RebuildCommand, StateArgument};
 pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, RestoreArgs, VisitorDataCommand};
 pub(crate) use webhooks::WebhooksCommand;

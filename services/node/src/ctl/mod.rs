@@ -14,6 +14,7 @@ mod health_requests;
 mod new_agent_shifts;
 mod replay;
 mod rules;
+mod search;
 mod staffing;
 mod statistics;
 pub(crate) mod table;
@@ -25,7 +26,9 @@ mod webhooks;
 pub(crate) use cluster::{ClusterLink, now};
 
 use crate::chat::terminal;
-use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};
+use crate::cli::{
+    AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat, RebuildCommand,
+};
 use crate::settings::SettingsError;
 use crate::sign_in::{SignInError, fetch_staff_token};
 use frontdesk_client::{
@@ -166,8 +169,11 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             webhooks::run_webhooks_command(admin, output, command).await
         }
         CtlCommand::Queues => list_queues(admin, output).await,
-        CtlCommand::Conversations { limit, open } => {
-            list_conversations(admin, output, limit, open).await
+        CtlCommand::Conversations(args) => {
+            search::list_or_search_conversations(admin, output, *args).await
+        }
+        CtlCommand::Rebuild(RebuildCommand::Search) => {
+            search::rebuild_search_index(admin, output).await
         }
         CtlCommand::Show { conversation } => show_conversation(admin, output, conversation).await,
         CtlCommand::Follow { conversation, after } => {

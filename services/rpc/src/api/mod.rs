@@ -49,7 +49,7 @@ pub use queueing::{
     QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
 };
 pub use routing::{ConversationObserver, Routing, RoutingExplanation};
-pub use search::Search;
+pub use search::{SEARCH_DEADLINE, Search, SearchPageRequest};
 pub use sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
     ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,

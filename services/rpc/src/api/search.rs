@@ -1,9 +1,53 @@
-//! The courier's calls for search.
+//! Searches in the courier's index. An answer contains only what `reader` may read.
 
-use crate::calls::role_calls;
+use super::courier::courier_owner_route;
+use crate::calls::{CallRoute, role_calls};
 use crate::remote::RemoteCourier;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::principal::Principal;
+use frontdesk_core::search::{IndexPosition, SearchFilter};
+use frontdesk_proto::v1;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The index takes a fraction of a second. Then up to 100 conversations are read.
+pub const SEARCH_DEADLINE: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchPageRequest {
+    pub limit: u32,
+    /// The number in the previous page's `next_page_token`.
+    pub after: Option<IndexPosition>,
+}
+
+fn search_route(site: &SiteId) -> CallRoute {
+    courier_owner_route(site).with_deadline(SEARCH_DEADLINE)
+}
 
 role_calls! {
     "frontdesk.internal.v1.Search", RemoteCourier;
-    pub trait Search {}
+    pub trait Search {
+        async fn search_conversations(
+            &reader: Principal,
+            filter: SearchFilter,
+            page: SearchPageRequest,
+        ) -> v1::SearchConversationsResponse => search_route(&reader.site);
+
+        async fn list_customers(
+            &reader: Principal,
+            name: String,
+            page: SearchPageRequest,
+        ) -> v1::ListCustomersResponse => search_route(&reader.site);
+
+        /// The addresses in `conversation` count even if it is not indexed yet.
+        async fn read_customer(
+            &reader: Principal,
+            visitor: VisitorId,
+            conversation: Option<ConversationId>,
+            page: SearchPageRequest,
+        ) -> v1::GetCustomerResponse => search_route(&reader.site);
+
+        /// Indexes all conversations of the site again, in the background.
+        async fn rebuild_search_index(&site: SiteId) -> () => search_route(site);
+    }
 }

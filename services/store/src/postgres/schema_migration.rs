@@ -6,7 +6,8 @@ use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
 
 /// Each is run once, in this order. A migration never changes after a release.
-const MIGRATIONS: [&str; 1] = [include_str!("schema.sql")];
+const MIGRATIONS: [&str; 1] =
+    [concat!(include_str!("schema.sql"), include_str!("search_schema.sql"))];
 /// The same lock for all processes that migrate.
 const MIGRATION_LOCK_ID: i64 = 0x6672_6f6e_7464_6573;
 /// A migration takes seconds. One that needs longer than this is stuck.

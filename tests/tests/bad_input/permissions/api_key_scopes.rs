@@ -27,6 +27,7 @@ const REQUESTS_OF_READ: [&str; 8] = [
     "list_team",
     "list_macros",
 ];
+const CALLS_OF_READ: [&str; 3] = ["GetCustomer", "ListCustomers", "SearchConversations"];
 const CALLS_OF_CONFIGURE: [&str; 5] =
     ["ApplyConfiguration", "ExplainQueueChoice", "GetConfiguration", "ListAgents", "ListQueues"];
 
@@ -90,7 +91,10 @@ async fn every_call_and_route_needs_its_scope() {
         let token = issue_bot_token(&fixture, scope).await;
         for call in list_schema_calls() {
             let Some(name) = call.strip_prefix("AdminService/") else { continue };
-            let is_allowed = scope == ApiKeyScope::Configure && CALLS_OF_CONFIGURE.contains(&name);
+            let is_allowed = match scope {
+                ApiKeyScope::Configure => CALLS_OF_CONFIGURE.contains(&name),
+                _ => CALLS_OF_READ.contains(&name),
+            };
             let answer = call_by_name(&mut admin, name, &token, &new_uuid()).await;
             let expected = if is_allowed { Ok(()) } else { Err(Code::PermissionDenied) };
             assert_eq!(answer.map_err(|status| status.code()), expected, "{name} {scope:?}");

@@ -36,6 +36,8 @@ const NOT_LOGGED_OWN_WORK: AuditRequirement =
 const NOT_LOGGED_VISITOR_ACTION: AuditRequirement = NotLogged("done by a visitor");
 const NOT_LOGGED_NO_EFFECT: AuditRequirement =
     NotLogged("changes nothing and shows no personal data");
+const NOT_LOGGED_SEARCH: AuditRequirement =
+    NotLogged("searched names could never be erased from the log; opening a result is logged");
 /// To take part, a supervisor must join or take over, and both are logged.
 const NOT_LOGGED_PARTICIPANTS_ONLY: AuditRequirement =
     NotLogged("only participants of the conversation can do this");
@@ -90,6 +92,7 @@ const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/GetConfiguration", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetConfigurationVersion", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetConversation", LoggedAs("read_conversation")),
+    ("AdminService/GetCustomer", NOT_LOGGED_SEARCH),
     ("AdminService/GetRuleCounts", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetSetupStatus", NOT_LOGGED_OVERVIEW),
     ("AdminService/GetStatistics", NOT_LOGGED_OVERVIEW),
@@ -99,16 +102,19 @@ const GRPC_CALL_AUDITS: &[(&str, AuditRequirement)] = &[
     ("AdminService/ListAuditEntries", NotLogged("entries about reading the log would fill it")),
     ("AdminService/ListConfigurationVersions", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListConversations", NOT_LOGGED_OVERVIEW),
+    ("AdminService/ListCustomers", NOT_LOGGED_SEARCH),
     ("AdminService/ListIdentitySecrets", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListPasswordLinks", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListQueues", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListRecordedArrivals", LoggedAs("read_arrivals")),
     ("AdminService/ListVisitorBlocks", NOT_LOGGED_OVERVIEW),
     ("AdminService/ListWebhooks", NOT_LOGGED_OVERVIEW),
+    ("AdminService/RebuildSearchIndex", NOT_LOGGED_NO_EFFECT),
     ("AdminService/RemoveIdentitySecret", LoggedAs("remove_identity_secret")),
     ("AdminService/ReplayWebhook", LoggedAs("replay_webhook")),
     ("AdminService/RetryWebhook", LoggedAs("retry_webhook")),
     ("AdminService/RevokeApiKey", LoggedAs("revoke_api_key")),
+    ("AdminService/SearchConversations", NOT_LOGGED_SEARCH),
     ("AdminService/SignOutAccount", LoggedAs("sign_out_account")),
     ("AdminService/SkipWebhook", LoggedAs("skip_webhook")),
     ("AdminService/TestWebhook", LoggedAs("test_webhook")),
@@ -186,7 +192,7 @@ const CTL_COMMAND_AUDITS: &[(&str, AuditRequirement)] = &[
     ("config get", NOT_LOGGED_OVERVIEW),
     ("config history", NOT_LOGGED_OVERVIEW),
     ("conversation show", NOT_LOGGED_OVERVIEW),
-    ("conversations", NOT_LOGGED_OVERVIEW),
+    ("conversations", NOT_LOGGED_SEARCH),
     ("debug", NOT_LOGGED_OVERVIEW),
     ("drain", LoggedAs("drain")),
     ("explain", NOT_LOGGED_OVERVIEW),
@@ -205,6 +211,7 @@ const CTL_COMMAND_AUDITS: &[(&str, AuditRequirement)] = &[
     ("raft set-voters", LoggedAs("change_voters")),
     ("raft status", NOT_LOGGED_OVERVIEW),
     ("raft transfer", LoggedAs("change_voters")),
+    ("rebuild search", NOT_LOGGED_NO_EFFECT),
     ("replay", LoggedAs("read_arrivals")),
     ("reservations", NOT_LOGGED_OVERVIEW),
     ("restore", NotLogged("only creates a new data folder from a backup")),

@@ -9,12 +9,13 @@ use frontdesk_proto::v1::{
     AdminListConversationsRequest, ApplyConfigurationRequest, BlockVisitorRequest,
     CreateApiKeyRequest, CreateIdentitySecretRequest, CreatePasswordLinkRequest, Cursor,
     EraseVisitorRequest, ExplainAssignmentRequest, ExplainQueueChoiceRequest, ExportVisitorRequest,
-    FollowConversationRequest, GetConversationRequest, GetRuleCountsRequest, GetStatisticsRequest,
-    LiftVisitorBlockRequest, ListAgentsRequest, ListApiKeysRequest, ListAuditEntriesRequest,
-    ListIdentitySecretsRequest, ListPasswordLinksRequest, ListQueuesRequest,
-    ListRecordedArrivalsRequest, ListVisitorBlocksRequest, PasswordLinkPurpose,
-    RemoveIdentitySecretRequest, RevokeApiKeyRequest, SignOutAccountRequest, TryRulesRequest,
-    UnlinkProviderRequest,
+    FollowConversationRequest, GetConversationRequest, GetCustomerRequest, GetRuleCountsRequest,
+    GetStatisticsRequest, LiftVisitorBlockRequest, ListAgentsRequest, ListApiKeysRequest,
+    ListAuditEntriesRequest, ListCustomersRequest, ListIdentitySecretsRequest,
+    ListPasswordLinksRequest, ListQueuesRequest, ListRecordedArrivalsRequest,
+    ListVisitorBlocksRequest, PasswordLinkPurpose, RebuildSearchIndexRequest,
+    RemoveIdentitySecretRequest, RevokeApiKeyRequest, SearchConversationsRequest,
+    SignOutAccountRequest, TryRulesRequest, UnlinkProviderRequest,
 };
 use frontdesk_proto::v1::{CreateWebhookSecretRequest, ReplayWebhookRequest};
 use frontdesk_tests::test_connection::new_uuid;
@@ -32,6 +33,8 @@ enum CallPermission {
     /// Everybody with a token in Hello. The other table lists the permissions for requests on the
     /// connection.
     TokenInHello,
+    /// Agents and supervisors, for their own site.
+    StaffOfSite,
     /// Supervisors, for their own site.
     SupervisorOfSite,
     /// Supervisors, for a conversation of their site.
@@ -48,6 +51,10 @@ const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AdminService/ListAgents", CallPermission::SupervisorOfSite),
     ("AdminService/ListQueues", CallPermission::SupervisorOfSite),
     ("AdminService/ListConversations", CallPermission::SupervisorOfSite),
+    ("AdminService/SearchConversations", CallPermission::StaffOfSite),
+    ("AdminService/ListCustomers", CallPermission::StaffOfSite),
+    ("AdminService/GetCustomer", CallPermission::StaffOfSite),
+    ("AdminService/RebuildSearchIndex", CallPermission::SupervisorOfSite),
     ("AdminService/GetConversation", CallPermission::SupervisorOfConversation),
     ("AdminService/FollowConversation", CallPermission::SupervisorOfConversation),
     ("AdminService/ApplyConfiguration", CallPermission::SupervisorOfSite),
@@ -122,6 +129,7 @@ async fn every_call_enforces_its_permission() {
         let needs_conversation = match permission {
             CallPermission::Anybody | CallPermission::TokenInHello => continue,
             CallPermission::SupervisorOfSite | CallPermission::SupervisorOfPerson => false,
+            CallPermission::StaffOfSite => false,
             CallPermission::SupervisorOfConversation => true,
         };
         let mut check = |caller_name: &str, answer: Result<(), Status>, expected: Code| {
@@ -143,6 +151,7 @@ async fn every_call_enforces_its_permission() {
             let id = fixture.caller_conversation(role, scope).await;
             let token = fixture.caller_token(role, scope).to_owned();
             let expected = match (role, scope) {
+                (CallerRole::Agent, _) if permission == CallPermission::StaffOfSite => Code::Ok,
                 (CallerRole::Visitor | CallerRole::Agent, _) => Code::PermissionDenied,
                 (CallerRole::Supervisor, ConversationScope::OtherSite) if needs_conversation => {
                     Code::NotFound
@@ -212,6 +221,22 @@ pub(super) async fn call_by_name(
         "ListConversations" => {
             let message = AdminListConversationsRequest::default();
             drop(admin_client.list_conversations(request_with_token(token, message)).await?);
+        }
+        "SearchConversations" => {
+            let message = SearchConversationsRequest::default();
+            drop(admin_client.search_conversations(request_with_token(token, message)).await?);
+        }
+        "ListCustomers" => {
+            let message = ListCustomersRequest::default();
+            drop(admin_client.list_customers(request_with_token(token, message)).await?);
+        }
+        "GetCustomer" => {
+            let message = GetCustomerRequest { visitor_id: new_uuid(), ..Default::default() };
+            drop(admin_client.get_customer(request_with_token(token, message)).await?);
+        }
+        "RebuildSearchIndex" => {
+            let message = RebuildSearchIndexRequest {};
+            drop(admin_client.rebuild_search_index(request_with_token(token, message)).await?);
         }
         "GetConversation" => {
             let message = GetConversationRequest { conversation_id: id() };

@@ -168,7 +168,7 @@ proptest! {
             let is_repeated_message =
                 matches!(result, Ok(AppliedCommand { outcome: CommandOutcome::Sent { duplicate: true, .. }, .. }));
             let is_stranger = !is_same_site || principal.id == Uuid::from_u128(STRANGER);
-            if is_stranger && !before.may_read_conversation(principal) && !is_repeated_message {
+            if is_stranger && !before.takes_part(principal) && !is_repeated_message {
                 assert_eq!(result, &Err(CommandError::NotFound), "{principal:?} {command:?}");
             }
             if principal.role == UserRole::Visitor && is_internal_command && !is_repeated_message {
@@ -311,7 +311,9 @@ proptest! {
             }
             for id in (200..250).chain([STRANGER]) {
                 let principal = principal_with_id(SITE, UserRole::Agent, id);
-                assert!(!after.may_read_conversation(&principal) || permitted.contains(&id), "{id}");
+                assert!(!after.takes_part(&principal) || permitted.contains(&id), "{id}");
+                let may_read = after.takes_part(&principal) || !after.summary().phase.is_live();
+                assert_eq!(after.may_read_conversation(&principal), may_read, "{id}");
                 assert!(!after.may_read_conversation(&principal_with_id("other", UserRole::Agent, id)));
                 assert!(!after.may_read_conversation(&principal_with_id(SITE, UserRole::Visitor, id)));
             }

@@ -13,6 +13,7 @@ mod mail;
 mod people;
 mod reference_model;
 mod rule_counts;
+mod search_index;
 mod site_setup;
 mod sites;
 mod subscribers;
@@ -27,6 +28,7 @@ pub use mail::*;
 pub use people::*;
 pub use reference_model::desk_store_agrees_with_model;
 pub use rule_counts::*;
+pub use search_index::*;
 pub use site_setup::*;
 pub use sites::*;
 pub use subscribers::*;
@@ -108,6 +110,8 @@ macro_rules! desk_conformance {
             mail_key_and_suppressions_are_durable,
             rule_counts_add_up_by_site_and_period,
             old_rule_counts_are_removed,
+            index_pages_contain_exactly_the_matches,
+            index_entries_are_replaced_and_erased,
             repeated_audit_entry_is_stored_once,
             audit_entries_are_paged_newest_first,
             audit_entries_are_filtered_by_each_condition,

@@ -13,6 +13,7 @@ impl CourierErasure for PostgresDesk {
         site: &SiteId,
         conversation: ConversationId,
     ) -> Result<(), DeskStoreError> {
+        self.erase_index_entry(site, conversation).await?;
         Ok(())
     }
 }

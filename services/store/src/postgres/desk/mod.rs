@@ -10,6 +10,7 @@ mod mail;
 mod own_accounts;
 mod row_decoding;
 mod rule_counts;
+mod search_index;
 mod site_setup;
 mod subscribers;
 #[cfg(test)]
@@ -88,6 +89,9 @@ pub struct PostgresDesk {
     pool: PostgresPool,
     /// For pages of the audit log and sums of counts, because they may read many rows.
     audit_reader_pool: PostgresPool,
+    /// Only a courier opens the connections of these two pools.
+    index_writer_pool: PostgresPool,
+    index_reader_pool: PostgresPool,
 }
 
 impl PostgresDesk {
@@ -97,6 +101,8 @@ impl PostgresDesk {
         Ok(Self {
             pool: PostgresPool::new(settings, DESK_CONNECTIONS)?,
             audit_reader_pool: PostgresPool::new(settings, 1)?,
+            index_writer_pool: PostgresPool::new(settings, 1)?,
+            index_reader_pool: PostgresPool::new(settings, 2)?,
         })
     }
 

@@ -13,6 +13,7 @@ impl CourierErasure for SqliteDesk {
         site: &SiteId,
         conversation: ConversationId,
     ) -> Result<(), DeskStoreError> {
+        self.search_file.erase_entry(site, conversation).await?;
         Ok(())
     }
 }

@@ -12,6 +12,7 @@ mod mail;
 mod own_accounts;
 mod rule_counts;
 mod schema;
+mod search_index;
 mod site_setup;
 mod sites;
 mod subscribers;
@@ -53,6 +54,7 @@ const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct SqliteDesk {
     database_thread: DatabaseThreadPool,
     audit_reader_thread: DatabaseThreadPool,
+    search_file: search_index::SearchIndexFile,
     /// Keeps the folder locked until the thread has ended.
     _folder: DataFolder,
 }
@@ -78,6 +80,7 @@ impl SqliteDesk {
         Ok(Self {
             database_thread: start_thread("desk-store", connection)?,
             audit_reader_thread: start_thread("desk-audit", open_reader_connection(&path)?)?,
+            search_file: search_index::SearchIndexFile::open(folder.path())?,
             _folder: folder.clone(),
         })
     }
@@ -87,6 +90,7 @@ impl SqliteDesk {
     pub fn close(&self) {
         self.database_thread.finish_tasks_and_stop();
         self.audit_reader_thread.finish_tasks_and_stop();
+        self.search_file.close();
     }
 
     /// Other calls run between the transactions. Returns the number of changed records.

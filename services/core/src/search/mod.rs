@@ -1,0 +1,17 @@
+//! Decides what the search index contains and what a search asks for. A database only stores and
+//! compares numbers (`Term`), so all databases find the same conversations, and no text of a visitor
+//! or of a search reaches the syntax of a search engine.
+
+mod entry;
+mod excerpt;
+mod query;
+mod term;
+#[cfg(test)]
+mod tests;
+mod tokenizer;
+
+pub use entry::{EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS};
+pub use entry::{VisitorAddress, searchable_text, visitor_addresses};
+pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
+pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter, SearchedState};
+pub use term::Term;

@@ -1,0 +1,176 @@
+//! Splits texts into the words that the index knows. Case and accents make no difference. Scripts
+//! without spaces become pairs of characters. The time is proportional to the length of the text.
+
+use std::ops::Range;
+use unicode_normalization::char::{decompose_compatible, is_combining_mark};
+
+/// Only the beginning of a longer word counts.
+const MAX_WORD_CHARS: usize = 64;
+/// The longest beginning by which a word is found.
+const MAX_PREFIX_CHARS: usize = 12;
+/// A shorter run of letters or digits inside `ord12345` is not found by itself.
+const MIN_CODE_PART_CHARS: usize = 3;
+const MAX_ADDRESS_BYTES: usize = 254;
+
+/// A folded character and its bytes in the original text.
+struct FoldedChar {
+    value: char,
+    bytes: Range<usize>,
+}
+
+/// The shortest beginning by which a word is found.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct MinPrefixChars(usize);
+
+impl MinPrefixChars {
+    pub(super) const OF_TEXTS: Self = Self(4);
+    pub(super) const OF_NAMES: Self = Self(2);
+}
+
+/// Calls `found` with each word by which the text is found, and the bytes that contain the word.
+pub(super) fn for_each_indexed_word(
+    text: &str,
+    min_prefix: MinPrefixChars,
+    mut found: impl FnMut(&str, Range<usize>),
+) {
+    let (folded, mut buffer) = (fold_text(text), String::new());
+    let mut emit = |word: &mut dyn Iterator<Item = char>, source: &[FoldedChar]| {
+        buffer.clear();
+        buffer.extend(word);
+        if let (Some(first), Some(last)) = (source.first(), source.last()) {
+            found(&buffer, first.bytes.start..last.bytes.end);
+        }
+    };
+    for chunk in split_chunks(&folded) {
+        if is_address(chunk) {
+            emit(&mut values(chunk), chunk);
+        } else if chunk.iter().any(|c| c.value.is_numeric()) {
+            // `A-1234-5678` is also found as `A12345678`.
+            emit(&mut values(chunk).filter(|c| is_word_char(*c)).take(MAX_WORD_CHARS), chunk);
+        }
+        for run in split_runs(chunk) {
+            if is_unspaced(run[0].value) {
+                run.windows(1).chain(run.windows(2)).for_each(|w| emit(&mut values(w), w));
+                continue;
+            }
+            emit(&mut values(run).take(MAX_WORD_CHARS), run);
+            if run.iter().any(|c| c.value.is_numeric()) {
+                let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
+                for part in parts.filter(|part| part.len() >= MIN_CODE_PART_CHARS) {
+                    emit(&mut values(part).take(MAX_WORD_CHARS), part);
+                }
+            } else {
+                for length in min_prefix.0..run.len().min(MAX_PREFIX_CHARS + 1) {
+                    emit(&mut values(run).take(length), run);
+                }
+            }
+        }
+    }
+}
+
+/// The words that a text must contain to match this search. They may repeat.
+pub(super) fn searched_words(text: &str) -> Vec<String> {
+    let (folded, mut words) = (fold_text(text), Vec::new());
+    for chunk in split_chunks(&folded) {
+        if is_address(chunk) {
+            words.push(values(chunk).collect());
+            continue;
+        }
+        for run in split_runs(chunk) {
+            if is_unspaced(run[0].value) && run.len() > 1 {
+                words.extend(run.windows(2).map(|pair| values(pair).collect::<String>()));
+            } else {
+                words.push(values(run).take(MAX_WORD_CHARS).collect());
+            }
+        }
+    }
+    words
+}
+
+/// Whether the whole text is one e-mail address.
+pub(super) fn is_address_text(text: &str) -> bool {
+    let is_plain = |c: char| !c.is_whitespace() && !c.is_control() && !"/<>,;".contains(c);
+    text.len() <= MAX_ADDRESS_BYTES
+        && text.chars().all(is_plain)
+        && text.split_once('@').is_some_and(|(local, domain)| {
+            !local.is_empty() && domain.contains('.') && !domain.contains('@')
+        })
+}
+
+fn is_address(chunk: &[FoldedChar]) -> bool {
+    chunk.iter().any(|c| c.value == '@') && is_address_text(&values(chunk).collect::<String>())
+}
+
+fn values(chars: &[FoldedChar]) -> impl Iterator<Item = char> {
+    chars.iter().map(|c| c.value)
+}
+
+/// Words together with the punctuation that joins them in addresses and order numbers.
+fn split_chunks(text: &[FoldedChar]) -> impl Iterator<Item = &[FoldedChar]> {
+    let joins = |c: char| is_word_char(c) || "@.-_+/".contains(c);
+    let stays_together = move |a: &FoldedChar, b: &FoldedChar| {
+        joins(a.value) && joins(b.value) && is_unspaced(a.value) == is_unspaced(b.value)
+    };
+    text.chunk_by(stays_together).filter_map(|chunk| {
+        let first = chunk.iter().position(|c| is_word_char(c.value))?;
+        let last = chunk.iter().rposition(|c| is_word_char(c.value))?;
+        Some(&chunk[first..=last])
+    })
+}
+
+/// No run is empty.
+fn split_runs(chunk: &[FoldedChar]) -> impl Iterator<Item = &[FoldedChar]> {
+    chunk.split(|c| !is_word_char(c.value)).filter(|run| !run.is_empty())
+}
+
+fn is_word_char(c: char) -> bool {
+    c.is_alphanumeric() || (!c.is_ascii() && is_combining_mark(c))
+}
+
+/// Thai, Lao, Japanese kana and Chinese characters.
+fn is_unspaced(c: char) -> bool {
+    matches!(c, '\u{e00}'..='\u{eff}' | '\u{3005}'..='\u{3007}' | '\u{3040}'..='\u{30ff}'
+        | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
+}
+
+/// Accents, Hebrew and Arabic vowel signs, and invisible characters inside words.
+fn is_ignored(c: char) -> bool {
+    matches!(c, '\u{ad}' | '\u{300}'..='\u{36f}' | '\u{5b0}'..='\u{5bd}' | '\u{640}'
+        | '\u{64b}'..='\u{65f}' | '\u{200c}' | '\u{200d}' | '\u{fe00}'..='\u{fe0f}')
+}
+
+fn fold_text(text: &str) -> Vec<FoldedChar> {
+    let mut folded = Vec::with_capacity(text.len());
+    for (start, original) in text.char_indices() {
+        let mut push =
+            |value| folded.push(FoldedChar { value, bytes: start..start + original.len_utf8() });
+        if original.is_ascii() {
+            push(original.to_ascii_lowercase());
+            continue;
+        }
+        decompose_compatible(original, |part| {
+            for lower in part.to_lowercase().filter(|c| !is_ignored(*c)) {
+                match plain_letters(lower) {
+                    Some(letters) => letters.chars().for_each(&mut push),
+                    None => push(lower),
+                }
+            }
+        });
+    }
+    folded
+}
+
+/// For letters that Unicode does not split into a base and an accent.
+fn plain_letters(letter: char) -> Option<&'static str> {
+    Some(match letter {
+        'ß' => "ss",
+        'æ' => "ae",
+        'œ' => "oe",
+        'ø' => "o",
+        'ł' => "l",
+        'đ' => "d",
+        'ı' => "i",
+        'ς' => "σ",
+        _ => return None,
+    })
+}

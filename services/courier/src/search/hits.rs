@@ -1,0 +1,141 @@
+//! Runs a query on the index, and reads the conversations that it finds.
+
+use crate::CourierContext;
+use crate::context::store_error_to_api_error;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::search::{
+    ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, VisitorAddress, searchable_text,
+    visitor_addresses,
+};
+use frontdesk_proto::convert::{
+    event_from_proto, participant_to_proto, summary_to_conversation_state,
+};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, SearchPageRequest};
+use frontdesk_store::search_index::IndexMatch;
+use futures::future::try_join_all;
+
+/// More would fill the journal's queue for long queries.
+pub(super) const READS_AT_ONCE: usize = 8;
+/// An excerpt comes from the first 400 events.
+const MAX_EXCERPT_PAGES: usize = 2;
+
+pub(super) struct FoundPage {
+    pub(super) summaries: Vec<ConversationSummary>,
+    /// `None` after the last page.
+    pub(super) next_page: Option<IndexPosition>,
+}
+
+impl FoundPage {
+    pub(super) fn page_token(&self) -> String {
+        self.next_page.map(|position| position.0.to_string()).unwrap_or_default()
+    }
+}
+
+/// Reads with the rights of `reader`.
+pub(super) struct HitReader<'r> {
+    pub(super) context: &'r CourierContext,
+    pub(super) reader: &'r Principal,
+}
+
+impl HitReader<'_> {
+    pub(super) async fn find_matches(
+        &self,
+        query: IndexQuery,
+        limit: u32,
+    ) -> Result<Vec<IndexMatch>, ApiError> {
+        let query = query.readable_by(self.reader);
+        self.context.store.find_index_matches(&query, limit).await.map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn find_page(
+        &self,
+        query: IndexQuery,
+        page: SearchPageRequest,
+    ) -> Result<FoundPage, ApiError> {
+        let mut matches = self.find_matches(query.after_page(page.after), page.limit + 1).await?;
+        let has_more = matches.len() > page.limit as usize;
+        matches.truncate(page.limit as usize);
+        let mut summaries = Vec::new();
+        for matches in matches.chunks(READS_AT_ONCE) {
+            let reads = matches.iter().map(|found| self.read_summary(found.conversation));
+            summaries.extend(try_join_all(reads).await?.into_iter().flatten());
+        }
+        let next_page = matches.last().filter(|_| has_more).map(|found| found.position);
+        Ok(FoundPage { summaries, next_page })
+    }
+
+    /// `None` if the conversation is erased, or if the reader may not read it.
+    pub(super) async fn read_summary(
+        &self,
+        conversation: ConversationId,
+    ) -> Result<Option<ConversationSummary>, ApiError> {
+        let reader = Some(self.reader.clone());
+        match self.context.sessions.read_conversation_summary(conversation, reader).await {
+            Ok(summary) => Ok(Some(summary).filter(|summary| !summary.erased)),
+            Err(ApiError::NotFound(_)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(super) async fn build_hits(
+        &self,
+        summaries: &[ConversationSummary],
+        searched_text: &str,
+    ) -> Result<Vec<v1::SearchHit>, ApiError> {
+        let mut hits = Vec::new();
+        for summaries in summaries.chunks(READS_AT_ONCE) {
+            let builds = summaries.iter().map(|summary| self.build_hit(summary, searched_text));
+            hits.extend(try_join_all(builds).await?);
+        }
+        Ok(hits)
+    }
+
+    async fn build_hit(
+        &self,
+        summary: &ConversationSummary,
+        searched_text: &str,
+    ) -> Result<v1::SearchHit, ApiError> {
+        let mut finder = ExcerptFinder::new(searched_text);
+        self.find_excerpt(summary.id, &mut finder).await?;
+        let excerpt = finder.into_excerpt(&summary.preview).into_iter();
+        let brief_summary = summary.clone().without_attributes();
+        Ok(v1::SearchHit {
+            conversation: Some(summary_to_conversation_state(&brief_summary, Audience::Internal)),
+            last_agent: summary.last_agent.as_ref().map(participant_to_proto),
+            excerpt: excerpt
+                .map(|ExcerptPart { text, is_match }| v1::ExcerptPart { text, is_match })
+                .collect(),
+            addresses: visitor_addresses(summary).into_iter().map(address_to_proto).collect(),
+            unverified: false,
+        })
+    }
+
+    async fn find_excerpt(
+        &self,
+        conversation: ConversationId,
+        finder: &mut ExcerptFinder,
+    ) -> Result<(), ApiError> {
+        let mut next_page = Some(Seq::ZERO);
+        for _ in 0..MAX_EXCERPT_PAGES {
+            let Some(after) = next_page.filter(|_| !finder.has_best_excerpt()) else { break };
+            let sessions = &self.context.sessions;
+            let page = sessions.scan_event_page(conversation, Audience::Internal, after).await?;
+            for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
+                if let Some(text) = searchable_text(&event.body)
+                    && !finder.has_best_excerpt()
+                {
+                    finder.consider_text(text);
+                }
+            }
+            next_page = page.next_page;
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn address_to_proto(address: VisitorAddress<'_>) -> v1::CustomerAddress {
+    v1::CustomerAddress { address: address.address.to_owned(), verified: address.is_verified }
+}

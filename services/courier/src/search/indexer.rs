@@ -1,0 +1,103 @@
+//! The subscriber that writes the index. It reads only new events, and writes only new terms.
+
+use crate::CourierContext;
+use crate::context::store_error_to_api_error;
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use async_trait::async_trait;
+use frontdesk_core::ids::{Seq, SiteId};
+use frontdesk_core::search::EntryTerms;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::ApiError;
+
+const SUBSCRIBER_NAME: &str = "search";
+/// The index has one writer, so more would only wait.
+const CONVERSATIONS_AT_ONCE: usize = 4;
+/// A busy site always has a few conversations that wait for their turn.
+const MAX_PENDING_WHILE_COMPLETE: u64 = 100;
+/// The pause after a failure doubles from 1 s to 64 s.
+const MAX_RETRY_DOUBLINGS: u32 = 6;
+
+pub(super) struct SearchIndexer {
+    context: CourierContext,
+}
+
+impl SearchIndexer {
+    pub(super) fn new(context: &CourierContext) -> Self {
+        Self { context: context.clone() }
+    }
+
+    /// Existing entries stay until they are replaced, so searches keep working.
+    pub(super) async fn begin_rebuild(&self, site: &SiteId) -> Result<(), ApiError> {
+        self.context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await?;
+        self.context.store.mark_site_as_indexed(site).await.map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn is_index_incomplete(&self, site: &SiteId) -> Result<bool, ApiError> {
+        match self.rebuild_if_lost(site).await {
+            // The courier does not follow a new site yet.
+            Err(ApiError::NotFound(_)) => return Ok(true),
+            result => result?,
+        }
+        let cursors = &self.context.cursors;
+        if cursors.catch_up_progress(site, SUBSCRIBER_NAME).await?.is_some() {
+            return Ok(true);
+        }
+        let counts = cursors.count(site, SUBSCRIBER_NAME).await?;
+        Ok(counts.failing + counts.stuck > 0 || counts.pending > MAX_PENDING_WHILE_COMPLETE)
+    }
+
+    /// The cursors may outlive the index, for example in a restored backup.
+    async fn rebuild_if_lost(&self, site: &SiteId) -> Result<(), ApiError> {
+        if self.context.store.is_site_indexed(site).await.map_err(store_error_to_api_error)? {
+            return Ok(());
+        }
+        self.begin_rebuild(site).await
+    }
+
+    async fn index_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
+        let (store, summary) = (&self.context.store, &*batch.summary);
+        let site = &summary.site;
+        let stored =
+            store.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?;
+        if stored.is_empty() {
+            self.rebuild_if_lost(site).await?;
+        }
+        let kept = if batch.cursor == Seq::ZERO { &[] } else { stored.as_slice() };
+        let mut terms = EntryTerms::from_stored_terms(site, kept);
+        terms.add_summary(summary);
+        batch.events.iter().for_each(|event| terms.add_event(event));
+        let entry = terms.into_entry(summary.id, summary.started_at);
+        if entry.terms == stored {
+            return Ok(());
+        }
+        store.put_index_entries(site, vec![entry]).await.map_err(store_error_to_api_error)
+    }
+}
+
+#[async_trait]
+impl Subscriber for SearchIndexer {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: SUBSCRIBER_NAME.to_owned(),
+            kind: SUBSCRIBER_NAME,
+            pace: Pace::Lazy,
+            start: SubscriberStart::Beginning,
+            max_concurrency: CONVERSATIONS_AT_ONCE,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        if batch.summary.erased {
+            return BatchOutcome::done(batch);
+        }
+        let Err(error) = self.index_batch(batch).await else { return BatchOutcome::done(batch) };
+        let pause_millis = 1_000_u64 << batch.attempts.min(MAX_RETRY_DOUBLINGS);
+        let at = batch.now + Millis::new(rand::random_range(pause_millis / 2..=pause_millis));
+        BatchOutcome {
+            cursor: batch.cursor,
+            next: NextCall::Retry { at, error: error.to_string() },
+        }
+    }
+}

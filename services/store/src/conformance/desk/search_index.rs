@@ -1,0 +1,114 @@
+//! Tests the search index against the definition of a match in `core`.
+
+use super::{DeskSubject, site_id};
+use crate::desk::DeskStore;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::search::{EntryTerms, IndexEntry, IndexQuery, SearchFilter, SearchedState};
+use frontdesk_core::time::Timestamp;
+use uuid::Uuid;
+
+fn numbered_conversation(number: u64) -> ConversationId {
+    ConversationId::from_uuid(Uuid::from_u128(u128::from(number) + 1))
+}
+
+/// Two entries start in each millisecond.
+fn numbered_entry(site: &SiteId, number: u64, text: &str) -> IndexEntry {
+    let mut terms = EntryTerms::from_stored_terms(site, &[]);
+    terms.add_text(text);
+    if number.is_multiple_of(50) {
+        terms.add_address(&format!("p{}@example.com", number / 50 % 3));
+    }
+    let is_live = number.is_multiple_of(4);
+    terms.add_state(if is_live { SearchedState::Assigned } else { SearchedState::Closed });
+    terms.into_entry(numbered_conversation(number), Timestamp::from_millis(1_000 + number / 2))
+}
+
+fn text_query(site: &SiteId, text: &str) -> IndexQuery {
+    IndexQuery::from_filter(site, &SearchFilter { text: text.into(), ..SearchFilter::default() })
+}
+
+async fn find_all_pages(desk: &dyn DeskStore, query: &IndexQuery) -> Vec<ConversationId> {
+    let (mut found, mut last_position) = (Vec::new(), None);
+    loop {
+        let query = query.clone().after_page(last_position);
+        let page = desk.find_index_matches(&query, 300).await.expect("cannot search");
+        found.extend(page.iter().map(|found| found.conversation));
+        if page.len() < 300 {
+            return found;
+        }
+        last_position = page.last().map(|found| found.position);
+    }
+}
+
+async fn put_entries(desk: &dyn DeskStore, site: &SiteId, entries: &[IndexEntry]) {
+    assert_eq!(desk.put_index_entries(site, entries.to_vec()).await, Ok(()));
+}
+
+/// There are more entries than PostgreSQL reads in order, so both of its plans run.
+pub async fn index_pages_contain_exactly_the_matches(subject: &mut dyn DeskSubject) {
+    let (desk, site, other_site) = (subject.desk_store(), site_id("one"), site_id("two"));
+    let entries: Vec<IndexEntry> = (0..4_400)
+        .map(|n| numbered_entry(&site, n, &format!("all a{} b{} 退款{}", n % 2, n % 7, n % 1_100)))
+        .collect();
+    put_entries(&*desk, &site, &entries).await;
+    // An entry of another site must not be found even if it has the same terms.
+    put_entries(&*desk, &other_site, &[numbered_entry(&site, 9_001, "all a1")]).await;
+
+    let texts = ["", "all", "a1 b3", "退款 17", "missing", "a0 a1", "all\" OR * NEAR(\0 '); --"];
+    let mut queries = texts.map(|text| text_query(&site, text)).to_vec();
+    let period = SearchFilter {
+        started_from: Some(Timestamp::from_millis(1_010)),
+        started_before: Some(Timestamp::from_millis(1_020)),
+        ..SearchFilter::default()
+    };
+    queries.push(IndexQuery::from_filter(&site, &period));
+    let (id, name) = (Uuid::from_u128(5), "Ann".into());
+    let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
+    let addresses = ["p0@example.com", "P2@example.com"];
+    queries.push(text_query(&site, "b2").readable_by(&agent));
+    queries.push(
+        text_query(&site, "").of_person(VisitorId::from_uuid(id), &addresses).readable_by(&agent),
+    );
+    let mut counts = Vec::new();
+    for query in &queries {
+        let matching = entries.iter().rev().filter(|entry| query.matches_entry(entry));
+        let expected: Vec<_> = matching.map(|entry| entry.conversation).collect();
+        assert_eq!(find_all_pages(&*desk, query).await, expected, "{query:?}");
+        counts.push(expected.len());
+    }
+    assert_eq!(counts, [4_400, 4_400, 315, 4, 0, 0, 0, 20, 472, 29]);
+}
+
+pub async fn index_entries_are_replaced_and_erased(subject: &mut dyn DeskSubject) {
+    let (desk, site) = (subject.desk_store(), site_id("one"));
+    let [first, second] = [1, 2].map(numbered_conversation);
+    assert_eq!(desk.is_site_indexed(&site).await, Ok(false));
+    for _ in 0..2 {
+        assert_eq!(desk.mark_site_as_indexed(&site).await, Ok(()));
+    }
+    put_entries(&*desk, &site, &[numbered_entry(&site, 2, "red old")]).await;
+    for text in ["red old", "red old new", "red", "red", "red old", "red new"] {
+        put_entries(&*desk, &site, &[numbered_entry(&site, 1, text)]).await;
+    }
+    drop(desk);
+
+    subject.crash_and_reopen_store().await;
+    let desk = subject.desk_store();
+    assert_eq!(desk.is_site_indexed(&site).await, Ok(true));
+    assert_eq!(desk.is_site_indexed(&site_id("two")).await, Ok(false));
+    let stored_terms = numbered_entry(&site, 1, "red new").terms;
+    assert_eq!(desk.load_index_terms(&site, first).await, Ok(stored_terms));
+    assert_eq!(desk.load_index_terms(&site_id("two"), first).await, Ok(vec![]));
+    assert_eq!(find_all_pages(&*desk, &text_query(&site, "red")).await, [second, first]);
+    assert_eq!(find_all_pages(&*desk, &text_query(&site, "old")).await, [second]);
+    assert_eq!(find_all_pages(&*desk, &text_query(&site, "red new")).await, [first]);
+
+    for conversation in [first, first, second] {
+        assert_eq!(desk.erase_courier_data(&site, conversation).await, Ok(()));
+        assert_eq!(desk.load_index_terms(&site, conversation).await, Ok(vec![]));
+        assert!(!find_all_pages(&*desk, &text_query(&site, "red")).await.contains(&conversation));
+    }
+    put_entries(&*desk, &site, &[numbered_entry(&site, 1, "blue")]).await;
+    assert!(find_all_pages(&*desk, &text_query(&site, "new")).await.is_empty());
+}
