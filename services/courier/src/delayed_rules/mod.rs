@@ -1,14 +1,133 @@
-//! Fires the rules that wait for days.
+//! Proposes delayed rules to closed conversations when their time has come. It must never decide
+//! whether a rule fires: the conversation does, so a repeated proposal is harmless.
 
-use crate::follow::Subject;
+#[cfg(test)]
+mod tests;
+
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    SubscriberStart,
+};
 use crate::{CourierContext, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::conversation::{
+    Command, CommandEnvelope, ConversationPhase, ConversationSummary,
+};
+use frontdesk_core::principal::Origin;
+use frontdesk_core::rules::{DelayState, Rule, SiteRules};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, Sessions, count_visitor_chats, with_deadline};
+use std::sync::Arc;
+use std::time::Duration;
 
-pub(crate) struct DelayedRuleService;
+const SESSIONS_DEADLINE: Duration = Duration::from_secs(10);
+/// Follow-ups are not urgent, and each one loads a conversation.
+const MAX_CONCURRENT_PROPOSALS: usize = 4;
+/// The pause doubles from 1 s to about a minute. Retries end when the rule is outdated.
+const MAX_RETRY_DOUBLINGS: u32 = 6;
+
+pub(crate) struct DelayedRuleService {
+    sessions: Arc<dyn Sessions>,
+}
 
 impl DelayedRuleService {
-    pub(crate) fn new(_: &CourierContext) -> Result<Self, CourierStartError> {
-        Ok(Self)
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        Ok(Self { sessions: context.sessions.clone() })
     }
 }
 
-impl Subject for DelayedRuleService {}
+impl Subject for DelayedRuleService {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        match DelayedRuleSubscriber::for_rules(&self.sessions, &site.rules) {
+            Some(subscriber) => vec![Arc::new(subscriber)],
+            None => Vec::new(),
+        }
+    }
+}
+
+struct DelayedRuleSubscriber {
+    sessions: Arc<dyn Sessions>,
+    /// No rule applies to a conversation that ended earlier.
+    first_in_force_at: Timestamp,
+}
+
+impl DelayedRuleSubscriber {
+    /// `None` if the site has no delayed rule.
+    fn for_rules(sessions: &Arc<dyn Sessions>, rules: &SiteRules) -> Option<Self> {
+        let first_in_force_at = rules.delayed_rules().map(|rule| rule.in_force_since).min()?;
+        Some(Self { sessions: sessions.clone(), first_in_force_at })
+    }
+
+    /// `attempts` is the number of earlier failures in a row.
+    async fn propose_due_rules(
+        &self,
+        rules: &SiteRules,
+        summary: &ConversationSummary,
+        attempts: u32,
+        now: Timestamp,
+    ) -> NextCall {
+        let (ConversationPhase::Closed { at: closed_at }, false) = (&summary.phase, summary.erased)
+        else {
+            return NextCall::OnNewEvents;
+        };
+        let mut later_times = Vec::new();
+        for rule in rules.delayed_rules() {
+            match rule.delay_state(*closed_at, now) {
+                DelayState::Never => {}
+                DelayState::Waiting(due_at) => later_times.push(due_at),
+                DelayState::Due(_) => {
+                    let proposal = self.propose_rule(rule, summary);
+                    if let Err(error) = with_deadline(SESSIONS_DEADLINE, "sessions", proposal).await
+                    {
+                        let at = now + retry_pause(attempts);
+                        return NextCall::Retry { at, error: error.to_string() };
+                    }
+                }
+            }
+        }
+        later_times.into_iter().min().map_or(NextCall::OnNewEvents, NextCall::At)
+    }
+
+    async fn propose_rule(
+        &self,
+        rule: &Rule,
+        summary: &ConversationSummary,
+    ) -> Result<(), ApiError> {
+        let chat_count = match rule.conditions.chats {
+            Some(_) => count_visitor_chats(&*self.sessions, summary).await?,
+            None => 1,
+        };
+        let command = Command::FireDelayedRule { name: rule.name.clone(), chat_count };
+        let envelope =
+            CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
+        self.sessions.submit_command(envelope).await.map(drop)
+    }
+}
+
+fn retry_pause(attempts: u32) -> Millis {
+    let longest_ms = 1_000_u64 << attempts.min(MAX_RETRY_DOUBLINGS);
+    Millis::new(rand::random_range(longest_ms / 2..=longest_ms))
+}
+
+#[async_trait]
+impl Subscriber for DelayedRuleSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: "delayed-rules".into(),
+            kind: "rules",
+            pace: Pace::Lazy,
+            start: SubscriberStart::At(self.first_in_force_at),
+            max_concurrency: MAX_CONCURRENT_PROPOSALS,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        if batch.has_more {
+            return BatchOutcome::done(batch);
+        }
+        let EventBatch { site, summary, attempts, now, .. } = batch;
+        let next = self.propose_due_rules(&site.rules, summary, *attempts, *now).await;
+        BatchOutcome { cursor: batch.last_seq(), next }
+    }
+}
