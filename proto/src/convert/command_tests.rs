@@ -155,6 +155,7 @@ impl ArbitraryValues {
             RuleAction::Mail(self.arbitrary_text(2)),
             RuleAction::Transcript,
             RuleAction::Webhook(self.arbitrary_text(3)),
+            RuleAction::Park(self.arbitrary_option(1, Millis::from_secs(5))),
         ];
         actions.truncate(self.seed as usize % (actions.len() + 1));
         let after = Millis::new(self.seed);

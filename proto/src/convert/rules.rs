@@ -11,6 +11,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use frontdesk_core::rules::{QuestionKind, RuleAction, RuleActionKind, RuleTrigger};
+use frontdesk_core::time::Millis;
 
 fn question_kind_to_proto(kind: QuestionKind) -> v1::QuestionKind {
     match kind {
@@ -178,6 +179,7 @@ pub(super) fn rule_action_to_proto(action: &RuleAction) -> internal::RuleAction 
         RuleAction::Mail(template) => rule_action::Action::Mail(template.to_string()),
         RuleAction::Transcript => rule_action::Action::Transcript(true),
         RuleAction::Webhook(name) => rule_action::Action::Webhook(name.to_string()),
+        RuleAction::Park(time) => rule_action::Action::ParkMs(time.map_or(0, Millis::get)),
     };
     internal::RuleAction { action: Some(action) }
 }
@@ -204,6 +206,7 @@ pub(super) fn rule_action_from_proto(
         rule_action::Action::Mail(template) => RuleAction::Mail(template.into()),
         rule_action::Action::Transcript(_) => RuleAction::Transcript,
         rule_action::Action::Webhook(name) => RuleAction::Webhook(name.into()),
+        rule_action::Action::ParkMs(ms) => RuleAction::Park((ms > 0).then_some(Millis::new(ms))),
     })
 }
 

@@ -7,7 +7,8 @@ use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
 use super::command_rules::offer_ended_event;
 use super::delayed_rules::find_delayed_rule;
 use super::event::{ClosedReason, Event, EventBody, OfferOutcome, QueuedReason};
-use super::limits::{MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
+use super::limits::{ABSENT_VISITOR_PARKING_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
+use super::parking::WakesOn;
 use super::questions::{GivenAnswer, QuestionPart};
 use super::rule_state::FiredRule;
 use super::state::{Conversation, ConversationPhase};
@@ -18,7 +19,7 @@ use crate::rules::{
     ANYTHING_ELSE, PERSON_CHOICE, Question, QuestionKind, Rule, RuleAction, RuleActionKind,
     RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
 };
-use crate::time::Timestamp;
+use crate::time::{Millis, Timestamp};
 use std::sync::Arc;
 
 /// The id of a rule's message is this and the position of its event, so no other message has it.
@@ -168,6 +169,9 @@ impl<'a> RuleReaction<'a> {
     fn run_answer_actions(&mut self, actions: &[RuleAction]) {
         let position_of =
             |kind: RuleActionKind| actions.iter().position(|action| action.action_kind() == kind);
+        if position_of(RuleActionKind::Park).is_some() {
+            self.leave_quick_replies();
+        }
         let mut ordered = actions.to_vec();
         if let Some(ask_at) = position_of(RuleActionKind::Ask)
             && let Some(move_at) = position_of(RuleActionKind::MoveToQueue)
@@ -279,6 +283,9 @@ impl<'a> RuleReaction<'a> {
                 named.and_then(|named| conversation.events_for_priority(named.minutes).ok()?.pop())
             }
             RuleAction::MoveToQueue(queue) => return conversation.events_for_move(queue, source),
+            RuleAction::Park(time) => {
+                return conversation.events_for_park_action(*time, source, self.now);
+            }
             RuleAction::Close => {
                 return conversation.events_for_close(match source {
                     ActionSource::Alarm => ClosedReason::VisitorLost,
@@ -345,6 +352,24 @@ impl Conversation {
         let extra_priority_minutes = raised_minutes.min(MAX_EXTRA_PRIORITY_MINUTES);
         (extra_priority_minutes != self.extra_priority_minutes && !self.is_closed())
             .then_some(EventBody::PriorityChanged { extra_priority_minutes })
+    }
+
+    /// Only an agent may decide that an unanswered message needs no answer, or that a conversation
+    /// stays parked without an end.
+    fn events_for_park_action(
+        &self,
+        time: Option<Millis>,
+        source: ActionSource<'_>,
+        now: Timestamp,
+    ) -> Vec<EventBody> {
+        match (time, source) {
+            (Some(time), _) => self.events_for_parking(WakesOn::Time, Some(now + time)),
+            (None, ActionSource::Macro(_)) => self.events_for_parking(WakesOn::Reply, None),
+            (None, _) if self.alarm_tracker.unanswered_since.is_some() => vec![],
+            (None, _) => {
+                self.events_for_parking(WakesOn::Reply, Some(now + ABSENT_VISITOR_PARKING_TIME))
+            }
+        }
     }
 
     /// Only a macro takes a conversation from its agent.

@@ -2,6 +2,7 @@
 
 use crate::conversation::LocalizedText;
 use crate::ids::{PriorityId, QuestionId, QueueId};
+use crate::time::Millis;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -28,6 +29,8 @@ pub enum RuleAction {
     Transcript,
     /// Delivers the event `RuleFired` to the webhook with this name.
     Webhook(Arc<str>),
+    /// Parks the conversation for this time; `None`: until the visitor answers.
+    Park(Option<Millis>),
 }
 
 /// An action without its values, as events store it.
@@ -46,10 +49,11 @@ pub enum RuleActionKind {
     Mail,
     Transcript,
     Webhook,
+    Park,
 }
 
 impl RuleActionKind {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::RaisePriority,
         Self::MoveToQueue,
         Self::Notify,
@@ -61,6 +65,7 @@ impl RuleActionKind {
         Self::Mail,
         Self::Transcript,
         Self::Webhook,
+        Self::Park,
     ];
 
     /// The name in the document and in the client protocol.
@@ -77,6 +82,7 @@ impl RuleActionKind {
             Self::Mail => "mail",
             Self::Transcript => "transcript",
             Self::Webhook => "webhook",
+            Self::Park => "park",
         }
     }
 }
@@ -94,6 +100,7 @@ impl RuleAction {
             Self::Mail(_) => RuleActionKind::Mail,
             Self::Transcript => RuleActionKind::Transcript,
             Self::Webhook(_) => RuleActionKind::Webhook,
+            Self::Park(_) => RuleActionKind::Park,
         }
     }
 

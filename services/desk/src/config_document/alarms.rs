@@ -2,7 +2,7 @@
 //! that can never take effect.
 
 use super::document_check::DocumentChecker;
-use super::rules::{YamlAction, check_action_values, to_localized_text};
+use super::rules::{CourierReferences, YamlAction, check_action_values, to_localized_text};
 use super::waiting_limits::default_ask_for_contact_after;
 use super::yaml_format::{YamlDuration, YamlQueue};
 use frontdesk_core::conversation::AlarmKind;
@@ -97,7 +97,7 @@ impl YamlAlarmKind {
 /// Returns the reason if this action can never take effect in such an alarm.
 const fn ineffectiveness_reason(action: &YamlAction, on: YamlAlarmKind) -> Option<&'static str> {
     use YamlAction::{
-        Ask, Close, Invite, Mail, Message, Notify, Priority, Queue, Tag, Transcript, Webhook,
+        Ask, Close, Invite, Mail, Message, Notify, Park, Priority, Queue, Tag, Transcript, Webhook,
     };
     use YamlAlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
     match (on, action) {
@@ -105,7 +105,7 @@ const fn ineffectiveness_reason(action: &YamlAction, on: YamlAlarmKind) -> Optio
         | (AnswerOverdue | LongWait, Priority(_) | Queue(_) | Message(_))
         | (Unanswered, Message(_))
         | (VisitorLost, Message(_) | Close) => None,
-        (_, Ask(_) | Tag(_) | Invite(_)) => Some("only a rule can do this"),
+        (_, Ask(_) | Tag(_) | Invite(_) | Park(_)) => Some("only a rule can do this"),
         (AnswerOverdue | LongWait, Close) => Some("waiting chats cannot be closed, use max_wait"),
         (AnswerOverdue | LongWait, _) => Some("an alarm cannot do this"),
         (Unanswered, _) => Some("an agent already has the chat"),
@@ -254,22 +254,22 @@ pub(super) fn check_transfer_return_delay(
     Some(span.0)
 }
 
-/// Checks that the queues named by alarms exist.
-pub(super) fn check_alarm_target_queues(
+/// Checks that the queues, templates and webhooks named by alarms exist.
+pub(super) fn check_alarm_references(
     checker: &mut DocumentChecker,
     queue: &YamlQueue,
     is_queue: impl Fn(&QueueId) -> bool,
+    courier: &CourierReferences<'_>,
 ) {
     for Spanned { value: alarm, referenced, .. } in &queue.alarms {
         for action in &alarm.actions {
-            if let YamlAction::Queue(to) = action
-                && !is_queue(to)
-            {
+            let checked = match action {
+                YamlAction::Queue(to) if !is_queue(to) => Err(format!("there is no queue {to}")),
+                _ => courier.check_action(action),
+            };
+            if let Err(reason) = checked {
                 let (name, kind_name) = (&queue.name, alarm.on.yaml_name());
-                checker.add_problem(
-                    *referenced,
-                    format!("queue {name}: {kind_name}: there is no queue {to}"),
-                );
+                checker.add_problem(*referenced, format!("queue {name}: {kind_name}: {reason}"));
             }
         }
     }

@@ -61,9 +61,6 @@ pub(super) fn check_document(
         None => queues.first().map(|queue| queue.id.clone()),
     };
     let is_queue = |name: &QueueId| queues.iter().any(|queue| queue.id == *name);
-    for queue in &document.queues.value {
-        alarms::check_alarm_target_queues(&mut checker, &queue.value, is_queue);
-    }
     let webhooks =
         webhooks::check_and_convert_webhooks(&mut checker, &document.webhooks, &site.webhooks);
     let mail = mail::check_and_convert_mail(&mut checker, document.mail.as_ref(), is_queue);
@@ -71,7 +68,14 @@ pub(super) fn check_document(
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);
     let routes =
         routes::check_and_convert_routes(&mut checker, &document.routes, is_queue, is_calendar);
-    let rules = rules::check_and_convert_rules(&mut checker, &document, &queues, &calendars);
+    let privacy = privacy::check_and_convert_privacy(&mut checker, &document);
+    let courier =
+        rules::CourierReferences { mail: &mail, webhooks: &webhooks, retention: privacy.retention };
+    for queue in &document.queues.value {
+        alarms::check_alarm_references(&mut checker, &queue.value, is_queue, &courier);
+    }
+    let rules =
+        rules::check_and_convert_rules(&mut checker, &document, &queues, &calendars, &courier);
     let tickets = tickets::check_and_convert_tickets(&mut checker, &document);
     tickets::check_ticket_references(&mut checker, &document, (&queues, &rules), &tickets);
     let away_after_missed = checker.check_number(
@@ -84,7 +88,6 @@ pub(super) fn check_document(
         document.proof_of_work_bits.as_ref(),
         MAX_PROOF_BITS,
     );
-    let privacy = privacy::check_and_convert_privacy(&mut checker, &document);
     let widget = widget::check_and_convert_widget(&mut checker, document.widget.as_ref());
     let identity = document.identity.unwrap_or_default();
     let sign_in = identity::check_and_convert_identity(&mut checker, &identity, &site.sign_in);

@@ -19,6 +19,8 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
         RuleAction::MoveToQueue(queue_id("support")),
         RuleAction::Notify,
         RuleAction::Transcript,
+        RuleAction::Park(None),
+        RuleAction::Park(Some(Millis::from_secs(20))),
         RuleAction::Close,
     ]);
     let rule = (

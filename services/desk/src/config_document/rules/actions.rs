@@ -3,11 +3,12 @@
 use super::{ItemChecker, RuleReferences};
 use crate::config_document::tickets::YamlPriorityChange;
 use crate::config_document::yaml_format::YamlDuration;
-use frontdesk_core::conversation::{LocalizedText, MAX_TAG_BYTES};
+use frontdesk_core::conversation::{LocalizedText, MAX_PARKING_TIME, MAX_TAG_BYTES};
 use frontdesk_core::ids::{QuestionId, QueueId};
 use frontdesk_core::rules::{Invitation, MAX_ACTIONS, RuleAction};
 use frontdesk_core::time::Millis;
-use serde::{Deserialize, Serialize};
+use serde::de::IntoDeserializer as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -39,6 +40,32 @@ pub(in crate::config_document) enum YamlAction {
     Mail(String),
     Transcript,
     Webhook(String),
+    Park(YamlParking),
+}
+
+/// A duration, or `None` for the word `reply`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::config_document) struct YamlParking(pub(super) Option<YamlDuration>);
+
+impl<'de> Deserialize<'de> for YamlParking {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        if text == "reply" {
+            return Ok(Self(None));
+        }
+        let time: Result<_, D::Error> = YamlDuration::deserialize(text.into_deserializer());
+        time.map(|time| Self(Some(time)))
+            .map_err(|_| serde::de::Error::custom("expected a duration such as 3d, or reply"))
+    }
+}
+
+impl Serialize for YamlParking {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            Some(time) => time.serialize(serializer),
+            None => serializer.serialize_str("reply"),
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,6 +125,7 @@ impl YamlAction {
             Self::Mail(_) => "mail",
             Self::Transcript => "transcript",
             Self::Webhook(_) => "webhook",
+            Self::Park(_) => "park",
         }
     }
 
@@ -119,6 +147,7 @@ impl YamlAction {
             Self::Mail(template) => RuleAction::Mail(template.as_str().into()),
             Self::Transcript => RuleAction::Transcript,
             Self::Webhook(name) => RuleAction::Webhook(name.as_str().into()),
+            Self::Park(YamlParking(time)) => RuleAction::Park(time.map(|span| span.0)),
             Self::Invite(_) => return None,
         })
     }
@@ -141,6 +170,7 @@ impl YamlAction {
             RuleAction::Mail(template) => Self::Mail(template.to_string()),
             RuleAction::Transcript => Self::Transcript,
             RuleAction::Webhook(name) => Self::Webhook(name.to_string()),
+            RuleAction::Park(time) => Self::Park(YamlParking(time.map(YamlDuration))),
         }
     }
 
@@ -190,9 +220,11 @@ pub(super) fn check_actions(
     for (nth, action) in actions.iter().enumerate() {
         let (name, earlier) = (action.yaml_name(), &actions[..nth]);
         let has_earlier = |name| earlier.iter().any(|before| before.yaml_name() == name);
-        let reason = match (action, check_action_values(action)) {
+        let checked = check_action_values(action).and(references.courier.check_action(action));
+        let reason = match (action, checked) {
             (_, Err(reason)) => reason,
             _ if has_earlier("close") => format!("{name} is not possible after close"),
+            _ if has_earlier("park") => format!("{name} is not possible after park"),
             (YamlAction::Close, _) if has_earlier("ask") => {
                 "close would end the question before the visitor can answer".to_owned()
             }
@@ -226,7 +258,13 @@ pub(in crate::config_document) fn check_action_values(action: &YamlAction) -> Re
             Err(format!("a tag must have 1 to {MAX_TAG_BYTES} bytes"))
         }
         YamlAction::Invite(invitation) => invitation.check_variants(),
+        YamlAction::Park(YamlParking(Some(time)))
+            if !(Millis::from_secs(1)..=MAX_PARKING_TIME).contains(&time.0) =>
+        {
+            Err(format!("park {time} is not within 1s to {}", YamlDuration(MAX_PARKING_TIME)))
+        }
         YamlAction::Tag(_)
+        | YamlAction::Park(_)
         | YamlAction::Priority(YamlPriorityChange::Named(_))
         | YamlAction::Mail(_)
         | YamlAction::Transcript

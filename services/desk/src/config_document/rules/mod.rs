@@ -3,6 +3,7 @@
 
 mod actions;
 mod conditions;
+mod courier_references;
 mod questions;
 #[cfg(test)]
 mod tests;
@@ -10,6 +11,7 @@ mod triggers;
 
 pub(super) use actions::{YamlAction, check_action_values, to_localized_text};
 pub(super) use actions::{YamlTexts, check_texts, from_yaml_texts, to_yaml_texts};
+pub(super) use courier_references::CourierReferences;
 pub(super) use questions::{YamlQuestion, to_yaml_question};
 
 use super::change_lines::describe_object_changes;
@@ -57,6 +59,7 @@ struct RuleReferences<'d> {
     queues: &'d [QueueConfig],
     calendars: &'d BTreeMap<CalendarId, Arc<OpeningHours>>,
     site_rules: &'d SiteRules,
+    courier: &'d CourierReferences<'d>,
 }
 
 /// Reports the problems of one rule or question.
@@ -80,6 +83,7 @@ pub(super) fn check_and_convert_rules(
     document: &SiteConfigDocument,
     queues: &[QueueConfig],
     calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
+    courier: &CourierReferences<'_>,
 ) -> SiteRules {
     if let Some(Spanned { referenced, .. }) = document.rules.get(MAX_RULES) {
         checker.add_problem(*referenced, format!("there are more than {MAX_RULES} rules"));
@@ -93,7 +97,7 @@ pub(super) fn check_and_convert_rules(
         rules: document.rules.iter().map(|rule| to_rule(&rule.value)).collect(),
         questions: document.questions.iter().filter_map(|q| q.value.to_question()).collect(),
     };
-    let references = RuleReferences { queues, calendars, site_rules: &site_rules };
+    let references = RuleReferences { queues, calendars, site_rules: &site_rules, courier };
     questions::check_questions(checker, &document.questions, &references);
     let (mut names, mut times, mut delays) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for (yaml, rule) in document.rules.iter().zip(&site_rules.rules) {

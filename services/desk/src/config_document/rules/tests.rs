@@ -1,7 +1,7 @@
 //! Tests which rules and questions a document may contain.
 
 use super::describe_rule_changes;
-use crate::config_document::export::export_json;
+use crate::config_document::export::{export_json, json_to_yaml};
 use crate::config_document::preview_config;
 use frontdesk_core::rules::SiteRules;
 use frontdesk_core::site::SiteConfig;
@@ -12,6 +12,30 @@ use serde_json::json;
 const QUEUES: &str = "
 queues: [{ name: general, max_wait: 10m }, { name: sales, answer_within: 1m }]
 calendars: [{ name: office, zone: UTC, week: { mon-fri: ['09:00-17:00'] } }]
+";
+
+const MAIL_AND_WEBHOOKS: &str = "
+mail:
+  sender_address: shop@acme.example
+  templates: { come-back: { subject: { en: Hello }, text: { en: Come back } } }
+webhooks: [{ name: crm, url: 'https://crm.example/hook' }]
+";
+
+const FOLLOW_UPS: &str = "
+questions:
+  - name: offers
+    kind: choice
+    text: { en: Offers }
+    choices: [{ name: yes, label: { en: Gladly }, do: [{ webhook: crm }, transcript] }]
+rules:
+  - { name: ask, on: closed, do: [{ ask: offers }] }
+  - name: discount
+    on: closed
+    after: 60d
+    when: { rating: 4.., rated: true, agreed: offers, chats: 2.. }
+    do: [{ mail: come-back }, { webhook: crm }]
+  - { name: soon, on: hand, do: [transcript, { park: 3d }] }
+  - { name: your turn, on: hand, do: [{ park: reply }] }
 ";
 
 const QUESTIONS: &str = "
@@ -63,6 +87,44 @@ fn exported_rules_can_be_applied_again() {
 }
 
 #[test]
+fn follow_ups_are_exported_as_written() {
+    let site = check_text(&format!("{QUEUES}{MAIL_AND_WEBHOOKS}{FOLLOW_UPS}")).unwrap();
+    let exported = export_json(&site, &[]).unwrap();
+    assert_eq!(check_text(&exported).unwrap().rules, site.rules);
+    assert_eq!(check_text(&json_to_yaml(&exported).unwrap()).unwrap().rules, site.rules);
+
+    let changed = FOLLOW_UPS.replace("60d", "90d").replace("park: reply", "park: 2h");
+    let changed = check_text(&format!("{QUEUES}{MAIL_AND_WEBHOOKS}{changed}")).unwrap();
+    let lines = describe_rule_changes(&site.rules, &changed.rules);
+    assert_eq!(lines[0], "~ rule discount: after 60days -> 90days");
+    assert!(lines[1].contains("reply") && lines[1].contains("2h"), "{lines:?}");
+}
+
+#[test]
+fn actions_need_their_template_webhook_and_sender() {
+    let document = |sections: &str, rule: &str| {
+        format!("{QUEUES}{sections}\nrules:\n  - {{ name: r, on: closed, {rule} }}\n")
+    };
+    for (sections, rule, reason) in [
+        ("", "do: [transcript]", "needs a sender_address"),
+        (MAIL_AND_WEBHOOKS, "do: [{ mail: bye }]", "no mail template bye"),
+        (MAIL_AND_WEBHOOKS, "do: [{ webhook: erp }]", "no webhook erp"),
+    ] {
+        assert_refused(&document(sections, rule), "rules[0].do[0]", reason);
+    }
+    let too_late = document("retention: { closed: 7d }", "after: 7d, do: [{ tag: a }]");
+    assert_refused(&too_late, "rules[0].after", "chats are erased after 7days");
+
+    let with_alarm = |action: &str| {
+        let alarms = format!("alarms: [{{ on: abandoned, do: [{action}] }}]");
+        format!("queues: [{{ name: general, {alarms} }}]{MAIL_AND_WEBHOOKS}")
+    };
+    assert!(check_text(&with_alarm("{ mail: come-back }, { webhook: crm }")).is_ok());
+    assert_refused(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0]", "no webhook erp");
+    assert_refused(&with_alarm("{ park: 1h }"), "queues[0].alarms[0]", "only a rule");
+}
+
+#[test]
 fn only_invitations_are_public() {
     let site = site_with_rules(RULES);
     let invitations = site.rules.public_invitations(&site.calendars, Timestamp::ZERO);
@@ -101,6 +163,11 @@ fn problems_of_rules_name_their_field() {
         ("when.rated", "never fire", "on: closed, when: { rated: false, rating: 4.. }, do: [{ tag: a }]"),
         ("when.agreed", "no question mood", "on: closed, when: { agreed: mood }, do: [{ tag: a }]"),
         ("when.agreed", "no choice yes", "on: closed, when: { agreed: topic }, do: [{ ask: topic }]"),
+        ("do[0]", "not within 1s to 365days", "on: hand, do: [{ park: 366d }]"),
+        ("do[1]", "after park", "on: hand, do: [{ park: 1d }, close]"),
+        ("do[0]", "must reach the staff", "on: message, do: [{ park: 1d }]"),
+        ("do[0]", "use a duration", "on: started, do: [{ park: reply }]"),
+        ("do[0]", "has ended", "on: closed, do: [{ park: 1d }]"),
         ("after", "is missing", "on: unanswered, do: [notify]"),
         ("after", "can never fire", "on: late, when: { queue: [general] }, do: [notify]"),
         ("after", "can never fire", "on: late, after: 11m, when: { queue: [general] }, do: [notify]"),
@@ -168,7 +235,10 @@ fn numbers_of_rules_and_times_are_limited() {
 }
 
 #[test]
-fn documented_example_is_accepted() {
-    let (_, example) = include_str!("../../../../../RULES.md").split_once("```yaml").unwrap();
-    assert!(check_text(example.split_once("```").unwrap().0).unwrap().rules.has_quick_replies());
+fn documented_examples_are_accepted() {
+    let examples = include_str!("../../../../../RULES.md").split("```yaml").skip(1);
+    let to_site = |example: &str| check_text(example.split_once("```").unwrap().0).unwrap();
+    let sites: Vec<_> = examples.map(to_site).collect();
+    assert!(sites[0].rules.has_quick_replies());
+    assert!(sites.iter().any(|site| site.rules.delayed_rules().count() == 3));
 }

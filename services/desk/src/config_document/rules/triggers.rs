@@ -1,5 +1,6 @@
 //! Checks that a rule's times and actions fit its trigger.
 
+use super::actions::YamlParking;
 use super::{ItemChecker, RuleReferences, YamlAction};
 use crate::config_document::yaml_format::YamlDuration;
 use frontdesk_core::queue::UnservedPolicy;
@@ -24,6 +25,9 @@ pub(super) fn check_trigger(
     references: &RuleReferences<'_>,
 ) {
     check_after(rule, references.queues).unwrap_or_else(|reason| item.refuse("after", reason));
+    if let Some(Err(reason)) = rule.delay_after_close().map(|d| references.courier.check_delay(d)) {
+        item.refuse("after", reason);
+    }
     let checked_every = match (rule.every, is_in_widget(rule.trigger)) {
         (None, _) => Ok(()),
         (Some(every), true) => check_time("every", every, INVITATION_PAUSE),
@@ -87,14 +91,20 @@ fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), String> {
 
 /// Returns the reason if the action can never take effect with this trigger.
 const fn ineffectiveness_reason(trigger: RuleTrigger, action: &YamlAction) -> Option<&'static str> {
-    use YamlAction::{Close, Invite, Notify, Priority, Queue};
+    use YamlAction::{Close, Invite, Notify, Park, Priority, Queue};
     match (trigger, action) {
         (RuleTrigger::Visit | RuleTrigger::Event, Invite(_)) => None,
         (RuleTrigger::Visit | RuleTrigger::Event, _) => Some("there is no chat yet, use invite"),
         (_, Invite(_)) => Some("only visit and event can invite"),
         (RuleTrigger::Unanswered, Priority(_) | Queue(_)) => Some("an agent already has the chat"),
-        (RuleTrigger::Closed | RuleTrigger::Rated, Priority(_) | Queue(_) | Close | Notify) => {
-            Some("the chat has ended")
+        (
+            RuleTrigger::Closed | RuleTrigger::Rated,
+            Priority(_) | Queue(_) | Close | Notify | Park(_),
+        ) => Some("the chat has ended"),
+        (RuleTrigger::Message, Park(_)) => Some("a message of the visitor must reach the staff"),
+        (RuleTrigger::Unanswered | RuleTrigger::Due, Park(_)) => Some("the chat is overdue"),
+        (RuleTrigger::Started | RuleTrigger::Late, Park(YamlParking(None))) => {
+            Some("the visitor waits for an answer, use a duration")
         }
         _ => None,
     }
