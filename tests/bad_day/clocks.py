@@ -5,7 +5,7 @@ import time
 from deployments import Cluster, OneProcess, expect, replace_file, run, wait_until
 from load import Load
 
-ROLES = ["gateway", "sessions", "queueing", "routing", "desk"]
+ROLES = ["gateway", "sessions", "queueing", "routing", "desk", "courier"]
 OFFSET_METRIC = "frontdesk_clock_offset_seconds"
 
 

@@ -195,7 +195,8 @@ impl ComparisonReport {
             }
             ComparedSystem::FrontdeskCluster => {
                 "`frontdesk cluster up` starts two gateways, two `sessions` processes, three \
-                 voters, two queueing processes, two routers, a desk, Redis and PostgreSQL. The \
+                 voters, two queueing processes, two routers, a desk, a courier, Redis and \
+                 PostgreSQL. The \
                  CPU time includes all of them. Every message is synced to disk before it is \
                  acknowledged. Visitors and agents are spread over the gateways."
                     .into()

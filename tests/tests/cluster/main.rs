@@ -5,6 +5,7 @@
 //! `--test-threads=1`.
 
 mod backup;
+mod courier_absence;
 mod courier_kills;
 mod faults;
 mod internal_ports;

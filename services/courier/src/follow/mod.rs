@@ -16,6 +16,8 @@ mod pages;
 mod stoppable_task;
 mod subscriber;
 mod subscriptions;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use cursors::{CatchUpProgress, Cursors};
 pub(crate) use follower::Follower;

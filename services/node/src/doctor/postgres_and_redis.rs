@@ -143,7 +143,8 @@ pub(super) fn check_connection_pools(
     let journal = append.saturating_add(PostgresSettings::LONG_QUERY_CONNECTIONS);
     let needed = connections_of_role(NodeRole::Sessions, other.saturating_add(journal))
         + connections_of_role(NodeRole::Gateway, other)
-        + connections_of_role(NodeRole::Desk, other);
+        + connections_of_role(NodeRole::Desk, other)
+        + connections_of_role(NodeRole::Courier, other);
     let usage = format!("all processes together need {needed} of {max_connections} connections");
     match needed + SPARE_CONNECTIONS <= max_connections {
         true => DoctorFinding::new_passed("postgres pools", usage),

@@ -34,8 +34,11 @@ pub(super) async fn check_presence_group(
         Ok(view) => {
             findings
                 .extend(REQUIRED_ROLES.into_iter().map(|role| check_role_processes(&view, role)));
-            findings
-                .extend(NodeRole::SHARDED.into_iter().map(|role| check_shard_owners(&view, role)));
+            findings.push(check_role_processes(&view, NodeRole::Courier));
+            let sharded_roles = NodeRole::SHARDED.into_iter().filter(|role| {
+                REQUIRED_ROLES.contains(role) || view.nodes_with_role(*role).next().is_some()
+            });
+            findings.extend(sharded_roles.map(|role| check_shard_owners(&view, role)));
             Some(view)
         }
         Err(error) => {
@@ -140,8 +143,13 @@ fn check_role_processes(view: &ClusterView, role: NodeRole) -> DoctorFinding {
     let check = format!("{} processes", role.as_str());
     let names: Vec<&str> = view.nodes_with_role(role).map(|m| node_name(&m.id)).collect();
     match names.len() {
+        0 if role == NodeRole::Courier => DoctorFinding::new(
+            check,
+            DoctorVerdict::Warn,
+            "none: chats work, but mail, webhooks and search wait; start one",
+        ),
         0 => DoctorFinding::new_failed(check, "none: start one"),
-        1 if role != NodeRole::Desk => DoctorFinding::new(
+        1 if !matches!(role, NodeRole::Desk | NodeRole::Courier) => DoctorFinding::new(
             check,
             DoctorVerdict::Warn,
             format!("only {}: start another one that can take over when it fails", names[0]),

@@ -1,0 +1,248 @@
+//! A follower on SQLite with subscribers that record their calls. Time moves only when a test waits.
+
+use super::fake_sessions::{FakeSessions, test_site_id};
+use crate::follow::{
+    BatchOutcome, EventBatch, Follower, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    SubscriberStart,
+};
+use crate::{CourierContext, CourierDeps, CourierSettings};
+use async_trait::async_trait;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::site::{QueueConfig, SiteConfig};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{Courier as _, Desk, HeadNotice, ShardOwnership};
+use frontdesk_store::attachments::LocalAttachments;
+use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+use parking_lot::Mutex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+pub(super) const MAX_CONCURRENCY: usize = 8;
+/// Far more than any test waits, so that only a notice or a start explains a call.
+pub(super) const RARE_CHECK_SECS: u64 = 3_600;
+const TIME_STEP: Duration = Duration::from_millis(50);
+const MAX_TIME_STEPS: u32 = 6_000;
+
+type Answer = Box<dyn Fn(&EventBatch) -> BatchOutcome + Send>;
+
+pub(super) struct Recorder {
+    profile: SubscriberProfile,
+    answer: Mutex<Answer>,
+    /// The seqs before each new cursor.
+    handled: Mutex<BTreeMap<ConversationId, Vec<u32>>>,
+    pub(super) batches: Mutex<Vec<EventBatch>>,
+    running: Mutex<BTreeSet<ConversationId>>,
+    pub(super) most_running: AtomicUsize,
+}
+
+impl Recorder {
+    pub(super) fn new(name: &str, pace: Pace, start: SubscriberStart) -> Arc<Self> {
+        let (name, max_concurrency) = (name.to_owned(), MAX_CONCURRENCY);
+        Arc::new(Self {
+            profile: SubscriberProfile { name, kind: "webhook", pace, start, max_concurrency },
+            answer: Mutex::new(Box::new(BatchOutcome::done)),
+            handled: Mutex::default(),
+            batches: Mutex::default(),
+            running: Mutex::default(),
+            most_running: AtomicUsize::new(0),
+        })
+    }
+
+    pub(super) fn answer_with(
+        &self,
+        answer: impl Fn(&EventBatch) -> BatchOutcome + Send + 'static,
+    ) {
+        *self.answer.lock() = Box::new(answer);
+    }
+
+    /// Fails in one conversation, without moving its cursor.
+    pub(super) fn fail_in(&self, id: ConversationId, next: fn(&EventBatch) -> NextCall) {
+        self.answer_with(move |batch| match batch.summary.id == id {
+            true => BatchOutcome { cursor: batch.cursor, next: next(batch) },
+            false => BatchOutcome::done(batch),
+        });
+    }
+
+    pub(super) fn handled_seqs(&self, id: ConversationId) -> Vec<u32> {
+        self.handled.lock().get(&id).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn has_reached(&self, notice: HeadNotice) -> bool {
+        self.handled_seqs(notice.conversation).last() == Some(&notice.head.get())
+    }
+}
+
+#[async_trait]
+impl Subscriber for Recorder {
+    fn profile(&self) -> SubscriberProfile {
+        self.profile.clone()
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let id = batch.summary.id;
+        assert!(self.running.lock().insert(id), "two calls for one conversation");
+        self.most_running.fetch_max(self.running.lock().len(), Ordering::Relaxed);
+        tokio::time::sleep(TIME_STEP).await;
+        self.running.lock().remove(&id);
+        let outcome = self.answer.lock()(batch);
+        let handled = batch.cursor.get() + 1..=outcome.cursor.get();
+        self.handled.lock().entry(id).or_default().extend(handled);
+        self.batches.lock().push(batch.clone());
+        outcome
+    }
+}
+
+#[derive(Default)]
+pub(super) struct TestSubject {
+    subscribers: Mutex<Vec<Arc<Recorder>>>,
+    pub(super) running_singletons: AtomicUsize,
+}
+
+#[async_trait]
+impl Subject for TestSubject {
+    fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        self.subscribers.lock().iter().map(|r| r.clone() as Arc<dyn Subscriber>).collect()
+    }
+
+    async fn run_singleton(&self, stop: CancellationToken) {
+        self.running_singletons.fetch_add(1, Ordering::Relaxed);
+        stop.cancelled().await;
+        self.running_singletons.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+struct UnusedDesk;
+
+impl Desk for UnusedDesk {}
+
+pub(super) struct Fixture {
+    pub(super) sessions: Arc<FakeSessions>,
+    pub(super) context: CourierContext,
+    pub(super) subject: Arc<TestSubject>,
+    /// Dropping it ends a blocking task. While that runs, the paused clock does not skip ahead
+    /// during calls to the database's thread.
+    _clock_brake: std::sync::mpsc::SyncSender<()>,
+    _folder: tempfile::TempDir,
+}
+
+impl Fixture {
+    pub(super) async fn new(check_secs: u64, subscribers: &[&Arc<Recorder>]) -> Self {
+        let (clock_brake, released) = std::sync::mpsc::sync_channel::<()>(1);
+        tokio::task::spawn_blocking(move || released.recv());
+        let (folder, started) = (tempfile::tempdir().unwrap(), Instant::now());
+        let sessions = Arc::<FakeSessions>::default();
+        let start_time = Timestamp::from_millis(1_800_000_000_000);
+        let deps = CourierDeps {
+            sessions: sessions.clone(),
+            desk: Arc::new(UnusedDesk),
+            store: Arc::new(SqliteDesk::open(&DataFolder::lock(folder.path()).unwrap()).unwrap()),
+            files: Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap()),
+            clock: Arc::new(move || start_time + Millis::from(started.elapsed())),
+            owned_shards: ShardOwnership::owning_all_shards(),
+        };
+        let context =
+            CourierContext::new(deps, CourierSettings { check_secs, ..Default::default() });
+        let subject = Arc::default();
+        let fixture =
+            Self { sessions, context, subject, _clock_brake: clock_brake, _folder: folder };
+        fixture.configure_subscribers(subscribers).await;
+        fixture
+    }
+
+    /// Stores a new version of the site, which has these subscribers.
+    pub(super) async fn configure_subscribers(&self, subscribers: &[&Arc<Recorder>]) {
+        *self.subject.subscribers.lock() = subscribers.iter().copied().cloned().collect();
+        let store = &self.context.store;
+        let version = store.find_site(&test_site_id()).await.unwrap().map_or(0, |s| s.version);
+        store.put_site_if_unchanged(test_site_config(), version).await.unwrap();
+    }
+
+    pub(super) fn now(&self) -> Timestamp {
+        self.context.clock.now()
+    }
+
+    /// Returns when all subscribers have caught up.
+    pub(super) async fn start_follower(&self) -> Arc<Follower> {
+        let subjects = vec![self.subject.clone() as Arc<dyn Subject>];
+        let owned_shards = ShardOwnership::owning_all_shards();
+        let follower = Follower::start_following(&self.context, subjects, owned_shards);
+        self.wait_for_catch_up().await;
+        follower
+    }
+
+    pub(super) async fn wait_for_catch_up(&self) {
+        let (site, subscribers) = (test_site_id(), self.subject.subscribers.lock().clone());
+        for subscriber in subscribers {
+            let progress =
+                || self.context.cursors.catch_up_progress(&site, &subscriber.profile.name);
+            self.wait_until(async || progress().await == Ok(None)).await;
+        }
+    }
+
+    /// Waits until the subscriber has no due cursor left, so its last results are stored.
+    pub(super) async fn wait_for_stored_cursors(&self, name: &str) {
+        let (store, site) = (&self.context.store, test_site_id());
+        let due = || store.list_due_cursors(&site, name, self.now(), 1);
+        self.wait_until(async || due().await == Ok(vec![])).await;
+    }
+
+    pub(super) async fn wait_until(&self, is_reached: impl AsyncFn() -> bool) {
+        for _ in 0..MAX_TIME_STEPS {
+            if is_reached().await {
+                return;
+            }
+            self.advance_one_step().await;
+        }
+        panic!("the condition was not reached");
+    }
+
+    pub(super) async fn let_time_pass(&self, duration: Duration) {
+        let end = Instant::now() + duration;
+        self.wait_until(async || Instant::now() >= end).await;
+    }
+
+    /// Runs a future that needs the clock to move.
+    pub(super) async fn run_with_time(&self, work: impl Future<Output = ()>) {
+        tokio::select! {
+            () = work => {}
+            () = self.wait_until(async || false) => {}
+        }
+    }
+
+    async fn advance_one_step(&self) {
+        tokio::time::advance(TIME_STEP).await;
+        // The database's thread answers in order, so the clock cannot run away from it.
+        self.context.store.list_site_versions().await.unwrap();
+    }
+}
+
+pub(super) async fn send_notice(follower: &Follower, notice: HeadNotice) -> HeadNotice {
+    follower.notice_new_heads(&test_site_id(), vec![notice]).await.unwrap();
+    notice
+}
+
+fn test_site_config() -> SiteConfig {
+    SiteConfig {
+        id: test_site_id(),
+        title: "Shop".into(),
+        widget_key: "key".into(),
+        origins: Vec::new(),
+        widget: Default::default(),
+        mail: Default::default(),
+        default_queue: "general".parse().unwrap(),
+        queues: vec![QueueConfig::queue_with_defaults("general".parse().unwrap())],
+        routes: Vec::new(),
+        rules: Default::default(),
+        webhooks: Vec::new(),
+        calendars: BTreeMap::new(),
+        tickets: Default::default(),
+        away_after_missed: None,
+        proof_of_work_bits: None,
+        privacy: Default::default(),
+        sign_in: Default::default(),
+    }
+}
