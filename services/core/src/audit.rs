@@ -28,7 +28,6 @@ impl AuditAction {
     pub const READ_CONVERSATION: Self = Self::new("read_conversation");
     pub const WHISPER: Self = Self::new("whisper");
     pub const MAIL_TRANSCRIPT: Self = Self::new("mail_transcript");
-    pub const SEND_TEST_MAIL: Self = Self::new("send_test_mail");
     pub const JOIN: Self = Self::new("join");
     pub const DISMISS_GUEST: Self = Self::new("dismiss_guest");
     pub const TAKE_OVER: Self = Self::new("take_over");

@@ -16,5 +16,6 @@ mod webhooks;
 
 pub(crate) use context::CourierContext;
 pub use context::{CourierDeps, CourierStartError};
+pub use mail::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};
 pub use settings::CourierSettings;

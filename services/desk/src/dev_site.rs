@@ -8,7 +8,7 @@ use crate::error::DeskError;
 use crate::password::{Password, random_characters};
 use crate::service::DeskService;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::mail::{IncomingAddress, MailSettings};
+use frontdesk_core::mail::{DEFAULT_UNREAD_AFTER, IncomingAddress, MailSettings};
 use frontdesk_core::page_origins::OriginRule;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
@@ -148,6 +148,8 @@ fn dev_mail_settings(site: &SiteId) -> MailSettings {
     let address = "support@demo.example".parse().ok().filter(|_| site.as_str() == DEV_SITE_ID);
     let incoming = address.clone().map(|address| IncomingAddress { address, queue: None });
     MailSettings {
+        // Nobody who tries the demo wants to wait ten minutes.
+        unread_after: if address.is_some() { Millis::from_secs(30) } else { DEFAULT_UNREAD_AFTER },
         sender_address: address,
         addresses: incoming.into_iter().collect(),
         ..MailSettings::default()

@@ -4,6 +4,7 @@
 use crate::audit_log::{SignInMethod, account_change_audit_entry};
 use crate::error::DeskError;
 use crate::service::DeskService;
+use crate::siteless_sign_in::MAX_TRIED_ACCOUNTS;
 use crate::validate;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::SiteId;
@@ -40,6 +41,15 @@ impl DeskService {
             .await?;
         self.store.put_password_link(link.clone()).await?;
         Ok(PasswordLinkWithAccount { link, account })
+    }
+
+    pub(crate) async fn load_accounts_with_email(
+        &self,
+        email: &str,
+    ) -> Result<Vec<AgentAccount>, DeskError> {
+        let email = validate::normalize_email(email).unwrap_or_default();
+        let accounts = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await?;
+        Ok(accounts.into_iter().map(|(account, _)| account).collect())
     }
 
     pub(crate) async fn load_password_links(

@@ -200,6 +200,10 @@ impl Desk for DeskService {
         Ok(self.store_password_link(site, account, purpose, token_hash, author).await?)
     }
 
+    async fn list_accounts_with_email(&self, email: &str) -> Result<Vec<AgentAccount>, ApiError> {
+        Ok(self.load_accounts_with_email(email).await?)
+    }
+
     async fn list_password_links(
         &self,
         site: &SiteId,

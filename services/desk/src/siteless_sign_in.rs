@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 /// Each attempt costs one hash for each of them. The oldest accounts count, so that another site
 /// cannot push an account out by adding the same address.
-const MAX_TRIED_ACCOUNTS: u32 = 4;
+pub(crate) const MAX_TRIED_ACCOUNTS: u32 = 4;
 
 pub(crate) type SiteTitles = Arc<BTreeMap<SiteId, String>>;
 

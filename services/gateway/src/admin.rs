@@ -3,6 +3,7 @@
 mod callers;
 mod configuration;
 mod conversation_list;
+pub(crate) mod mail;
 mod search;
 mod streams;
 mod supervisor_calls;
@@ -79,6 +80,11 @@ impl AdminService for GrpcAdminService {
     type FollowConversationStream = AdminStream<v1::EventPush>;
 
     supervisor_calls! {
+        get_mail_server_status(GetMailServerStatusRequest) -> GetMailServerStatusResponse
+            = mail::check_server;
+        send_test_mail(SendTestMailRequest) -> SendTestMailResponse = mail::send_test;
+        mail_password_link(MailPasswordLinkRequest) -> MailPasswordLinkResponse
+            = mail::send_password_link;
         list_webhooks(ListWebhooksRequest) -> ListWebhooksResponse = webhooks::list;
         create_webhook_secret(CreateWebhookSecretRequest) -> CreateWebhookSecretResponse
             = webhooks::create_secret;

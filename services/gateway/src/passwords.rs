@@ -1,6 +1,7 @@
 //! Sets passwords of the staff: by a link, or with the old password. A link's token never leaves
 //! the gateway except to its person; the desk gets only its hash.
 
+use crate::admin::mail::parse_mail_address;
 use crate::auth::{
     MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed, issue_tokens_after_password,
     sign_in_with_password,
@@ -17,7 +18,8 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, PasswordLinkUse, PasswordLinkWithAccount, SignInTimeAndAddress,
+    AgentAccount, ApiError, MAIL_CALL_DEADLINE, PasswordLinkUse, PasswordLinkWithAccount,
+    SignInTimeAndAddress,
 };
 use ring::digest::{SHA256, digest};
 use std::net::IpAddr;
@@ -85,6 +87,21 @@ pub(crate) async fn use_password_link(
     issue_tokens_for_new_password(shared, &with_deadline(CALL_DEADLINE, "desk", call).await?)
 }
 
+/// The answer is the same whether or not an account has the address.
+pub(crate) async fn request_password_reset(
+    shared: &GatewayState,
+    address: IpAddr,
+    request: &v1::RequestPasswordResetRequest,
+) -> Result<(), ApiError> {
+    let to = parse_mail_address(&request.email)?;
+    check_password_allowed(shared, to.as_str())?;
+    shared.limiter.spend(Resource::MailRequests, &Requester::from_address(address), 1)?;
+    let origin = SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() };
+    let call =
+        shared.deps.courier.outgoing_mail.request_password_reset(to, &request.language, origin);
+    with_deadline(MAIL_CALL_DEADLINE, "courier", call).await
+}
+
 /// The old password is checked by a sign-in, so all its throttles apply.
 pub(crate) async fn change_own_password(
     shared: &GatewayState,
@@ -130,7 +147,7 @@ fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-async fn load_usable_link(
+pub(crate) async fn load_usable_link(
     shared: &GatewayState,
     token: &str,
 ) -> Result<PasswordLinkWithAccount, ApiError> {

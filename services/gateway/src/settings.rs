@@ -71,6 +71,9 @@ pub struct GatewaySettings {
     pub grpc_reflection: bool,
     /// The demo shop. Absent when it is off.
     pub demo: Option<DemoSettings>,
+    /// Opens `/mailbox/`. Only `frontdesk dev` sets it, and only without an SMTP server.
+    #[serde(skip)]
+    pub mailbox_key: Option<String>,
 }
 
 impl Default for GatewaySettings {
@@ -98,6 +101,7 @@ impl Default for GatewaySettings {
             loopback_origins: false,
             grpc_reflection: false,
             demo: None,
+            mailbox_key: None,
         }
     }
 }

@@ -36,6 +36,9 @@ pub(crate) struct DevAnnouncement<'a> {
     console: String,
     supervisor: String,
     admin: String,
+    /// Absent if an SMTP server is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    mailbox: Option<String>,
     site: &'a str,
     site_key: &'a str,
     agents: &'a [DemoAccount],
@@ -58,6 +61,7 @@ impl<'a> DevAnnouncement<'a> {
             console: format!("{listen}/console/"),
             supervisor: format!("{listen}/supervisor/"),
             admin: format!("{listen}/admin/"),
+            mailbox: None,
             listen,
             health,
             site,
@@ -65,6 +69,10 @@ impl<'a> DevAnnouncement<'a> {
             agents,
             data,
         }
+    }
+
+    pub(crate) fn with_mailbox_key(self, key: Option<String>) -> Self {
+        Self { mailbox: key.map(|key| format!("{}/mailbox/?key={key}", self.listen)), ..self }
     }
 
     pub(crate) fn print_dev_announcement(
@@ -84,6 +92,9 @@ impl<'a> DevAnnouncement<'a> {
         println!("  Agent console  {}", self.console);
         println!("  Board          {}", self.supervisor);
         println!("  Settings       {}   (start here; sign in as the supervisor)", self.admin);
+        if let Some(mailbox) = &self.mailbox {
+            println!("  Mailbox        {mailbox}   (mails end here)");
+        }
         println!("  Site           {}   (key {})", self.site, self.site_key);
         println!("  Widget         {}", widget_script_tag(&self.listen, self.site_key));
         for account in self.agents {

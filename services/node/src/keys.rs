@@ -146,6 +146,15 @@ pub(crate) fn load_or_create_token_key(data: &Path) -> io::Result<Vec<u8>> {
     }
 }
 
+/// The key of `/mailbox/`. It stays the same after a restart, and reveals nothing about the folder's key.
+pub(crate) fn derive_mailbox_key(data: &Path) -> io::Result<String> {
+    let key = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, &load_or_create_token_key(data)?);
+    let tag = ring::hmac::sign(&key, b"mailbox");
+    Ok(uuid::Uuid::from_bytes(std::array::from_fn(|index| tag.as_ref()[index]))
+        .simple()
+        .to_string())
+}
+
 fn create_token_key(path: &Path) -> io::Result<Vec<u8>> {
     let mut key = vec![0; KEY_BYTES];
     rand::rngs::SysRng.try_fill_bytes(&mut key).map_err(io::Error::other)?;

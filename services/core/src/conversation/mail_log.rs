@@ -4,7 +4,6 @@
 use super::command::CommandError;
 use super::event::{Event, EventBody};
 use super::state::Conversation;
-use super::summary::ConversationSummary;
 use crate::ids::Seq;
 use crate::mail::{EMAIL_ATTRIBUTE, MAX_TRANSCRIPT_REQUESTS, MailAddress, MailStatus};
 use serde::{Deserialize, Serialize};
@@ -17,6 +16,7 @@ const MAX_REMEMBERED_STATUSES: usize = 32;
 pub(super) struct MailLog {
     /// Oldest first.
     status_ids: Vec<Arc<str>>,
+    visitor_wrote_by_mail: bool,
     transcript_requests: u8,
     /// The address, and the last public event at that time.
     last_transcript_request: Option<(Arc<str>, Seq)>,
@@ -34,13 +34,17 @@ impl Conversation {
         candidates.into_iter().flatten().find(|text| text.parse::<MailAddress>().is_ok())
     }
 
-    pub(super) fn has_transcript_request(&self) -> bool {
-        self.mail_log.as_ref().is_some_and(|log| log.transcript_requests > 0)
+    /// Whether the visitor's last message came by mail.
+    pub fn visitor_wrote_by_mail(&self) -> bool {
+        self.mail_log.as_ref().is_some_and(|log| log.visitor_wrote_by_mail)
     }
 
-    /// Whether an event of this conversation can lead to a mail.
-    pub fn may_cause_mail(&self) -> bool {
-        self.has_transcript_request() || self.mail_address().is_some()
+    /// Whether the courier must learn of this event at once, because the visitor has probably left
+    /// and waits for a mail. It finds other unread answers with its periodic check.
+    pub fn is_answer_for_mail(&self, event: &Event) -> bool {
+        (self.contact_details.is_some() || self.visitor_wrote_by_mail())
+            && event.by.id != self.visitor.id
+            && matches!(event.body, EventBody::Message { .. })
     }
 
     pub(super) fn events_for_mail_status(&self, status: &MailStatus) -> Vec<EventBody> {
@@ -72,6 +76,12 @@ impl Conversation {
 
     pub(super) fn update_mail_log(&mut self, event: &Event) {
         match &event.body {
+            EventBody::Message { mail, .. }
+                if event.by.id == self.visitor.id
+                    && mail.is_some() != self.visitor_wrote_by_mail() =>
+            {
+                self.mail_log.get_or_insert_default().visitor_wrote_by_mail = mail.is_some();
+            }
             EventBody::MailStatusChanged(status) => {
                 let ids = &mut self.mail_log.get_or_insert_default().status_ids;
                 if ids.len() == MAX_REMEMBERED_STATUSES {
@@ -87,12 +97,5 @@ impl Conversation {
             EventBody::Erased { .. } => self.mail_log = None,
             _ => {}
         }
-    }
-}
-
-impl ConversationSummary {
-    /// Like `Conversation::may_cause_mail`.
-    pub fn may_cause_mail(&self) -> bool {
-        self.transcript_requested || self.mail_address.is_some()
     }
 }

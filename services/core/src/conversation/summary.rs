@@ -32,9 +32,9 @@ pub struct ConversationSummary {
     /// See `Conversation::mail_address`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mail_address: Option<Arc<str>>,
-    /// Somebody has asked for the transcript by mail.
+    /// The visitor's last message came by mail.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub transcript_requested: bool,
+    pub visitor_wrote_by_mail: bool,
     /// The state on which alarms depend.
     pub alarm_tracker: AlarmTracker,
     /// Its `fields` are left out together with `attributes`.
@@ -96,7 +96,7 @@ impl Conversation {
             arrival: self.arrival,
             contact_status: self.contact_status,
             mail_address: self.mail_address().cloned(),
-            transcript_requested: self.has_transcript_request(),
+            visitor_wrote_by_mail: self.visitor_wrote_by_mail(),
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),
             extra_priority_minutes: self.extra_priority_minutes,

@@ -3,6 +3,7 @@
 
 mod address;
 mod limits;
+mod plan;
 mod settings;
 mod status;
 
@@ -10,6 +11,7 @@ pub use address::{InvalidMailAddress, MailAddress};
 pub use limits::{
     MailAddressHash, MailClass, MailLimit, MailLimitScope, SENT_MAIL_RETENTION, SentMailCounts,
 };
+pub use plan::{MAIL_PATIENCE, PlannedContent, PlannedMail, mail_retry_delay, plan_mails};
 pub use settings::{DEFAULT_UNREAD_AFTER, IncomingAddress, MailSettings, MailTemplate};
 pub use status::{MailKind, MailProblem, MailState, MailStatus};
 

@@ -58,7 +58,7 @@ pub(super) fn build_summary(
         arrival: QueueArrival { at: at(since), reason: QueuedReason::Started },
         contact_status: ContactStatus::NotRequested,
         mail_address: None,
-        transcript_requested: false,
+        visitor_wrote_by_mail: false,
         alarm_tracker: AlarmTracker::default(),
         extra_priority_minutes: 0,
         excluded_agents: vec![],

@@ -11,16 +11,20 @@ mod frames_tests;
 pub(crate) mod fuzzing;
 mod headers;
 mod images;
+mod mailbox;
+mod mailbox_page;
 mod oidc;
 mod operator_routes;
 mod pages;
 mod people;
+mod plain_page;
 mod rule_counts;
 #[cfg(test)]
 mod tests;
 mod tokens;
 mod transcript;
 mod unknown_paths;
+mod unsubscribe;
 mod upload;
 mod upload_body;
 #[cfg(test)]
@@ -138,6 +142,11 @@ fn people_routes() -> RouteList {
         .add_post_route("/v1/conversation-link", conversation_links::serve_conversation_link)
         .add_post_route("/v1/password-link", people::serve_password_link)
         .add_post_route("/v1/password-link/use", people::serve_password_link_use)
+        .add_post_route("/v1/password-link/request", people::serve_password_reset_request)
+        .add_get_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe_question)
+        .add_post_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe)
+        .add_get_route("/mailbox/", mailbox::serve_mailbox)
+        .add_post_route("/mailbox/", mailbox::serve_mailbox_form)
         .add_post_route("/v1/conversations/{id}/block", people::serve_visitor_block)
 }
 

@@ -117,7 +117,9 @@ pub(super) async fn serve_demo_file(
 pub(super) async fn serve_demo_config(State(shared): State<Arc<GatewayState>>) -> Response {
     match &shared.settings.demo {
         Some(demo) => {
-            json_response(StatusCode::OK, &serde_json::json!({ "siteKey": demo.site_key }))
+            let has_mailbox = shared.settings.mailbox_key.is_some();
+            let config = serde_json::json!({ "siteKey": demo.site_key, "hasMailbox": has_mailbox });
+            json_response(StatusCode::OK, &config)
         }
         None => page_not_found(),
     }

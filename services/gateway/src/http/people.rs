@@ -106,6 +106,18 @@ pub(super) async fn serve_password_link_use(
     Ok(json_response(StatusCode::OK, &token))
 }
 
+pub(super) async fn serve_password_reset_request(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(PeerAddress(address)): Extension<PeerAddress>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    refuse_pages_of_other_origins(&headers)?;
+    let request: v1::RequestPasswordResetRequest = read_json_body(body).await?;
+    passwords::request_password_reset(&shared, address, &request).await?;
+    Ok(json_response(StatusCode::OK, &v1::Done {}))
+}
+
 pub(super) async fn serve_visitor_block(
     State(shared): State<Arc<GatewayState>>,
     Path(conversation_id): Path<String>,

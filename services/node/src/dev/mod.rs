@@ -111,7 +111,10 @@ struct RunningRoles {
 }
 
 /// Runs until SIGINT or SIGTERM.
-pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Result<(), DevError> {
+pub(crate) async fn run_dev(
+    mut settings: FrontdeskSettings,
+    args: &DevArgs,
+) -> Result<(), DevError> {
     let logs = frontdesk_telemetry::init_logs(&settings.log)?;
     let metrics = frontdesk_telemetry::init_metrics()?;
     frontdesk_telemetry::tasks::install_panic_logger();
@@ -123,6 +126,7 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
     let storage = open_storage(&settings)?;
     let clock_task = tasks::spawn("dev.clock", storage.clock.clone().follow_system_clock());
     let node = build_node_id("dev", rand::random())?;
+    let dev_url = settings.courier.dev_url.insert(Arc::default()).clone();
     let roles = start_roles(&settings, &storage, &node).await?;
     let site = roles.desk.ensure_dev_site().await?;
     let DemoAccountsArgs { output, reset_passwords, extra_agents } = args.accounts;
@@ -142,6 +146,10 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
     }
     let site_key = site.site.widget_key.clone();
     gateway_settings.loopback_origins = true;
+    if settings.courier.smtp_url.is_empty() {
+        gateway_settings.mailbox_key = Some(keys::derive_mailbox_key(storage.folder.path())?);
+    }
+    let mailbox_key = gateway_settings.mailbox_key.clone();
     gateway_settings.demo.get_or_insert(DemoSettings { site_key: site_key.clone() });
     let gateway_deps = build_gateway_deps(&storage, &roles, &node);
     let gateway = Gateway::start(gateway_settings, gateway_deps).await?;
@@ -158,6 +166,7 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
         start_health_listener(health_listen, state).await?;
     let scheme = if settings.gateway.tls.is_some() { "https" } else { "http" };
     let url = format!("{scheme}://{}", gateway.local_addr());
+    dev_url.get_or_init(|| url.clone());
     DevAnnouncement::new(
         url,
         health_address,
@@ -166,6 +175,7 @@ pub(crate) async fn run_dev(settings: FrontdeskSettings, args: &DevArgs) -> Resu
         &accounts,
         storage.folder.path(),
     )
+    .with_mailbox_key(mailbox_key)
     .print_dev_announcement(output)?;
 
     let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);

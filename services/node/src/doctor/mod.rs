@@ -11,6 +11,7 @@ mod postgres_and_redis;
 mod presence_group;
 mod processes;
 mod secret_files;
+mod smtp_server;
 
 use crate::cli::{DoctorArgs, OutputFormat};
 use crate::ctl::{ClusterLink, CtlError, print_json};
@@ -79,6 +80,7 @@ async fn run_all_checks(
     }
     findings.extend(processes::check_processes(&link, view.as_ref()).await);
     findings.extend(openid_provider::check_openid_provider(&link.settings.gateway).await);
+    findings.extend(smtp_server::check_outgoing_mail(&link.settings.courier).await);
     link.close_cluster_link().await;
     Ok(findings)
 }

@@ -222,6 +222,9 @@ role_calls! {
             by: AuditAuthor,
         ) -> PasswordLinkWithAccount => any_desk_route();
 
+        /// The oldest few accounts with this address, of all sites.
+        async fn list_accounts_with_email(&email: str) -> Vec<AgentAccount> => any_desk_route();
+
         async fn list_password_links(&site: SiteId) -> Vec<PasswordLinkWithAccount>
             => any_desk_route();
 

@@ -39,7 +39,9 @@ pub use frontdesk_core::site::{
 };
 pub use incoming_mail::IncomingMail;
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
-pub use outgoing_mail::OutgoingMail;
+pub use outgoing_mail::{
+    DevMail, DevMailDraft, MAIL_CALL_DEADLINE, OutgoingMail, PasswordLinkMail,
+};
 pub use paging::OpenConversationPager;
 pub use people::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};

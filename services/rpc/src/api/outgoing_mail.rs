@@ -1,9 +1,80 @@
-//! The courier's calls for outgoing mail.
+//! The courier's calls about outgoing mail. A mail that was not sent is `InvalidState`, so that no
+//! caller repeats it by itself.
 
+use super::SignInTimeAndAddress;
+use super::courier::{any_courier_route, courier_owner_route, courier_singleton_route};
 use crate::calls::role_calls;
 use crate::remote::RemoteCourier;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::mail::MailAddress;
+use frontdesk_core::password_link::LinkPurpose;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// Longer than the courier waits for the SMTP server while somebody waits for the result.
+pub const MAIL_CALL_DEADLINE: Duration = Duration::from_secs(14);
+
+/// Has no `Debug`, because the token must never be logged.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct PasswordLinkMail {
+    pub to: MailAddress,
+    pub purpose: LinkPurpose,
+    pub token: String,
+    pub language: String,
+}
+
+/// A mail that `frontdesk dev` would have sent.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct DevMail {
+    /// 1, 2, 3 … since the start of the process.
+    pub number: u64,
+    pub at: Timestamp,
+    pub from: String,
+    pub to: String,
+    pub subject: String,
+    pub html: String,
+    pub can_be_answered: bool,
+}
+
+/// A mail from a customer, written in the mailbox of `frontdesk dev`.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DevMailDraft {
+    Reply { number: u64, text: String },
+    New { name: String, from: MailAddress, to: MailAddress, subject: String, text: String },
+}
 
 role_calls! {
     "frontdesk.internal.v1.OutgoingMail", RemoteCourier;
-    pub trait OutgoingMail {}
+    pub trait OutgoingMail {
+        async fn check_mail_server() -> v1::GetMailServerStatusResponse
+            => any_courier_route().with_deadline(MAIL_CALL_DEADLINE);
+
+        async fn send_test_mail(&site: SiteId, to: MailAddress, &language: str) -> ()
+            => courier_owner_route(site).with_deadline(MAIL_CALL_DEADLINE);
+
+        async fn mail_password_link(&site: SiteId, mail: PasswordLinkMail) -> ()
+            => courier_owner_route(site).with_deadline(MAIL_CALL_DEADLINE);
+
+        /// Answers before it looks for accounts, so neither the answer nor its time reveals one.
+        async fn request_password_reset(
+            to: MailAddress,
+            &language: str,
+            origin: SignInTimeAndAddress,
+        ) -> () => courier_singleton_route().with_deadline(MAIL_CALL_DEADLINE);
+
+        /// `NotFound` unless the token is from a mail of this site.
+        async fn check_unsubscribe_token(&site: SiteId, &token: str) -> () => any_courier_route();
+
+        /// Checks the token too. Repeating it is harmless.
+        async fn unsubscribe_mail_address(&site: SiteId, &token: str) -> () => any_courier_route();
+
+        /// Newest first. `NotFound` unless this is `frontdesk dev` without an SMTP server.
+        async fn list_dev_mails() -> Vec<DevMail> => any_courier_route();
+
+        /// The site that receives the mail, and its MIME text.
+        async fn encode_dev_mail(draft: DevMailDraft) -> (SiteId, Vec<u8>) => any_courier_route();
+    }
 }

@@ -238,14 +238,18 @@ fn apply_command(
     }
     let now = active.conversation.as_ref().map(list_fields);
     let is_live = active.conversation.as_ref().is_some_and(|c| c.phase().is_live());
+    let is_for_mail = |c: &Conversation| events.iter().any(|event| c.is_answer_for_mail(event));
+    let is_for_mail = active.conversation.as_ref().is_some_and(is_for_mail);
     let is_assigned = events.iter().any(|e| matches!(e.body, EventBody::Assigned { .. }));
     let readers =
         active.conversation.as_ref().filter(|_| is_assigned).map(Conversation::staff_reader_ids);
     let readers = readers.unwrap_or_default();
     let uncommitted =
         active.uncommitted.get_or_insert_with(|| spare_boxes.take_spare_or_allocate());
-    uncommitted.draft.changes_summary |=
-        !is_live || now != before || events.iter().any(|e| !leaves_lists_unchanged(&e.body));
+    uncommitted.draft.changes_summary |= !is_live
+        || is_for_mail
+        || now != before
+        || events.iter().any(|e| !leaves_lists_unchanged(&e.body));
     if uncommitted.draft.events.is_empty() {
         // A turn usually has one event; growing by default would allocate room for four.
         uncommitted.draft.events.reserve_exact(events.len());

@@ -150,7 +150,7 @@ pub(super) fn waiting_summary(
         arrival: QueueArrival { at: last_active_at, reason: QueuedReason::Started },
         contact_status: ContactStatus::Provided,
         mail_address: None,
-        transcript_requested: false,
+        visitor_wrote_by_mail: false,
         alarm_tracker: AlarmTracker::default(),
         extra_priority_minutes: 30,
         excluded_agents: Vec::new(),

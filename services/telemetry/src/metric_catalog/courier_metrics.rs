@@ -1,6 +1,6 @@
 //! Metrics of the courier: following conversations, webhooks, mail and search.
 
-use super::labels::{BATCH_OUTCOME, SUBSCRIBER_KIND};
+use super::labels::{BATCH_OUTCOME, MAIL_KIND, MAIL_STATE, SUBSCRIBER_KIND};
 use super::{Metric, define_counter, define_gauge};
 
 pub(super) const METRICS: &[Metric] = &[
@@ -10,6 +10,11 @@ pub(super) const METRICS: &[Metric] = &[
          good. unreadable: the events could not be read, the courier retries.",
     )
     .with_labels(&[SUBSCRIBER_KIND, BATCH_OUTCOME]),
+    define_counter(
+        "frontdesk_courier_mails_total",
+        "Attempts to send a mail, by content and result. delayed: the courier tries again.",
+    )
+    .with_labels(&[MAIL_KIND, MAIL_STATE]),
     define_gauge(
         "frontdesk_courier_lag_seconds",
         "Longest time for which a conversation has been due for a subscriber.",

@@ -10,6 +10,12 @@ const fn define_metric_label(name: &'static str, values: &'static [&'static str]
 pub(super) const TRANSPORT: MetricLabel =
     define_metric_label("transport", &["ws_protobuf", "ws_json", "grpc", "http"]);
 
+pub(super) const MAIL_KIND: MetricLabel =
+    define_metric_label("kind", &["answers", "transcript", "rule", "auto-reply", "staff"]);
+
+pub(super) const MAIL_STATE: MetricLabel =
+    define_metric_label("state", &["sent", "delayed", "failed"]);
+
 pub(super) const LIMIT: MetricLabel =
     define_metric_label("limit", &frontdesk_core::limits::LIMIT_NAMES);
 

@@ -74,6 +74,9 @@ const CALL_PERMISSIONS: &[(&str, CallPermission)] = &[
     ("AdminService/UnlinkProvider", CallPermission::SupervisorOfPerson),
     ("AdminService/CreatePasswordLink", CallPermission::SupervisorOfPerson),
     ("AdminService/ListPasswordLinks", CallPermission::SupervisorOfSite),
+    ("AdminService/MailPasswordLink", CallPermission::SupervisorOfPerson),
+    ("AdminService/SendTestMail", CallPermission::SupervisorOfSite),
+    ("AdminService/GetMailServerStatus", CallPermission::SupervisorOfSite),
     ("AdminService/BlockVisitor", CallPermission::SupervisorOfPerson),
     ("AdminService/ListVisitorBlocks", CallPermission::SupervisorOfSite),
     ("AdminService/LiftVisitorBlock", CallPermission::SupervisorOfPerson),
@@ -339,6 +342,11 @@ async fn call_about_credentials(
             let purpose = PasswordLinkPurpose::Reset.into();
             let message = CreatePasswordLinkRequest { account: new_uuid(), purpose };
             drop(admin_client.create_password_link(request_with_token(token, message)).await?);
+        }
+        "MailPasswordLink" => drop(admin_client.mail_password_link(empty_request(token)).await?),
+        "SendTestMail" => drop(admin_client.send_test_mail(empty_request(token)).await?),
+        "GetMailServerStatus" => {
+            drop(admin_client.get_mail_server_status(empty_request(token)).await?)
         }
         "ListPasswordLinks" => {
             let message = ListPasswordLinksRequest {};

@@ -11,12 +11,12 @@ fn transcript_command(email: &str) -> Command {
 fn mail_address_is_a_valid_contact_address_until_the_erasure() {
     let (mut conversation, _) = new_conversation();
     events_of_command(&mut conversation, &visitor_origin(), &contact_command("a@b"), 101);
-    assert!(!conversation.may_cause_mail());
+    assert_eq!(conversation.mail_address(), None);
     events_of_command(&mut conversation, &visitor_origin(), &contact_command("a@b.example"), 102);
     assert_eq!(conversation.summary().mail_address.as_deref(), Some("a@b.example"));
     let erase = Command::Erase { reason: ErasedReason::Request };
     events_of_command(&mut conversation, &Origin::System, &erase, 103);
-    assert!(!conversation.summary().may_cause_mail());
+    assert_eq!(conversation.summary().mail_address, None);
 }
 
 #[test]
@@ -46,5 +46,5 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
         assert_eq!(request(&address).unwrap(), []);
     }
     assert!(matches!(request("z@b.example"), Err(CommandError::InvalidState(_))));
-    assert!(conversation.may_cause_mail() && conversation.mail_address().is_none());
+    assert_eq!(conversation.mail_address(), None);
 }

@@ -9,6 +9,7 @@ mod erase;
 mod guests;
 mod lifecycle;
 mod mail_log;
+mod mail_plan;
 mod park_action;
 mod proptests;
 mod questions;

@@ -1,16 +1,41 @@
-//! Sends mail.
+//! Sends mail: unread answers, transcripts, mails of rules, and links for the staff. `core::mail`
+//! decides what is sent.
 
-use crate::follow::Subject;
-use crate::{CourierContext, CourierStartError};
+mod conversation_mails;
+mod dev_mailbox;
+mod layout;
+mod mail_key;
+mod mailer;
+mod mime;
+mod service;
+mod smtp;
+mod staff_mails;
+mod subscriber;
+mod texts;
 
-pub(crate) struct OutgoingMailService;
+pub use smtp::check_smtp_server;
 
-impl OutgoingMailService {
-    pub(crate) fn new(_: &CourierContext) -> Result<Self, CourierStartError> {
-        Ok(Self)
-    }
+pub(crate) use mail_key::MailKey;
+pub(crate) use service::OutgoingMailService;
+
+use crate::CourierContext;
+use frontdesk_core::conversation::Event;
+use frontdesk_proto::convert::decode_event;
+use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use std::time::Duration;
+
+/// For calls to other roles.
+const CALL_DEADLINE: Duration = Duration::from_secs(10);
+
+/// One page, and whether more events follow in the query's direction.
+async fn read_events(
+    context: &CourierContext,
+    query: EventPageQuery,
+) -> Result<(Vec<Event>, bool), ApiError> {
+    let page =
+        with_deadline(CALL_DEADLINE, "sessions", context.sessions.read_event_page(query)).await?;
+    let events =
+        page.events.iter().map(|entry| decode_event(&entry.encoded_event, entry.previous_seq));
+    let events = events.collect::<Result<Vec<_>, _>>();
+    Ok((events.map_err(|error| ApiError::Internal(error.to_string()))?, page.has_more))
 }
-
-impl Subject for OutgoingMailService {}
-
-impl frontdesk_rpc::OutgoingMail for OutgoingMailService {}

@@ -3,6 +3,7 @@
 use super::SqliteDesk;
 use crate::courier_erasure::CourierErasure;
 use crate::desk::DeskStoreError;
+use crate::mail::MailStore as _;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 
@@ -13,6 +14,7 @@ impl CourierErasure for SqliteDesk {
         site: &SiteId,
         conversation: ConversationId,
     ) -> Result<(), DeskStoreError> {
+        self.remove_sent_mails(conversation).await?;
         self.search_file.erase_entry(site, conversation).await?;
         Ok(())
     }

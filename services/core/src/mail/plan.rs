@@ -1,0 +1,157 @@
+//! Decides which mails the new events of a conversation cause, and when. The same events always
+//! give the same mails, so a repeated mail has the same Message-ID.
+
+use super::limits::MailClass;
+use super::settings::MailSettings;
+use super::status::{MailKind, MailState, MailStatus};
+use crate::conversation::{ConversationSummary, Event, EventBody};
+use crate::ids::Seq;
+use crate::rules::RuleTrigger;
+use crate::time::{Millis, Timestamp};
+use std::sync::Arc;
+
+/// Collects the lines of one answer to a visitor who has written by mail.
+const REPLY_DELAY: Millis = Millis::from_secs(3);
+const FIRST_RETRY_DELAY: Millis = Millis::from_secs(5);
+const LONGEST_RETRY_DELAY: Millis = Millis::from_mins(10);
+/// A mail fails for good if it cannot be sent for this long.
+pub const MAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PlannedContent {
+    /// Events with a message, in their order.
+    Messages(Vec<Event>),
+    /// `None`: to the conversation's address.
+    Transcript(Option<Arc<str>>),
+    /// The name of a template.
+    Template(Arc<str>),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PlannedMail {
+    pub kind: MailKind,
+    pub class: MailClass,
+    /// As in `MailStatus`.
+    pub first_seq: Seq,
+    pub seq: Seq,
+    pub due_at: Timestamp,
+    pub content: PlannedContent,
+}
+
+impl PlannedMail {
+    pub fn status_with_state(&self, state: MailState) -> MailStatus {
+        let status = MailStatus::of_outgoing_mail(self.kind, self.seq, state);
+        MailStatus { first_seq: self.first_seq, ..status }
+    }
+}
+
+/// The mails that `events` cause and do not show as finished, ordered by `first_seq`.
+pub fn plan_mails(
+    settings: &MailSettings,
+    summary: &ConversationSummary,
+    events: &[Event],
+) -> Vec<PlannedMail> {
+    if summary.erased {
+        return Vec::new();
+    }
+    let mut mails: Vec<PlannedMail> = events.iter().flat_map(plan_mails_of_event).collect();
+    mails.retain(|mail| !finished_mails(events).any(|s| (s.kind, s.seq) == (mail.kind, mail.seq)));
+    if summary.mail_address.is_some() {
+        let delay = if summary.visitor_wrote_by_mail { REPLY_DELAY } else { settings.unread_after };
+        mails.extend(collect_messages(summary, &unseen_messages(summary, events), delay));
+    }
+    mails.sort_by_key(|mail| mail.first_seq);
+    mails
+}
+
+/// The time after `attempts` earlier failures. `jitter` is a random number.
+pub fn mail_retry_delay(attempts: u32, jitter: u64) -> Millis {
+    let delay = (FIRST_RETRY_DELAY.get() << attempts.min(16)).min(LONGEST_RETRY_DELAY.get());
+    Millis::new(delay - jitter % (delay / 4))
+}
+
+fn finished_mails(events: &[Event]) -> impl Iterator<Item = &MailStatus> {
+    events.iter().filter_map(|event| match &event.body {
+        EventBody::MailStatusChanged(status) if status.state != MailState::Delayed => {
+            Some(&**status)
+        }
+        _ => None,
+    })
+}
+
+fn plan_mails_of_event(event: &Event) -> Vec<PlannedMail> {
+    let (seq, due_at) = (event.seq, event.at);
+    let mail =
+        |kind, class, content| PlannedMail { kind, class, first_seq: seq, seq, due_at, content };
+    let transcript =
+        |to| mail(MailKind::Transcript, MailClass::Requested, PlannedContent::Transcript(to));
+    match &event.body {
+        EventBody::TranscriptRequested { email } => vec![transcript(Some(email.clone()))],
+        EventBody::RuleFired(fired) => {
+            let class = match fired.trigger {
+                RuleTrigger::Hand => MailClass::Requested,
+                _ => MailClass::Unrequested,
+            };
+            let template = fired.mail_template.clone().map(PlannedContent::Template);
+            let template = template.map(|content| mail(MailKind::Rule, class, content));
+            template.into_iter().chain(fired.sends_transcript().then(|| transcript(None))).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Messages of the staff and of rules that the visitor has neither read nor got by mail.
+fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Vec<&'e Event> {
+    let with_messages = finished_mails(events)
+        .filter(|status| matches!(status.kind, MailKind::Answers | MailKind::AutoReply));
+    let seen_seq = with_messages.map(|status| status.seq).fold(summary.visitor_read_seq, Seq::max);
+    let (mut messages, mut follow_up_time) = (Vec::new(), None);
+    for event in events {
+        let is_by_staff = event.by.agent_id().is_some();
+        match &event.body {
+            // Such a rule has its own mail and its own limit.
+            EventBody::RuleFired(f) if f.mail_template.is_some() || f.closed_at.is_some() => {
+                follow_up_time = Some(event.at);
+            }
+            EventBody::Message { mail, .. } if !is_by_staff && !event.by.id.is_nil() => {
+                // A visitor who writes in the chat has its messages on the screen.
+                if mail.is_none() {
+                    messages.clear();
+                }
+            }
+            EventBody::Message { .. }
+                if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>
+            {
+                messages.push(event);
+            }
+            _ => {}
+        }
+    }
+    messages
+}
+
+/// One mail contains the messages of `delay` after its first one.
+fn collect_messages(
+    summary: &ConversationSummary,
+    mut messages: &[&Event],
+    delay: Millis,
+) -> Vec<PlannedMail> {
+    // A visitor could otherwise make rules write to any address, without a person noticing.
+    let may_begin = |event: &&Event| summary.visitor_wrote_by_mail || event.by.agent_id().is_some();
+    let mut mails = Vec::new();
+    while let Some(start) = messages.iter().position(may_begin) {
+        let (first, rest) = (messages[start], &messages[start..]);
+        let due_at = first.at + delay;
+        let count = rest.iter().take_while(|event| event.at <= due_at).count();
+        let (collected, later) = rest.split_at(count);
+        let (kind, class) = match collected.iter().any(|event| event.by.agent_id().is_some()) {
+            true => (MailKind::Answers, MailClass::Answer),
+            false => (MailKind::AutoReply, MailClass::AutoReply),
+        };
+        let content = PlannedContent::Messages(collected.iter().copied().cloned().collect());
+        let (first_seq, seq) = (first.seq, collected[count - 1].seq);
+        mails.push(PlannedMail { kind, class, first_seq, seq, due_at, content });
+        messages = later;
+    }
+    mails
+}

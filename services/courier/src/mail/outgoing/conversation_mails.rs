@@ -1,0 +1,198 @@
+//! Writes the mails of a conversation: unread answers, transcripts and templates of rules. It reads
+//! only messages, which the visitor may see, and never notes.
+
+use super::layout::{MailLink, ShownMessage};
+use super::mail_key::MailReference;
+use super::mailer::{MailDraft, MailFailure, Mailer, sender_address};
+use super::mime::{MailAuthor, reply_subject};
+use super::texts::{MailTexts, fill_in_site, texts_for_language};
+use super::{CALL_DEADLINE, read_events};
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::{MailAddress, MailKind, MailProblem, PlannedContent, PlannedMail};
+use frontdesk_core::opening_hours::NamedTimeZone;
+use frontdesk_core::principal::ParticipantKind;
+use frontdesk_core::rules::fill_in_name;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::tickets::ConversationReference;
+use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+
+/// A page has at most 200 events and about 256 KiB.
+const MAX_TRANSCRIPT_PAGES: usize = 4;
+const PAGE_EVENTS: u32 = 200;
+
+pub(super) struct ConversationMails<'a> {
+    pub(super) mailer: &'a Mailer,
+    pub(super) site: &'a SiteConfig,
+    pub(super) summary: &'a ConversationSummary,
+}
+
+impl ConversationMails<'_> {
+    pub(super) async fn send_planned_mail(&self, mail: &PlannedMail) -> Result<(), MailFailure> {
+        let own_address = self.summary.mail_address.as_ref().and_then(|text| text.parse().ok());
+        let to: Option<MailAddress> = match &mail.content {
+            PlannedContent::Transcript(Some(address)) => address.parse().ok(),
+            _ => own_address.clone(),
+        };
+        let to = to.ok_or(MailFailure::Impossible(MailProblem::NoAddress))?;
+        let mut draft = self.draft_mail(mail).await?;
+        // A transcript for another address must not let its reader write as the visitor.
+        let is_for_visitor = own_address.as_ref() == Some(&to);
+        let id = self.message_id(mail.kind, mail.seq).await?;
+        let conversation = Some(self.summary.id);
+        let admitted = self.mailer.admit_mail(self.site, to, mail.class, id, conversation).await?;
+        if is_for_visitor {
+            self.add_ways_to_answer(&mut draft).await?;
+        }
+        self.mailer.send_mail(self.site, admitted, draft).await
+    }
+
+    fn texts(&self) -> &'static MailTexts {
+        texts_for_language(&self.summary.language)
+    }
+
+    async fn message_id(&self, kind: MailKind, seq: Seq) -> Result<String, MailFailure> {
+        let mail = MailReference { conversation: self.summary.id, kind, seq };
+        Ok(self.mailer.mail_key().await?.message_id(mail, sender_address(self.site)?.domain()))
+    }
+
+    async fn draft_mail(&self, mail: &PlannedMail) -> Result<MailDraft, MailFailure> {
+        let mut draft = match &mail.content {
+            PlannedContent::Messages(events) => self.draft_answers(mail, events).await?,
+            PlannedContent::Transcript(_) => self.draft_transcript(mail.seq).await?,
+            PlannedContent::Template(name) => self.draft_template(name)?,
+        };
+        let (texts, reference) = (self.texts(), self.reference());
+        draft.content.footer_lines.push(format!("{} {reference}", texts.reference));
+        draft.content.footer_lines.push(fill_in_site(texts.why_sent, &self.site.title));
+        Ok(draft)
+    }
+
+    fn reference(&self) -> ConversationReference {
+        ConversationReference::of_conversation(self.summary.id)
+    }
+
+    async fn draft_answers(
+        &self,
+        mail: &PlannedMail,
+        events: &[Event],
+    ) -> Result<MailDraft, MailFailure> {
+        let texts = self.texts();
+        let subject = fill_in_site(texts.answers_subject, &self.site.title);
+        let mut draft = MailDraft::from_program(texts, format!("{subject} [{}]", self.reference()));
+        draft.content.heading = texts.answers_heading.into();
+        draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
+        // No mail has this id. All answers refer to it, so mail programs show one thread.
+        draft.references.push(self.message_id(MailKind::Answers, Seq::ZERO).await?);
+        let (earlier, _) = self.read_events_before(mail.first_seq).await?;
+        let last_mail = earlier.iter().rev().find_map(|event| match &event.body {
+            EventBody::Message { mail, .. } => mail.as_deref(),
+            _ => None,
+        });
+        if let Some(last_mail) = last_mail {
+            draft.references.push(last_mail.message_id.to_string());
+            if !last_mail.subject.trim().is_empty() {
+                draft.subject = reply_subject(&last_mail.subject);
+            }
+        }
+        let is_by_person = |event: &Event| {
+            matches!(event.by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
+        };
+        if events.iter().any(is_by_person) {
+            draft.author = MailAuthor::Person;
+        } else if self.summary.visitor_wrote_by_mail {
+            draft.author = MailAuthor::AutoReply;
+        }
+        Ok(draft)
+    }
+
+    async fn draft_transcript(&self, request_seq: Seq) -> Result<MailDraft, MailFailure> {
+        let texts = self.texts();
+        let subject = fill_in_site(texts.transcript_subject, &self.site.title);
+        let mut draft = MailDraft::from_program(texts, subject);
+        let (mut events, mut has_earlier) = (Vec::<Event>::new(), true);
+        for _ in 0..MAX_TRANSCRIPT_PAGES {
+            if has_earlier {
+                let end = events.first().map_or(request_seq, |event| event.seq);
+                let (earlier, has_more) = self.read_events_before(end).await?;
+                events = earlier.into_iter().chain(events).collect();
+                has_earlier = has_more;
+            }
+        }
+        if has_earlier {
+            draft.content.introduction = texts.transcript_shortened.into();
+        }
+        let zone_name = events.first().and_then(|event| match &event.body {
+            EventBody::Started { time_zone, .. } => time_zone.as_deref(),
+            _ => None,
+        });
+        let zone = zone_name.into_iter().chain(["UTC"]).find_map(NamedTimeZone::from_name);
+        let messages = events.iter().filter_map(|event| self.show_message(event, zone.as_ref()));
+        draft.content.messages = messages.collect();
+        let zone_line = zone.map(|zone| format!("{}: {}", texts.time_zone, zone.name()));
+        draft.content.footer_lines.extend(zone_line);
+        Ok(draft)
+    }
+
+    fn draft_template(&self, name: &str) -> Result<MailDraft, MailFailure> {
+        let template = self.site.mail.templates.get(name);
+        let template = template.ok_or(MailFailure::Impossible(MailProblem::TemplateMissing))?;
+        let [subject, text] = [&template.subject, &template.text].map(|translations| {
+            let text = translations.text_for_language(&self.summary.language);
+            fill_in_name(&text, &self.summary.visitor.name).to_string()
+        });
+        let mut draft = MailDraft::from_program(self.texts(), subject);
+        draft.content.introduction = text;
+        Ok(draft)
+    }
+
+    async fn add_ways_to_answer(&self, draft: &mut MailDraft) -> Result<(), ApiError> {
+        let (context, id) = (&self.mailer.context, self.summary.id);
+        let call = context.desk.create_conversation_link(&self.site.id, id, context.clock.now());
+        let secret = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let url = self.mailer.public_link(&format!("portal/#{secret}"))?;
+        draft.content.button = Some(MailLink { label: self.texts().open_conversation, url });
+        let tag = self.mailer.mail_key().await?.plus_tag(id);
+        let address = self.site.mail.reply_address_for_queue(&self.summary.queue);
+        // Without the tag, the Message-ID still finds the conversation.
+        draft.reply_to = address.map(|a| a.with_plus_tag(&tag).unwrap_or_else(|| a.clone()));
+        Ok(())
+    }
+
+    /// `None` unless the event is a public message. The time is shown only with a zone.
+    fn show_message(&self, event: &Event, zone: Option<&NamedTimeZone>) -> Option<ShownMessage> {
+        let (text, attachments) = match &event.body {
+            EventBody::Message { text, attachments, .. } => (text, attachments.as_slice()),
+            EventBody::ContactProvided(contact) if !contact.text.is_empty() => {
+                (&contact.text, &[][..])
+            }
+            _ => return None,
+        };
+        let is_by_recipient = event.by.kind == ParticipantKind::Visitor;
+        let author = match &*event.by.name {
+            _ if is_by_recipient => self.texts().you,
+            "" => self.site.title.as_str(),
+            name => name,
+        };
+        let time = zone.and_then(|zone| zone.format_local_time(event.at)).unwrap_or_default();
+        Some(ShownMessage {
+            author: author.to_owned(),
+            time: time.rsplit_once(':').map(|(minute, _)| minute.to_owned()).unwrap_or_default(),
+            text: text.to_string(),
+            file_names: attachments.iter().map(|file| file.name.to_string()).collect(),
+            is_by_recipient,
+        })
+    }
+
+    /// One page, and whether there are earlier events.
+    async fn read_events_before(&self, end: Seq) -> Result<(Vec<Event>, bool), ApiError> {
+        let query = EventPageQuery {
+            conversation: self.summary.id,
+            principal: None,
+            exclusive_start: end,
+            limit: PAGE_EVENTS,
+            backwards: true,
+        };
+        read_events(&self.mailer.context, query).await
+    }
+}

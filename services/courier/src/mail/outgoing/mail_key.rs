@@ -1,0 +1,138 @@
+//! Makes and verifies the secrets in mails: Message-IDs, reply addresses and links to unsubscribe.
+//! All are in lower case, because mail servers may change the case of an address.
+
+use crate::context::store_error_to_api_error;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::mail::{MailAddress, MailAddressHash, MailKind};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::DeskStore;
+use ring::hmac;
+use uuid::Uuid;
+
+const ID_CHARS: usize = 32;
+/// 64 bits. Each guess costs a mail, and a reply address has room for no more.
+const MAC_CHARS: usize = 16;
+
+/// The mail that one of our Message-IDs names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct MailReference {
+    pub(crate) conversation: ConversationId,
+    pub(crate) kind: MailKind,
+    pub(crate) seq: Seq,
+}
+
+/// One secret for all processes of a database.
+#[derive(Clone)]
+pub(crate) struct MailKey(hmac::Key);
+
+impl MailKey {
+    pub(crate) fn from_secret(secret: &[u8]) -> Self {
+        Self(hmac::Key::new(hmac::HMAC_SHA256, secret))
+    }
+
+    pub(crate) async fn load_from_store(store: &dyn DeskStore) -> Result<Self, ApiError> {
+        let new_secret: [u8; 32] = rand::random();
+        let secret =
+            store.load_or_create_mail_key(new_secret).await.map_err(store_error_to_api_error)?;
+        Ok(Self::from_secret(&secret))
+    }
+
+    /// Without angle brackets.
+    pub(crate) fn message_id(&self, mail: MailReference, domain: &str) -> String {
+        let (kind, conversation) = (mail.kind.as_str(), mail.conversation.as_uuid().simple());
+        let name = format!("fd.{kind}.{}.{conversation}", mail.seq);
+        format!("{name}.{}@{domain}", self.mac_text("message", &name))
+    }
+
+    /// `None` unless this key has made the id. Angle brackets are allowed.
+    pub(crate) fn parse_message_id(&self, id: &str) -> Option<MailReference> {
+        let id = id.trim().trim_start_matches('<').split_once('@')?.0.to_ascii_lowercase();
+        let (name, mac) = id.rsplit_once('.')?;
+        self.verify_mac("message", name, mac)?;
+        let mut parts = name.split('.').skip(1);
+        let (kind, seq, conversation) = (parts.next()?, parts.next()?, parts.next()?);
+        Some(MailReference {
+            conversation: conversation.parse().ok()?,
+            kind: MailKind::ALL.into_iter().find(|known| known.as_str() == kind)?,
+            seq: Seq::new(seq.parse().ok()?),
+        })
+    }
+
+    pub(crate) fn plus_tag(&self, conversation: ConversationId) -> String {
+        let id = conversation.as_uuid().simple().to_string();
+        format!("{id}{}", self.mac_text("reply", &id))
+    }
+
+    /// `tag` is the part of an address between `+` and `@`.
+    pub(crate) fn parse_plus_tag(&self, tag: &str) -> Option<ConversationId> {
+        let tag = tag.to_ascii_lowercase();
+        let (id, mac) = tag.split_at_checked(ID_CHARS)?;
+        self.verify_mac("reply", id, mac)?;
+        id.parse().ok()
+    }
+
+    /// Ignores a plus tag, with which one could pass the limits for an address.
+    pub(super) fn hash_address(&self, site: &SiteId, address: &MailAddress) -> MailAddressHash {
+        self.mac_bytes("address", &format!("{site} {}", address.without_plus_tag()))
+    }
+
+    pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &MailAddress) -> String {
+        let hash = Uuid::from_bytes(self.hash_address(site, address)).simple();
+        format!("{hash}{}", self.mac_text("unsubscribe", &format!("{site} {hash}")))
+    }
+
+    pub(super) fn parse_unsubscribe_token(
+        &self,
+        site: &SiteId,
+        token: &str,
+    ) -> Option<MailAddressHash> {
+        let (hash, mac) = token.split_at_checked(ID_CHARS)?;
+        self.verify_mac("unsubscribe", &format!("{site} {hash}"), mac)?;
+        Uuid::try_parse(hash).ok().map(Uuid::into_bytes)
+    }
+
+    fn mac_bytes(&self, purpose: &str, text: &str) -> [u8; 16] {
+        let tag = hmac::sign(&self.0, format!("{purpose} {text}").as_bytes());
+        std::array::from_fn(|index| tag.as_ref()[index])
+    }
+
+    fn mac_text(&self, purpose: &str, text: &str) -> String {
+        let mut mac = Uuid::from_bytes(self.mac_bytes(purpose, text)).simple().to_string();
+        mac.truncate(MAC_CHARS);
+        mac
+    }
+
+    /// Compares two keyed hashes, so the time reveals nothing about the right MAC.
+    fn verify_mac(&self, purpose: &str, text: &str, mac: &str) -> Option<()> {
+        let expected = self.mac_text(purpose, text);
+        (self.mac_bytes("compare", mac) == self.mac_bytes("compare", &expected)).then_some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_unchanged_tokens_of_this_key_are_accepted() {
+        let (key, other_key) = (MailKey::from_secret(b"one"), MailKey::from_secret(b"two"));
+        let conversation = ConversationId::from_uuid(Uuid::from_u128(0xabc));
+        let mail = MailReference { conversation, kind: MailKind::AutoReply, seq: Seq::new(7) };
+        let id = key.message_id(mail, "shop.example");
+        assert_eq!(key.parse_message_id(&format!("<{id}>")), Some(mail));
+        assert_eq!(key.parse_message_id(&id.replace(".7.", ".8.")), None);
+        assert_eq!(other_key.parse_message_id(&id), None);
+
+        let tag = key.plus_tag(conversation);
+        assert_eq!(key.parse_plus_tag(&tag.to_uppercase()), Some(conversation));
+        for forged in [&tag[..ID_CHARS], &tag.replacen("abc", "abd", 1), &"é".repeat(17), ""] {
+            assert_eq!(key.parse_plus_tag(forged), None);
+        }
+
+        let (site, other_site) = ("one".parse().unwrap(), "two".parse().unwrap());
+        let token = key.unsubscribe_token(&site, &"ada+shop@customer.example".parse().unwrap());
+        let hash = key.hash_address(&site, &"ada@customer.example".parse().unwrap());
+        assert_eq!(key.parse_unsubscribe_token(&site, &token), Some(hash));
+        assert_eq!(key.parse_unsubscribe_token(&other_site, &token), None);
+    }
+}

@@ -1,0 +1,150 @@
+//! Builds the MIME message of a mail. No text from outside can add a header or a recipient.
+
+use frontdesk_core::mail::MailAddress;
+use lettre::address::Envelope;
+use lettre::message::header::{HeaderName, HeaderValue};
+use lettre::message::{Mailbox, MessageBuilder, MultiPart, SinglePart};
+use lettre::{Address, Message};
+
+const MAX_SUBJECT_CHARS: usize = 200;
+const MAX_MESSAGE_ID_BYTES: usize = 250;
+
+/// Robots must not answer a mail that no person has written (RFC 3834).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum MailAuthor {
+    Person,
+    /// A program, in reply to a mail.
+    AutoReply,
+    Program,
+}
+
+/// A finished mail. Ids have no angle brackets.
+#[derive(Clone)]
+pub(super) struct ComposedMail {
+    pub(super) from_name: String,
+    pub(super) from: MailAddress,
+    pub(super) to: MailAddress,
+    /// Also receives bounces.
+    pub(super) reply_to: Option<MailAddress>,
+    pub(super) subject: String,
+    pub(super) message_id: String,
+    /// The last one is the mail that this one answers.
+    pub(super) references: Vec<String>,
+    pub(super) author: MailAuthor,
+    pub(super) unsubscribe_url: Option<String>,
+    pub(super) text: String,
+    /// `None` for a mail that is plain text only.
+    pub(super) html: Option<String>,
+}
+
+impl ComposedMail {
+    pub(super) fn to_mime_message(&self) -> Result<Message, String> {
+        let name = Some(single_line(&self.from_name)).filter(|name| !name.is_empty());
+        let (from, to) = (to_smtp_address(&self.from)?, to_smtp_address(&self.to)?);
+        let reply_to = self.reply_to.as_ref().map(to_smtp_address).transpose()?;
+        let bounce_address = reply_to.clone().unwrap_or_else(|| from.clone());
+        let envelope = Envelope::new(Some(bounce_address), vec![to.clone()]);
+        let mut builder = Message::builder()
+            .envelope(envelope.map_err(|error| error.to_string())?)
+            .from(Mailbox::new(name.clone(), from))
+            .to(Mailbox::new(None, to))
+            .subject(single_line(&self.subject))
+            .message_id(Some(format!("<{}>", self.message_id)));
+        if let Some(address) = reply_to {
+            builder = builder.reply_to(Mailbox::new(name, address));
+        }
+        let builder = self.add_automation_headers(self.add_thread_headers(builder));
+        let message = match self.html.clone() {
+            Some(html) => {
+                builder.multipart(MultiPart::alternative_plain_html(self.text.clone(), html))
+            }
+            None => builder.singlepart(SinglePart::plain(self.text.clone())),
+        };
+        message.map_err(|error| error.to_string())
+    }
+
+    fn add_thread_headers(&self, builder: MessageBuilder) -> MessageBuilder {
+        let ids = self.references.iter().filter(|id| is_safe_message_id(id));
+        let ids: Vec<String> = ids.map(|id| format!("<{id}>")).collect();
+        match ids.last() {
+            Some(parent) => builder.in_reply_to(parent.clone()).references(ids.join(" ")),
+            None => builder,
+        }
+    }
+
+    fn add_automation_headers(&self, builder: MessageBuilder) -> MessageBuilder {
+        let auto_submitted = match self.author {
+            MailAuthor::Person => None,
+            MailAuthor::AutoReply => Some("auto-replied"),
+            MailAuthor::Program => Some("auto-generated"),
+        };
+        let mut headers = Vec::new();
+        if let Some(value) = auto_submitted {
+            headers.push(("Auto-Submitted", value.to_owned()));
+            headers.push(("X-Auto-Response-Suppress", "All".to_owned()));
+        }
+        if let Some(url) = &self.unsubscribe_url {
+            headers.push(("List-Unsubscribe", format!("<{url}>")));
+            headers.push(("List-Unsubscribe-Post", "List-Unsubscribe=One-Click".to_owned()));
+        }
+        headers.into_iter().fold(builder, |builder, (name, value)| {
+            builder.raw_header(HeaderValue::new(HeaderName::new_from_ascii_str(name), value))
+        })
+    }
+}
+
+pub(super) fn reply_subject(subject: &str) -> String {
+    match subject.get(..3) {
+        Some(start) if start.eq_ignore_ascii_case("re:") => subject.to_owned(),
+        _ => format!("Re: {subject}"),
+    }
+}
+
+fn to_smtp_address(address: &MailAddress) -> Result<Address, String> {
+    address.as_str().parse().map_err(|_| "the address cannot be used for SMTP".to_owned())
+}
+
+fn single_line(text: &str) -> String {
+    let words = text.split(|c: char| c.is_control() || c.is_whitespace());
+    let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+    line.chars().take(MAX_SUBJECT_CHARS).collect()
+}
+
+fn is_safe_message_id(id: &str) -> bool {
+    (1..=MAX_MESSAGE_ID_BYTES).contains(&id.len())
+        && id.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use mail_parser::MessageParser;
+
+    #[test]
+    fn hostile_texts_add_no_header() {
+        let hostile = "Größe \"x\" <y>\r\nBcc: eve@evil.example\r\n\r\nbody";
+        let mail = ComposedMail {
+            from_name: hostile.into(),
+            from: "help@shop.example".parse().unwrap(),
+            to: "ada@customer.example".parse().unwrap(),
+            reply_to: "help+1@shop.example".parse().ok(),
+            subject: hostile.into(),
+            message_id: "3@shop.example".into(),
+            references: vec!["1@shop.example".into(), hostile.into()],
+            author: MailAuthor::Program,
+            unsubscribe_url: Some(format!("https://chat.example/{}", "x".repeat(90))),
+            text: "text".into(),
+            html: Some("<p>html</p>".into()),
+        };
+        let message = mail.to_mime_message().unwrap();
+        assert_eq!(message.envelope().to().len(), 1);
+        assert_eq!(message.envelope().from().unwrap().user(), "help+1");
+        let bytes = message.formatted();
+        let parsed = MessageParser::default().parse(&bytes).unwrap();
+        assert!(parsed.bcc().is_none());
+        assert_eq!(parsed.subject(), Some("Größe \"x\" <y> Bcc: eve@evil.example body"));
+        assert_eq!(parsed.in_reply_to().as_text(), Some("1@shop.example"));
+        assert_eq!(parsed.body_text(0).unwrap().trim(), "text");
+        assert!(parsed.header_raw("List-Unsubscribe").unwrap().contains(&"x".repeat(90)));
+    }
+}

@@ -1,0 +1,195 @@
+//! Starts outgoing mail from the settings, and answers the gateway's calls about it.
+
+use super::CALL_DEADLINE;
+use super::dev_mailbox::DevMailbox;
+use super::mailer::{MailFailure, MailTransport, Mailer};
+use super::smtp::SmtpServer;
+use super::staff_mails::PasswordResetRequest;
+use super::subscriber::MailSubscriber;
+use crate::context::store_error_to_api_error;
+use crate::follow::{Subject, Subscriber};
+use crate::{CourierContext, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::mail::{MailAddress, MailAddressHash};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{
+    ApiError, DevMail, DevMailDraft, OutgoingMail, PasswordLinkMail, SignInTimeAndAddress,
+    with_deadline,
+};
+use parking_lot::Mutex;
+use std::collections::VecDeque;
+use std::sync::Arc;
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+use url::Url;
+
+const MAX_WAITING_RESETS: usize = 256;
+
+pub(crate) struct OutgoingMailService {
+    mailer: Arc<Mailer>,
+    waiting_resets: Mutex<VecDeque<PasswordResetRequest>>,
+    reset_added: Notify,
+}
+
+impl OutgoingMailService {
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        let (settings, is_dev) = (&context.settings, context.settings.dev_url.is_some());
+        let server =
+            SmtpServer::from_settings(settings).map_err(CourierStartError::InvalidSetting)?;
+        let needs_url = !settings.public_url.is_empty() || server.is_some() && !is_dev;
+        if needs_url && !is_page_url(&settings.public_url) {
+            return Err(CourierStartError::InvalidSetting(
+                "courier.public_url: links in mails need an address such as https://chat.example.com"
+                    .into(),
+            ));
+        }
+        let transport = match server {
+            Some(server) => MailTransport::Smtp(server),
+            None if is_dev => MailTransport::DevMailbox(DevMailbox::default()),
+            None => MailTransport::Missing,
+        };
+        let mailer = Arc::new(Mailer::new(context.clone(), transport));
+        Ok(Self { mailer, waiting_resets: Mutex::default(), reset_added: Notify::new() })
+    }
+
+    fn dev_mailbox(&self) -> Result<&DevMailbox, ApiError> {
+        match &self.mailer.transport {
+            MailTransport::DevMailbox(mailbox) => Ok(mailbox),
+            _ => Err(ApiError::NotFound("mailbox".into())),
+        }
+    }
+
+    async fn address_of_token(
+        &self,
+        site: &SiteId,
+        token: &str,
+    ) -> Result<MailAddressHash, ApiError> {
+        let address = self.mailer.mail_key().await?.parse_unsubscribe_token(site, token);
+        address.ok_or_else(|| ApiError::NotFound("link".into()))
+    }
+
+    async fn send_waiting_resets(&self) {
+        loop {
+            let next_request = self.waiting_resets.lock().pop_front();
+            match next_request {
+                Some(request) => self.mailer.send_password_resets(request).await,
+                None => self.reset_added.notified().await,
+            }
+        }
+    }
+}
+
+fn is_page_url(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_graphic())
+        && Url::parse(text).is_ok_and(|url| {
+            matches!(url.scheme(), "http" | "https")
+                && url.query().is_none()
+                && url.fragment().is_none()
+        })
+}
+
+fn failure_to_api_error(failure: MailFailure) -> ApiError {
+    match failure {
+        MailFailure::Api(error) => error,
+        other => ApiError::InvalidState(other.to_string()),
+    }
+}
+
+#[async_trait]
+impl Subject for OutgoingMailService {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        if !site.mail.sends_mail() {
+            return Vec::new();
+        }
+        vec![Arc::new(MailSubscriber(self.mailer.clone()))]
+    }
+
+    async fn run_singleton(&self, stop: CancellationToken) {
+        stop.run_until_cancelled(self.send_waiting_resets()).await;
+    }
+}
+
+#[async_trait]
+impl OutgoingMail for OutgoingMailService {
+    async fn check_mail_server(&self) -> Result<v1::GetMailServerStatusResponse, ApiError> {
+        let mut status = v1::GetMailServerStatusResponse::default();
+        match &self.mailer.transport {
+            MailTransport::Smtp(server) => {
+                status.has_smtp_server = true;
+                status.smtp_error = server.check_connection().await.err().unwrap_or_default();
+            }
+            MailTransport::DevMailbox(_) => status.uses_dev_mailbox = true,
+            MailTransport::Missing => {}
+        }
+        Ok(status)
+    }
+
+    async fn send_test_mail(
+        &self,
+        site: &SiteId,
+        to: MailAddress,
+        language: &str,
+    ) -> Result<(), ApiError> {
+        self.mailer.send_test_mail(site, to, language).await.map_err(failure_to_api_error)
+    }
+
+    async fn mail_password_link(
+        &self,
+        site: &SiteId,
+        mail: PasswordLinkMail,
+    ) -> Result<(), ApiError> {
+        self.mailer.send_password_link(site, mail).await.map_err(failure_to_api_error)
+    }
+
+    async fn request_password_reset(
+        &self,
+        to: MailAddress,
+        language: &str,
+        origin: SignInTimeAndAddress,
+    ) -> Result<(), ApiError> {
+        let server = self.check_mail_server().await?;
+        let can_send =
+            server.uses_dev_mailbox || server.has_smtp_server && server.smtp_error.is_empty();
+        let mut waiting = self.waiting_resets.lock();
+        if !can_send || waiting.len() >= MAX_WAITING_RESETS {
+            return Err(ApiError::InvalidState("mail cannot be sent now".into()));
+        }
+        waiting.push_back(PasswordResetRequest { to, language: language.to_owned(), origin });
+        self.reset_added.notify_one();
+        Ok(())
+    }
+
+    async fn check_unsubscribe_token(&self, site: &SiteId, token: &str) -> Result<(), ApiError> {
+        self.address_of_token(site, token).await.map(drop)
+    }
+
+    async fn unsubscribe_mail_address(&self, site: &SiteId, token: &str) -> Result<(), ApiError> {
+        let address = self.address_of_token(site, token).await?;
+        self.mailer
+            .context
+            .store
+            .suppress_mail_address(site, address)
+            .await
+            .map_err(store_error_to_api_error)
+    }
+
+    async fn list_dev_mails(&self) -> Result<Vec<DevMail>, ApiError> {
+        let (mailbox, sessions) = (self.dev_mailbox()?, &self.mailer.context.sessions);
+        // The subscriber may not have seen an erasure yet.
+        for conversation in mailbox.conversation_ids() {
+            let call = sessions.read_conversation_summary(conversation, None);
+            if with_deadline(CALL_DEADLINE, "sessions", call).await?.erased {
+                mailbox.remove_conversation_mails(conversation);
+            }
+        }
+        Ok(mailbox.list_mails())
+    }
+
+    async fn encode_dev_mail(&self, draft: DevMailDraft) -> Result<(SiteId, Vec<u8>), ApiError> {
+        let call = self.mailer.context.desk.list_site_configs();
+        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        self.dev_mailbox()?.encode_draft(draft, &sites)
+    }
+}

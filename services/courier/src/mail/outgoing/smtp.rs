@@ -1,0 +1,158 @@
+//! Hands mails to the operator's SMTP server. It never sends a password without TLS, except to this
+//! machine.
+
+use crate::CourierSettings;
+use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
+use lettre::transport::smtp::{self, PoolConfig};
+use lettre::{AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
+use std::net::IpAddr;
+use std::path::Path;
+use std::time::Duration;
+use url::Url;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+const CHECK_DEADLINE: Duration = Duration::from_secs(10);
+/// These refusals are about the operator's login, not about the mail.
+const LOGIN_REFUSALS: [u16; 4] = [530, 534, 535, 538];
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum SmtpFailure {
+    /// A later attempt may succeed.
+    Temporary(String),
+    Permanent(String),
+}
+
+pub(super) struct SmtpServer(AsyncSmtpTransport<Tokio1Executor>);
+
+impl SmtpServer {
+    /// `None` if no server is set. An error never contains the URL, which may contain a password.
+    pub(super) fn from_settings(settings: &CourierSettings) -> Result<Option<Self>, String> {
+        if settings.smtp_url.is_empty() {
+            return Ok(None);
+        }
+        let invalid = |reason: &dyn std::fmt::Display| format!("courier.smtp_url: {reason}");
+        let url = Url::parse(&settings.smtp_url).map_err(|error| invalid(&error))?;
+        let tls = choose_tls(&url, settings.smtp_ca_file.as_deref())?;
+        let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(&settings.smtp_url)
+            .map_err(|error| invalid(&error))?;
+        // A connection whose mail was given up halfway must not carry the next mail.
+        let no_reuse = PoolConfig::new().max_size(0);
+        Ok(Some(Self(
+            builder.tls(tls).timeout(Some(CONNECT_TIMEOUT)).pool_config(no_reuse).build(),
+        )))
+    }
+
+    pub(super) async fn send_mail(
+        &self,
+        message: Message,
+        deadline: Duration,
+    ) -> Result<(), SmtpFailure> {
+        match tokio::time::timeout(deadline, self.0.send(message)).await {
+            Ok(result) => result.map(drop).map_err(classify_error),
+            Err(_) => Err(SmtpFailure::Temporary("the SMTP server did not answer in time".into())),
+        }
+    }
+
+    /// Connects and signs in.
+    pub(super) async fn check_connection(&self) -> Result<(), String> {
+        match tokio::time::timeout(CHECK_DEADLINE, self.0.test_connection()).await {
+            Ok(Ok(true)) => Ok(()),
+            Ok(Err(error)) => Err(error.to_string()),
+            Ok(Ok(false)) | Err(_) => Err("the SMTP server did not answer in time".into()),
+        }
+    }
+}
+
+/// Connects to the SMTP server and signs in. `None` if no server is set.
+pub async fn check_smtp_server(settings: &CourierSettings) -> Option<Result<(), String>> {
+    Some(match SmtpServer::from_settings(settings).transpose()? {
+        Ok(server) => server.check_connection().await,
+        Err(reason) => Err(reason),
+    })
+}
+
+fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
+    let host = url.host_str().unwrap_or_default();
+    let parameters = || {
+        let mut builder = TlsParameters::builder(host.to_owned());
+        if let Some(path) = ca_file {
+            let unreadable = |e: &dyn std::fmt::Display| format!("courier.smtp_ca_file: {e}");
+            let pem = std::fs::read(path).map_err(|error| unreadable(&error))?;
+            let authority = Certificate::from_pem(&pem).map_err(|error| unreadable(&error))?;
+            builder = builder.add_root_certificate(authority);
+        }
+        builder.build().map_err(|error| format!("courier.smtp_url: {error}"))
+    };
+    let is_local = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let mode = url.query_pairs().find(|(name, _)| name == "tls").map(|(_, mode)| mode);
+    match (url.scheme(), mode.as_deref()) {
+        ("smtps", None) => Ok(Tls::Wrapper(parameters()?)),
+        ("smtp", Some("required")) => Ok(Tls::Required(parameters()?)),
+        ("smtp", None) if is_local || url.password().is_none() => Ok(Tls::None),
+        _ => Err("courier.smtp_url: use smtps://HOST or smtp://HOST?tls=required; \
+                  only a URL without a password may be smtp://HOST"
+            .into()),
+    }
+}
+
+fn classify_error(error: smtp::Error) -> SmtpFailure {
+    let is_login_refusal = error.status().is_some_and(|c| LOGIN_REFUSALS.contains(&u16::from(c)));
+    match error.is_permanent() && !is_login_refusal {
+        true => SmtpFailure::Permanent(error.to_string()),
+        false => SmtpFailure::Temporary(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+    use tokio::net::TcpListener;
+
+    fn server_with_url(smtp_url: String) -> Result<Option<SmtpServer>, String> {
+        SmtpServer::from_settings(&CourierSettings { smtp_url, ..CourierSettings::default() })
+    }
+
+    /// Sends a mail to a server that answers `RCPT` with this line.
+    async fn send_to_refusing_server(query: &str, refusal: &str) -> Result<(), SmtpFailure> {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("smtp://{}{query}", listener.local_addr().unwrap());
+        let server = server_with_url(url).unwrap().unwrap();
+        let refuse = async {
+            let (reader, mut writer) = listener.accept().await.unwrap().0.into_split();
+            let (mut lines, mut answer) = (BufReader::new(reader).lines(), "220 hello");
+            while writer.write_all(format!("{answer}\r\n").as_bytes()).await.is_ok()
+                && let Ok(Some(line)) = lines.next_line().await
+            {
+                answer = if line.starts_with("RCPT") { refusal } else { "250 ok" };
+            }
+            std::future::pending().await
+        };
+        let address = || "ada@customer.example".parse().unwrap();
+        let mail = Message::builder().from(address()).to(address()).body(String::new()).unwrap();
+        tokio::select! {
+            result = server.send_mail(mail, Duration::from_secs(60)) => result,
+            never = refuse => never,
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_final_refusal_of_the_mail_is_permanent() {
+        let refused = send_to_refusing_server("", "550 no such user").await;
+        assert!(matches!(refused, Err(SmtpFailure::Permanent(text)) if text.contains("no such")));
+        for temporary in ["451 later", "530 sign in first"] {
+            let refused = send_to_refusing_server("", temporary).await;
+            assert!(matches!(refused, Err(SmtpFailure::Temporary(_))), "{refused:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn required_tls_is_never_skipped() {
+        let refused = send_to_refusing_server("?tls=required", "550 no").await;
+        assert!(matches!(refused, Err(SmtpFailure::Temporary(text)) if text.contains("STARTTLS")));
+        for query in ["", "?tls=opportunistic"] {
+            let refusal = server_with_url(format!("smtp://a:hunter2@mail.example{query}")).err();
+            assert!(refusal.is_some_and(|text| !text.contains("hunter2")));
+        }
+    }
+}

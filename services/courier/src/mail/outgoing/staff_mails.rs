@@ -1,0 +1,136 @@
+//! Mails to the staff: invitations, links for a new password, and test mails. They are tried once.
+//! A link's token is never stored or logged.
+
+use super::CALL_DEADLINE;
+use super::layout::MailLink;
+use super::mailer::{AdmittedMail, MailDraft, MailFailure, Mailer, count_mail, sender_address};
+use super::texts::{fill_in_site, texts_for_language};
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::mail::{MailAddress, MailClass};
+use frontdesk_core::password_link::LinkPurpose;
+use frontdesk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_rpc::{ApiError, PasswordLinkMail, SignInTimeAndAddress, with_deadline};
+use sha2::{Digest as _, Sha256};
+use std::sync::Arc;
+use uuid::Uuid;
+
+pub(super) struct PasswordResetRequest {
+    pub(super) to: MailAddress,
+    pub(super) language: String,
+    pub(super) origin: SignInTimeAndAddress,
+}
+
+impl Mailer {
+    pub(super) async fn send_test_mail(
+        &self,
+        site: &SiteId,
+        to: MailAddress,
+        language: &str,
+    ) -> Result<(), MailFailure> {
+        let (site, texts) = (self.load_site(site).await?, texts_for_language(language));
+        let mail = self.admit_staff_mail(&site, to, MailClass::Staff).await?;
+        let mut draft =
+            MailDraft::from_program(texts, fill_in_site(texts.test_subject, &site.title));
+        draft.content.introduction = texts.test_text.into();
+        self.send_staff_mail(&site, mail, draft).await
+    }
+
+    pub(super) async fn send_password_link(
+        &self,
+        site: &SiteId,
+        link: PasswordLinkMail,
+    ) -> Result<(), MailFailure> {
+        let site = self.load_site(site).await?;
+        let mail = self.admit_staff_mail(&site, link.to.clone(), MailClass::Staff).await?;
+        self.send_staff_mail(&site, mail, self.draft_password_link(&site, &link)?).await
+    }
+
+    /// Nobody may learn the result, so a failure is only logged.
+    pub(super) async fn send_password_resets(&self, request: PasswordResetRequest) {
+        let call = self.context.desk.list_accounts_with_email(request.to.as_str());
+        let (accounts, mut failures) = match with_deadline(CALL_DEADLINE, "desk", call).await {
+            Ok(accounts) => (accounts, Vec::new()),
+            Err(error) => (Vec::new(), vec![MailFailure::Api(error)]),
+        };
+        for account in accounts.iter().filter(|account| !account.disabled && !account.profile.bot) {
+            failures.extend(self.send_password_reset(account, &request).await.err());
+        }
+        for error in failures.iter().filter(|e| !matches!(e, MailFailure::LimitReached(_))) {
+            tracing::warn!(
+                event = "mail.password_reset_failed",
+                %error,
+                "failed to mail a link for a new password, the person must ask again"
+            );
+        }
+    }
+
+    async fn send_password_reset(
+        &self,
+        account: &AgentAccount,
+        request: &PasswordResetRequest,
+    ) -> Result<(), MailFailure> {
+        let (site, to) = (self.load_site(&account.site).await?, request.to.clone());
+        // Admitted first, because a new link ends the previous one.
+        let mail = self.admit_staff_mail(&site, to.clone(), MailClass::PasswordReset).await?;
+        let author = AuditAuthor {
+            at: request.origin.at,
+            id: account.id,
+            name: account.profile.name.clone(),
+            role: account.role,
+            network_address: request.origin.client_address.as_str().into(),
+        };
+        let token = URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>());
+        let (purpose, hash) = (LinkPurpose::Reset, Sha256::digest(token.as_bytes()).into());
+        let call =
+            self.context.desk.create_password_link(&site.id, &account.email, purpose, hash, author);
+        with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let link = PasswordLinkMail { to, purpose, token, language: request.language.clone() };
+        self.send_staff_mail(&site, mail, self.draft_password_link(&site, &link)?).await
+    }
+
+    fn draft_password_link(
+        &self,
+        site: &SiteConfig,
+        link: &PasswordLinkMail,
+    ) -> Result<MailDraft, ApiError> {
+        let texts = texts_for_language(&link.language);
+        let (subject, text) = match link.purpose {
+            LinkPurpose::Invitation => (texts.invitation_subject, texts.invitation_text),
+            LinkPurpose::Reset => (texts.reset_subject, texts.reset_text),
+        };
+        let url = self.public_link(&format!("console/#link={}", link.token))?;
+        let mut draft = MailDraft::from_program(texts, fill_in_site(subject, &site.title));
+        draft.content.introduction = text.into();
+        draft.content.button = Some(MailLink { label: texts.choose_password, url });
+        Ok(draft)
+    }
+
+    async fn load_site(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
+        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        site.await?.ok_or_else(|| ApiError::NotFound("site".into()))
+    }
+
+    async fn admit_staff_mail(
+        &self,
+        site: &SiteConfig,
+        to: MailAddress,
+        class: MailClass,
+    ) -> Result<AdmittedMail, MailFailure> {
+        let message_id = format!("{}@{}", Uuid::now_v7(), sender_address(site)?.domain());
+        self.admit_mail(site, to, class, message_id, None).await
+    }
+
+    async fn send_staff_mail(
+        &self,
+        site: &SiteConfig,
+        mail: AdmittedMail,
+        draft: MailDraft,
+    ) -> Result<(), MailFailure> {
+        let result = self.send_mail(site, mail, draft).await;
+        count_mail("staff", if result.is_ok() { "sent" } else { "failed" });
+        result
+    }
+}

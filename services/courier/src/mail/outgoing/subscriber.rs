@@ -1,0 +1,185 @@
+//! Follows conversations and sends their mails. Nothing waits outside the journal: the cursor stays
+//! before the first event whose mail is not finished, and each result is recorded as an event.
+
+use super::conversation_mails::ConversationMails;
+use super::mailer::{MailFailure, MailTransport, Mailer, count_mail};
+use super::{CALL_DEADLINE, read_events};
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use async_trait::async_trait;
+use frontdesk_core::conversation::{
+    Command, CommandEnvelope, ConversationSummary, Event, EventBody,
+};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::{
+    MAIL_PATIENCE, MailKind, MailProblem, MailState, MailStatus, PlannedMail, mail_retry_delay,
+    plan_mails,
+};
+use frontdesk_core::principal::Origin;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use std::sync::Arc;
+
+/// For each site. Mail servers limit the connections of one client.
+const MAX_CONCURRENT_CONVERSATIONS: usize = 4;
+const MAX_NEWER_EVENTS: u32 = 200;
+/// An answer that a limit holds back is tried again after this time.
+const LIMIT_PAUSE: Millis = Millis::from_mins(10);
+
+pub(super) struct MailSubscriber(pub(super) Arc<Mailer>);
+
+#[async_trait]
+impl Subscriber for MailSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: "mail".into(),
+            kind: "mail",
+            pace: Pace::Lazy,
+            start: SubscriberStart::WhenAdded,
+            max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        if batch.summary.erased
+            && let MailTransport::DevMailbox(mailbox) = &self.0.transport
+        {
+            mailbox.remove_conversation_mails(batch.summary.id);
+        }
+        if plan_mails(&batch.site.mail, &batch.summary, &batch.events).is_empty() {
+            return BatchOutcome::done(batch);
+        }
+        self.send_due_mails(batch).await.unwrap_or_else(|error| BatchOutcome {
+            cursor: batch.cursor,
+            next: retry_later(batch, error.to_string()),
+        })
+    }
+}
+
+impl MailSubscriber {
+    async fn send_due_mails(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
+        let (summary, events) = self.read_current_state(batch).await?;
+        let writer = ConversationMails { mailer: &self.0, site: &batch.site, summary: &summary };
+        let mut unfinished: Vec<(Seq, Timestamp)> = Vec::new();
+        let mut outage: Option<String> = None;
+        for mail in plan_mails(&batch.site.mail, &summary, &events) {
+            // The cursor must move on if a whole batch lies behind it.
+            let is_crowded = batch.has_more && mail.first_seq == batch.cursor.next();
+            if mail.due_at > batch.now && !is_crowded {
+                unfinished.push((mail.first_seq, mail.due_at));
+                continue;
+            }
+            let result = match &outage {
+                Some(reason) => Err(MailFailure::ServerAway(reason.clone())),
+                None => writer.send_planned_mail(&mail).await,
+            };
+            if let Err(MailFailure::ServerAway(reason)) = &result {
+                outage = Some(reason.clone());
+            }
+            let status = status_of_attempt(&mail, result, batch.now)?;
+            if status.state == MailState::Delayed {
+                unfinished.push((mail.first_seq, batch.now + LIMIT_PAUSE));
+            }
+            self.record_status(&summary, status, &events).await?;
+        }
+        let (Some((first_seq, _)), Some(due_at)) =
+            (unfinished.first(), unfinished.iter().map(|(_, due_at)| *due_at).min())
+        else {
+            return Ok(BatchOutcome::done(batch));
+        };
+        let cursor = Seq::new(first_seq.get() - 1).min(batch.last_seq());
+        let next = match outage {
+            // The server's words may contain the address, so only the event has them.
+            Some(_) => retry_later(batch, "the SMTP server does not accept the mail yet".into()),
+            None if batch.has_more && cursor > batch.cursor => NextCall::At(batch.now),
+            None => NextCall::At(due_at),
+        };
+        Ok(BatchOutcome { cursor, next })
+    }
+
+    /// The batch may lack the visitor's read position, and the status of a mail that was just sent.
+    async fn read_current_state(
+        &self,
+        batch: &EventBatch,
+    ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
+        let (context, conversation) = (&self.0.context, batch.summary.id);
+        let call = context.sessions.read_conversation_summary(conversation, None);
+        let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let mut events = batch.events.clone();
+        if summary.head_seq > batch.last_seq() {
+            // The newest events, because a status is always appended at the end.
+            let (exclusive_start, limit) = (Seq::ZERO, MAX_NEWER_EVENTS);
+            let query = EventPageQuery {
+                conversation,
+                principal: None,
+                exclusive_start,
+                limit,
+                backwards: true,
+            };
+            let (newest, _) = read_events(context, query).await?;
+            events.extend(newest.into_iter().filter(|event| {
+                event.seq > batch.last_seq()
+                    && matches!(event.body, EventBody::MailStatusChanged(_))
+            }));
+        }
+        Ok((summary, events))
+    }
+
+    async fn record_status(
+        &self,
+        summary: &ConversationSummary,
+        status: MailStatus,
+        events: &[Event],
+    ) -> Result<(), ApiError> {
+        count_mail(status.kind.as_str(), status.state.as_str());
+        let is_recorded = |event: &Event| match &event.body {
+            EventBody::MailStatusChanged(recorded) => recorded.id == status.id,
+            _ => false,
+        };
+        if events.iter().any(is_recorded) {
+            return Ok(());
+        }
+        if let Some(problem @ (MailProblem::ServerAway | MailProblem::Rejected)) = status.problem {
+            tracing::warn!(
+                event = "mail.not_sent",
+                site = %summary.site,
+                conversation = %summary.id,
+                state = status.state.as_str(),
+                ?problem,
+                "failed to send a mail, the conversation shows the reason"
+            );
+        }
+        let command = Command::RecordMailStatus(Box::new(status));
+        let envelope =
+            CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
+        let call = self.0.context.sessions.submit_command(envelope);
+        with_deadline(CALL_DEADLINE, "sessions", call).await.map(drop)
+    }
+}
+
+fn retry_later(batch: &EventBatch, error: String) -> NextCall {
+    NextCall::Retry { at: batch.now + mail_retry_delay(batch.attempts, rand::random()), error }
+}
+
+fn status_of_attempt(
+    mail: &PlannedMail,
+    result: Result<(), MailFailure>,
+    now: Timestamp,
+) -> Result<MailStatus, ApiError> {
+    let Err(failure) = result else { return Ok(mail.status_with_state(MailState::Sent)) };
+    let (problem, reason, may_pass) = match failure {
+        MailFailure::Api(error) => return Err(error),
+        MailFailure::Impossible(problem) => (problem, String::new(), false),
+        MailFailure::ServerAway(reason) => (MailProblem::ServerAway, reason, true),
+        MailFailure::NoSender => (MailProblem::ServerAway, failure.to_string(), true),
+        MailFailure::Rejected(reason) => (MailProblem::Rejected, reason, false),
+        // Only answers wait for a limit. Other mails would make a flood last longer.
+        MailFailure::LimitReached(limit) => {
+            (MailProblem::TooManyMails, limit.to_string(), mail.kind == MailKind::Answers)
+        }
+    };
+    let is_delayed = may_pass && now.since(mail.due_at) < MAIL_PATIENCE;
+    let state = if is_delayed { MailState::Delayed } else { MailState::Failed };
+    Ok(mail.status_with_state(state).with_problem(problem, &reason))
+}
