@@ -68,4 +68,5 @@ await buildTexts();
 await buildPage("console");
 await buildPage("supervisor");
 await buildPage("admin");
+await buildPage("portal");
 await buildPage("demo");

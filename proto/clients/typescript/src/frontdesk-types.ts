@@ -20,6 +20,11 @@ export interface FrontdeskOptions extends ConnectionOptions {
   siteKey: string;
   /** Without it, the visitor is anonymous unless another open tab has identified them. */
   identity?: Identity | undefined;
+  /**
+   * The secret of a mail's link, instead of `identity`. The client can then open only that link's
+   * conversation. `siteKey` only names its storage, and must differ from that of other clients.
+   */
+  conversationLink?: string | undefined;
   /** Keeps the token, the chat's id and unsent messages. Default: `local`. */
   storage?: StorageChoice | undefined;
 }

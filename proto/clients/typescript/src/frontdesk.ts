@@ -69,6 +69,7 @@ export class Frontdesk extends Observable {
     this.#session = new VisitorSession({
       baseUrl,
       siteKey,
+      conversationLink: options.conversationLink,
       store: this.#store,
       serverTimeMs: () => this.serverTimeMs(),
       onOtherPerson: () => this.#forgetPerson("reset"),

@@ -11,6 +11,7 @@ export type { Conversation } from "./conversation.js";
 export { HttpError, Refused } from "./errors.js";
 export { Frontdesk } from "./frontdesk.js";
 export type * from "./frontdesk-types.js";
+export { type OpenedConversationLink, openConversationLink } from "./http/http-api.js";
 export type { KeyValueStorage, StorageChoice } from "./storage.js";
 export { parseDurationMs, parseTimestampMs } from "./times.js";
 export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";

@@ -6,7 +6,7 @@
 import type { TokenSource } from "./connection/chat-client-types.js";
 import { HttpError } from "./errors.js";
 import type { Identity } from "./frontdesk-types.js";
-import { requestVisitorToken } from "./http/http-api.js";
+import { openConversationLink, requestVisitorToken } from "./http/http-api.js";
 import type { JsonStore } from "./storage.js";
 import { parseTimestampMs, type Timer } from "./times.js";
 import { VISITOR_KEY } from "./visitor-storage.js";
@@ -23,6 +23,7 @@ export type Visitor = Decoded<typeof decodeVisitor>;
 export interface VisitorSessionOptions {
   baseUrl: string;
   siteKey: string;
+  conversationLink?: string | undefined;
   store: JsonStore;
   serverTimeMs(): number;
   /** The person has changed. Call `forget`, and delete everything. */
@@ -206,7 +207,8 @@ export class VisitorSession implements TokenSource {
     identityToken: string | undefined,
     acceptsAnonymous: boolean,
   ): Promise<Token | undefined> {
-    const { baseUrl, siteKey, onIdentityProblem } = this.#options;
+    const { baseUrl, siteKey, conversationLink, onIdentityProblem } = this.#options;
+    if (conversationLink) return (await openConversationLink(baseUrl, conversationLink)).token;
     const previousToken = this.visitor?.token?.token;
     try {
       return await requestVisitorToken(baseUrl, { siteKey, identityToken, previousToken });

@@ -7,9 +7,11 @@ import { ContactForm } from "./contact-form";
 import { type ChatViewProps, ConversationView } from "./conversation-view";
 import { useFullScreenLayout } from "./full-screen-layout";
 import { SampleQuestion } from "./open-question";
-import { PanelHeader } from "./panel-header";
+import { type PanelDialog, PanelHeader } from "./panel-header";
 import type { PanelStore } from "./panel-store";
 import { StartForm } from "./start-form";
+import { TicketStatus } from "./ticket-status";
+import { TranscriptForm } from "./transcript-form";
 import { VisitorComposer } from "./visitor-composer";
 import { findContactReason } from "./visitor-lines";
 import type { WidgetTexts } from "./widget-texts";
@@ -18,7 +20,8 @@ const FOCUSABLE_SELECTOR = "button:not([disabled]), input, textarea, a[href], [t
 
 export function ChatPanel({ store }: { store: PanelStore }) {
   const { chat, texts } = store;
-  const [confirmingEnd, setConfirmingEnd] = useState(false);
+  const { portal } = store.host;
+  const [dialog, setDialog] = useState<PanelDialog>();
   const panel = useRef<HTMLElement>(null);
   const isFirstRender = useRef(true);
   // A preview must leave the focus to the admin page around it.
@@ -37,7 +40,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     chat,
     chat?.state.phase === "closed",
     chat?.state.contact,
-    confirmingEnd,
+    dialog,
     store.awaitsStoredChat,
   ]);
 
@@ -45,9 +48,9 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     // The page must not handle these keys as its own shortcuts.
     event.stopPropagation();
     if (event.key === "Escape" && !event.isComposing) {
-      if (confirmingEnd) setConfirmingEnd(false);
+      if (dialog) setDialog(undefined);
       else store.host.close();
-    } else if (event.key === "Tab" && panel.current && isModal)
+    } else if (event.key === "Tab" && panel.current && isModal && !portal)
       trapFocusInPanel(panel.current, event);
   };
 
@@ -56,35 +59,43 @@ export function ChatPanel({ store }: { store: PanelStore }) {
       ref={panel}
       class="chat-panel"
       part="panel"
-      role="dialog"
-      aria-modal={isModal}
+      {...(portal ? { role: "main" } : { role: "dialog", "aria-modal": isModal })}
       aria-label={texts.chatTitle}
       tabIndex={-1}
       onKeyDown={onKeyDown}
     >
-      <PanelHeader store={store} endChat={() => setConfirmingEnd(true)} />
+      <PanelHeader store={store} showDialog={setDialog} />
+      {chat && <TicketStatus store={store} chat={chat} />}
       {store.showsConnectionWarning && (
         <p class="connection-warning" role="status">
           <span class="spinner" />
           {texts.reconnecting}
         </p>
       )}
-      {store.desk.state.stopReason ? (
+      {portal && (store.desk.state.stopReason || (!chat && store.hadChat)) ? (
+        <div class="connection-stopped" role="alert">
+          <h3>{texts.linkExpiredTitle}</h3>
+          <p>{texts.linkExpiredText}</p>
+        </div>
+      ) : store.desk.state.stopReason ? (
         <ConnectionStoppedNotice store={store} />
       ) : chat ? (
         <ChatView key={chat.id} store={store} chat={chat} />
       ) : store.host.preview?.question ? (
         <SampleQuestion store={store} />
-      ) : store.awaitsStoredChat ? (
+      ) : store.awaitsStoredChat || portal ? (
         <span class="spinner panel-spinner" />
       ) : (
         <StartForm store={store} />
       )}
-      {confirmingEnd && (
+      {dialog === "mail-transcript" && chat && (
+        <TranscriptForm store={store} chat={chat} onDone={() => setDialog(undefined)} />
+      )}
+      {dialog === "end-chat" && (
         <EndChatDialog
           texts={texts}
           onAnswer={(yes) => {
-            setConfirmingEnd(false);
+            setDialog(undefined);
             if (yes) chat?.close();
           }}
         />
@@ -94,7 +105,8 @@ export function ChatPanel({ store }: { store: PanelStore }) {
 }
 
 function ChatView({ store, chat }: ChatViewProps) {
-  const contactReason = findContactReason(chat.state);
+  // The link to the portal came by mail, so the site has an address.
+  const contactReason = !store.host.portal && findContactReason(chat.state);
   return (
     <>
       <ConversationView store={store} chat={chat} />
@@ -133,7 +145,7 @@ function EndChatDialog({ texts, onAnswer }: { texts: WidgetTexts; onAnswer(yes: 
   const confirmButton = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => confirmButton.current?.focus(), []);
   return (
-    <div class="end-chat-dialog" role="alertdialog" aria-label={texts.endChatQuestion}>
+    <div class="panel-dialog" role="alertdialog" aria-label={texts.endChatQuestion}>
       <p>{texts.endChatQuestion}</p>
       <div class="row">
         <button type="button" class="secondary" onClick={() => onAnswer(false)}>

@@ -50,6 +50,13 @@ export interface AcceptedInvitation {
   text: string;
 }
 
+/** The link in a mail, which opens one conversation. */
+export interface PortalLink {
+  secret: string;
+  conversationId: string;
+  siteTitle: string;
+}
+
 /** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */
 export interface WidgetHost {
   /** The address of Frontdesk with its path, without a slash at the end. */
@@ -68,6 +75,8 @@ export interface WidgetHost {
   readonly siteDocument: WidgetDocument;
   /** Set in the preview of an admin page. A preview never connects. */
   readonly preview: PreviewContent | undefined;
+  /** Set in the portal, where the panel is the whole page and shows only one conversation. */
+  readonly portal?: PortalLink | undefined;
   /** The first line of the next chat. */
   readonly invitation: AcceptedInvitation | undefined;
   addStyles(css: string): void;

@@ -9,8 +9,16 @@ import type { PanelStore } from "./panel-store";
 import { Picture } from "./picture";
 import { writeTranscript } from "./visitor-lines";
 
-export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): void }) {
+export type PanelDialog = "end-chat" | "mail-transcript";
+
+interface MenuProps {
+  store: PanelStore;
+  showDialog(dialog: PanelDialog): void;
+}
+
+export function PanelHeader({ store, showDialog }: MenuProps) {
   const { chat, texts } = store;
+  const { portal } = store.host;
   const { agent, phase } = chat?.state ?? {};
   const isBot = agent?.kind === "PARTICIPANT_KIND_BOT";
   return (
@@ -27,15 +35,15 @@ export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): 
         </Picture>
       )}
       <div class="panel-title">
-        <h2>{agent?.name || texts.chatTitle}</h2>
+        <h2>{agent?.name || portal?.siteTitle || texts.chatTitle}</h2>
         {agent && phase === "assigned" && (
           <p class="online-status">{isBot ? texts.botLabel : texts.agentOnline}</p>
         )}
       </div>
       {chat && !store.desk.state.stopReason && (
-        <ChatMenu store={store} chat={chat} endChat={endChat} />
+        <ChatMenu store={store} chat={chat} showDialog={showDialog} />
       )}
-      <button
+      {!portal && (<button
         type="button"
         class="icon-button"
         onClick={() => store.host.close()}
@@ -43,12 +51,12 @@ export function PanelHeader({ store, endChat }: { store: PanelStore; endChat(): 
         title={texts.closeChat}
       >
         <ChevronDownIcon />
-      </button>
+      </button>)}
     </div>
   );
 }
 
-function ChatMenu({ store, chat, endChat }: ChatViewProps & { endChat(): void }) {
+function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
   const { texts } = store;
   const [isOpen, setOpen] = useState(false);
   const menu = useRef<HTMLDivElement>(null);
@@ -102,8 +110,13 @@ function ChatMenu({ store, chat, endChat }: ChatViewProps & { endChat(): void })
           <button type="button" onClick={() => choose(saveTranscript)}>
             {texts.downloadTranscript}
           </button>
+          {store.host.siteDocument.mail && (
+            <button type="button" onClick={() => choose(() => showDialog("mail-transcript"))}>
+              {texts.mailTranscript}
+            </button>
+          )}
           {chat.state.phase !== "closed" && (
-            <button type="button" class="end-chat" onClick={() => choose(endChat)}>
+            <button type="button" class="end-chat" onClick={() => choose(() => showDialog("end-chat"))}>
               {texts.endChat}
             </button>
           )}

@@ -40,6 +40,8 @@ export class PanelStore extends ObservableStore {
   #draftOwner: string | undefined;
   #followedInvitation: AcceptedInvitation | undefined;
   chat: Chat | undefined;
+  /** Stays true after the visitor has lost the chat, for example by an erasure. */
+  hadChat = false;
   /** The server's answer to the last start, if it has sent the visitor back to the form. */
   startRefusal: Refused | undefined;
   draft = "";
@@ -50,11 +52,16 @@ export class PanelStore extends ObservableStore {
   constructor(host: WidgetHost) {
     super();
     this.host = host;
-    this.#storage = new SiteStorage(host.siteKey);
+    const { portal } = host;
+    // A link must not replace the visitor that a widget on the same origin has stored.
+    const siteKey = portal ? `link-${portal.conversationId}` : host.siteKey;
+    this.#storage = new SiteStorage(siteKey);
     this.isMuted = this.#storage.read("muted") !== "";
     this.desk = new Frontdesk(host.baseUrl, {
-      siteKey: host.siteKey,
+      siteKey,
       identity: host.customerJwtSource,
+      conversationLink: portal?.secret,
+      storage: portal ? "session" : "local",
       program: PROGRAM,
     });
     this.uploads = new UploadList(
@@ -69,6 +76,7 @@ export class PanelStore extends ObservableStore {
     this.desk.on("reset", () => this.#forgetInput());
     this.#unsubscribeFromClient = this.desk.subscribe(() => this.#handleClientChange());
     this.#handleClientChange();
+    if (portal) void this.desk.openChat(portal.conversationId);
   }
 
   get texts(): WidgetTexts {
@@ -92,6 +100,10 @@ export class PanelStore extends ObservableStore {
   /** The name from the customer's JWT. */
   get customerName(): string {
     return this.desk.state.customer?.name ?? "";
+  }
+
+  get customerEmail(): string {
+    return this.desk.state.customer?.email ?? "";
   }
 
   /** Whether a stored chat will come back as soon as the shop has said who is signed in. */
@@ -257,6 +269,7 @@ export class PanelStore extends ObservableStore {
       this.#unsubscribeFromChat?.();
       this.#unsubscribeFromChat = chat?.subscribe(() => this.notifyChange());
       this.chat = chat;
+      this.hadChat = true;
       this.uploads.removeAllUploads();
     }
     this.notifyChange();

@@ -3,7 +3,7 @@
 import { HttpError } from "../errors.js";
 import type { IssueVisitorTokenRequestJson, SignInRequestJson } from "../generated/schema.js";
 import { sleep } from "../times.js";
-import { type Decoder, decodeJson } from "../wire/decoder.js";
+import { type Decoded, type Decoder, decodeId, decodeJson, decodeNonEmptyString, decodeString, messageDecoder } from "../wire/decoder.js";
 import {
   decodeChallenge,
   decodeServerError,
@@ -127,4 +127,27 @@ export async function requestVisitorToken(
 /** Signs in with a password or an API key. Rejects with `HttpError`. */
 export function requestStaffToken(baseUrl: string, request: SignInRequestJson): Promise<Token> {
   return postJson(`${baseUrl}/v1/agent/sign-in`, request, decodeToken);
+}
+
+const decodeOpenedLink = messageDecoder(
+  {
+    token: decodeToken,
+    conversationId: decodeId,
+    siteKey: decodeNonEmptyString,
+    siteTitle: decodeString,
+    language: decodeString,
+  },
+  "token",
+  "conversationId",
+  "siteKey",
+);
+/** The conversation of a mail's link, its site, and a token that opens only this conversation. */
+export type OpenedConversationLink = Decoded<typeof decodeOpenedLink>;
+
+/**
+ * Looks up the link in a mail by its part after `#`. Rejects with `HttpError`: the status is 404 if
+ * the link is unknown or has expired, and 403 on a page that Frontdesk does not serve.
+ */
+export function openConversationLink(url: string | URL, secret: string): Promise<OpenedConversationLink> {
+  return postJson(`${normalizeBaseUrl(url)}/v1/conversation-link`, { secret }, decodeOpenedLink);
 }

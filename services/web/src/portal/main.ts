@@ -1,0 +1,53 @@
+// The page that the link in a mail opens. It shows the widget's own app as a full page. The link's
+// secret follows the `#`, so it reaches no log of a proxy.
+
+import { HttpError, type OpenedConversationLink, openConversationLink } from "@frontdesk/client";
+import { AppFiles } from "../widget/loader/app-files";
+import { choosePageLanguage } from "../widget/loader/page-language";
+import { WidgetController } from "../widget/loader/widget-controller";
+import type { PortalLink } from "../widget/loader-contract";
+import { linkExpiredText, linkExpiredTitle, loadFailed } from "../widget/texts/en.json";
+import panelStyles from "./panel.css?inline";
+
+const HTTP_NOT_FOUND = 404;
+
+const baseUrl = new URL("..", location.href).href.replace(/\/$/, "");
+
+class PortalController extends WidgetController {
+  portal: PortalLink | undefined;
+  override isOpen = true;
+
+  /** The panel is the whole page. */
+  override close(): void {}
+}
+
+function showConversation(secret: string, link: OpenedConversationLink): void {
+  const { conversationId, siteKey, siteTitle = "", language } = link;
+  document.title = siteTitle || document.title;
+  document.documentElement.lang = language || navigator.language;
+  const widget = new PortalController(baseUrl, siteKey, undefined);
+  widget.portal = { secret, conversationId, siteTitle };
+  widget.set({ launcher: false });
+  widget.addStyles(panelStyles);
+  widget.loadFirstDocument();
+  widget.start();
+}
+
+async function showFailure(error: unknown): Promise<void> {
+  const { textsLanguage } = choosePageLanguage([...navigator.languages]);
+  const translated = await new AppFiles(baseUrl).loadTexts(textsLanguage).catch(() => undefined);
+  const texts = { linkExpiredText, linkExpiredTitle, loadFailed, ...translated };
+  const hasExpired = error instanceof HttpError && error.status === HTTP_NOT_FOUND;
+  const title = hasExpired ? texts.linkExpiredTitle : texts.loadFailed;
+  const notice = document.body.appendChild(document.createElement("main"));
+  notice.appendChild(document.createElement("h1")).append(title);
+  if (hasExpired) notice.appendChild(document.createElement("p")).append(texts.linkExpiredText);
+  document.title = title;
+  document.documentElement.lang = translated ? textsLanguage : "en";
+  document.dir = document.documentElement.lang === "ar" ? "rtl" : "ltr";
+}
+
+// A browser does not load the page again for a link that differs only after the `#`.
+addEventListener("hashchange", () => location.reload());
+const secret = location.hash.slice(1);
+openConversationLink(baseUrl, secret).then((link) => showConversation(secret, link), showFailure);

@@ -1,0 +1,51 @@
+// Asks for the address to which the site mails the transcript.
+
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { ChatViewProps } from "./conversation-view";
+import { EMAIL_PATTERN, FieldError, FormField } from "./form-field";
+import { refusalText, useDelivery } from "./use-delivery";
+import { fillPlaceholders } from "./widget-texts";
+
+export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone(): void }) {
+  const { texts } = store;
+  const [typed, setTyped] = useState(chat.state.contact?.email ?? store.customerEmail);
+  const [submitted, setSubmitted] = useState<string>();
+  const [delivery, watchDelivery] = useDelivery();
+  const form = useRef<HTMLFormElement>(null);
+  const address = typed.trim();
+  const isValid = EMAIL_PATTERN.test(address);
+  const isSent = isValid && submitted === address && !delivery.isSending && !delivery.refusal;
+  useLayoutEffect(() => form.current?.querySelector<HTMLElement>("input, button")?.focus(), [isSent]);
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    if (isSent) return onDone();
+    setSubmitted(address);
+    if (isValid && !delivery.isSending) watchDelivery(chat.mailTranscript(address));
+  };
+  return (
+    <form ref={form} class="panel-dialog" aria-label={texts.mailTranscript} noValidate onSubmit={submit}>
+      {isSent ? (
+        <p role="status">{fillPlaceholders(texts.transcriptOnItsWay, { address })}</p>
+      ) : (
+        <FormField
+          kind="email"
+          label={texts.yourEmail}
+          error={submitted === address && !isValid ? texts.emailInvalid : ""}
+          value={typed}
+          onInput={setTyped}
+        />
+      )}
+      <FieldError text={refusalText(delivery.refusal, texts, texts.emailInvalid)} />
+      <div class="row">
+        {!isSent && (
+          <button type="button" class="secondary" onClick={onDone}>
+            {texts.cancel}
+          </button>
+        )}
+        <button type="submit" class="primary">
+          {isSent ? texts.done : texts.sendContactDetails}
+        </button>
+      </div>
+    </form>
+  );
+}
