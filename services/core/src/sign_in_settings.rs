@@ -76,6 +76,8 @@ pub enum ApiKeyScope {
     Read,
     Send,
     Configure,
+    /// Only hands over incoming mail.
+    Mail,
 }
 
 impl ApiKeyScope {
@@ -84,6 +86,7 @@ impl ApiKeyScope {
             Self::Read => "read",
             Self::Send => "send",
             Self::Configure => "configure",
+            Self::Mail => "mail",
         }
     }
 }

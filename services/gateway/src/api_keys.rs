@@ -160,6 +160,7 @@ fn scopes_to_proto(scopes: &BTreeSet<ApiKeyScope>) -> Vec<i32> {
         ApiKeyScope::Read => v1::ApiKeyScope::Read,
         ApiKeyScope::Send => v1::ApiKeyScope::Send,
         ApiKeyScope::Configure => v1::ApiKeyScope::Configure,
+        ApiKeyScope::Mail => v1::ApiKeyScope::Mail,
     };
     scopes.iter().map(to_proto).map(i32::from).collect()
 }
@@ -169,6 +170,7 @@ fn scopes_from_proto(requested: &[i32]) -> Result<BTreeSet<ApiKeyScope>, ApiErro
         Ok(v1::ApiKeyScope::Read) => Ok(ApiKeyScope::Read),
         Ok(v1::ApiKeyScope::Send) => Ok(ApiKeyScope::Send),
         Ok(v1::ApiKeyScope::Configure) => Ok(ApiKeyScope::Configure),
+        Ok(v1::ApiKeyScope::Mail) => Ok(ApiKeyScope::Mail),
         Ok(v1::ApiKeyScope::Unspecified) | Err(_) => {
             Err(ApiError::InvalidArgument(format!("there is no scope {scope}")))
         }

@@ -27,4 +27,4 @@ pub mod sqlite;
 pub mod subscribers;
 #[cfg(any(test, feature = "conformance"))]
 mod test_server_folder;
-mod trusted_certificates;
+pub mod trusted_certificates;

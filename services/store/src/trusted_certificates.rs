@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, thiserror::Error)]
 #[error("{path}: {reason}", path = path.display())]
-pub(crate) struct CertificateFileError {
+pub struct CertificateFileError {
     path: PathBuf,
     reason: String,
 }
@@ -22,7 +22,7 @@ impl CertificateFileError {
 }
 
 /// The authorities of the file, or those of the system without a file.
-pub(crate) fn load_trusted_roots(
+pub fn load_trusted_roots(
     ca_file: Option<&Path>,
 ) -> Result<RootCertStore, CertificateFileError> {
     let mut roots = RootCertStore::empty();

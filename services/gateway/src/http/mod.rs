@@ -11,6 +11,7 @@ mod frames_tests;
 pub(crate) mod fuzzing;
 mod headers;
 mod images;
+mod incoming_mail;
 mod mailbox;
 mod mailbox_page;
 mod oidc;
@@ -129,7 +130,9 @@ fn chat_routes() -> RouteList {
 
 /// Only the gateway's own pages and programs can call these routes.
 fn admin_routes() -> RouteList {
-    RouteList::new(true).add_post_route("/v1/admin/{method}", admin_calls::serve_admin_call)
+    RouteList::new(true)
+        .add_post_route("/v1/admin/{method}", admin_calls::serve_admin_call)
+        .add_post_route("/v1/mail", incoming_mail::serve_incoming_mail)
 }
 
 /// Routes about people. Scripts of other origins cannot read their answers.

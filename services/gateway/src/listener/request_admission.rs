@@ -97,7 +97,8 @@ impl hyper::service::Service<Request<Incoming>> for SocketService {
             return self.router.clone().call(request.map(Body::new)).boxed();
         }
         // An uploaded file draws on the budgets for uploads instead.
-        let is_upload = path.starts_with("/v1/conversations/") && path.ends_with("/attachments");
+        let is_upload = path == "/v1/mail"
+            || path.starts_with("/v1/conversations/") && path.ends_with("/attachments");
         let memory = (!is_upload).then(|| BodyMemory::new(self.shared.clone(), peer));
         // HTTP/1.1 runs a request in the task of its socket, which pays unless it is a proxy's.
         let is_paid_by_socket = request.version() != Version::HTTP_2 && peer == self.socket_peer;

@@ -43,6 +43,8 @@ pub(crate) enum ApiKeyScopeArgument {
     Send,
     /// Apply the site's configuration.
     Configure,
+    /// Hand incoming mail to POST /v1/mail.
+    Mail,
 }
 
 #[derive(Debug, Subcommand)]

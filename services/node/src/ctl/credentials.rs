@@ -93,6 +93,7 @@ fn scope_to_proto(scope: ApiKeyScopeArgument) -> ApiKeyScope {
         ApiKeyScopeArgument::Read => ApiKeyScope::Read,
         ApiKeyScopeArgument::Send => ApiKeyScope::Send,
         ApiKeyScopeArgument::Configure => ApiKeyScope::Configure,
+        ApiKeyScopeArgument::Mail => ApiKeyScope::Mail,
     }
 }
 

@@ -1,9 +1,92 @@
 //! The courier's calls for incoming mail.
 
+use super::courier::courier_owner_route;
 use crate::calls::role_calls;
 use crate::remote::RemoteCourier;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::incoming_mail::{MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::time::Duration;
+
+/// Storing ten large files may take long.
+pub const RECEIVE_MAIL_DEADLINE: Duration = Duration::from_secs(120);
+
+/// A mail as its sender wrote it, of at most `MAX_MAIL_BYTES`.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RawMail {
+    #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    pub bytes: Vec<u8>,
+    /// Whether `bytes` are only the beginning of the mail.
+    pub is_cut_off: bool,
+}
+
+fn encode_base64<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&BASE64.encode(bytes))
+}
+
+fn decode_base64<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
+    BASE64.decode(String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+}
+
+impl RawMail {
+    /// Keeps only the beginning of a mail that is too large.
+    pub fn from_bytes(bytes: Vec<u8>) -> Self {
+        if bytes.len() > MAX_MAIL_BYTES {
+            return Self::from_beginning(bytes);
+        }
+        Self { bytes, is_cut_off: false }
+    }
+
+    pub fn from_beginning(mut bytes: Vec<u8>) -> Self {
+        bytes.truncate(MAIL_BEGINNING_BYTES);
+        bytes.shrink_to_fit();
+        Self { bytes, is_cut_off: true }
+    }
+}
+
+impl std::fmt::Debug for RawMail {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RawMail").field("size", &self.bytes.len()).finish_non_exhaustive()
+    }
+}
+
+/// The final result of receiving a mail.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MailReceipt {
+    Started(ConversationId),
+    Continued(ConversationId),
+    /// The mail was received before.
+    Duplicate,
+    /// One of our mails has come back.
+    Bounce,
+    /// A robot has written it, so it did not become a message.
+    Robot,
+    /// The reason is for the sender, and reveals nothing about a conversation.
+    Refused(String),
+}
+
+impl MailReceipt {
+    /// The name in metrics and in the HTTP API.
+    pub const fn outcome_name(&self) -> &'static str {
+        match self {
+            Self::Started(_) => "started",
+            Self::Continued(_) => "continued",
+            Self::Duplicate => "duplicate",
+            Self::Bounce => "bounce",
+            Self::Robot => "robot",
+            Self::Refused(_) => "refused",
+        }
+    }
+}
 
 role_calls! {
     "frontdesk.internal.v1.IncomingMail", RemoteCourier;
-    pub trait IncomingMail {}
+    pub trait IncomingMail {
+        /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
+        async fn receive_mail(&site: SiteId, mail: RawMail) -> MailReceipt
+            => courier_owner_route(site).with_deadline(RECEIVE_MAIL_DEADLINE);
+    }
 }

@@ -37,7 +37,7 @@ pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
-pub use incoming_mail::IncomingMail;
+pub use incoming_mail::{IncomingMail, MailReceipt, RECEIVE_MAIL_DEADLINE, RawMail};
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use outgoing_mail::{
     DevMail, DevMailDraft, MAIL_CALL_DEADLINE, OutgoingMail, PasswordLinkMail,

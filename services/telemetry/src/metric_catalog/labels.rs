@@ -36,6 +36,11 @@ pub(super) const CLOSE_REASON: MetricLabel = define_metric_label(
     ],
 );
 
+pub(super) const INCOMING_MAIL_OUTCOME: MetricLabel = define_metric_label(
+    "outcome",
+    &["started", "continued", "duplicate", "bounce", "robot", "refused", "postponed"],
+);
+
 pub(super) const ERASED_KIND: MetricLabel =
     define_metric_label("kind", &["conversations", "attachments", "unsent_attachments"]);
 

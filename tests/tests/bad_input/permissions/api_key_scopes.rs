@@ -87,6 +87,7 @@ async fn every_call_and_route_needs_its_scope() {
         (ApiKeyScope::Read, 404, 403),
         (ApiKeyScope::Send, 404, 404),
         (ApiKeyScope::Configure, 403, 403),
+        (ApiKeyScope::Mail, 403, 403),
     ] {
         let token = issue_bot_token(&fixture, scope).await;
         for call in list_schema_calls() {
@@ -103,6 +104,7 @@ async fn every_call_and_route_needs_its_scope() {
             ("GET /v1/attachments/{id}", download_status),
             ("GET /v1/conversations/{id}/transcript", download_status),
             ("POST /v1/conversations/{id}/attachments", upload_status),
+            ("POST /v1/mail", if scope == ApiKeyScope::Mail { 415 } else { 403 }),
         ] {
             let (status, _) = call_route(&fixture, route, &token, &new_uuid()).await;
             assert_eq!(status, expected, "{route} {scope:?}");

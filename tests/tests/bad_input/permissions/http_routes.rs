@@ -21,6 +21,8 @@ enum RoutePermission {
     AnyStaff,
     /// The agent of the conversation, and the supervisors of its site.
     ConversationStaff,
+    /// No person.
+    OnlyApiKeys,
 }
 
 const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
@@ -69,6 +71,7 @@ const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
     ("POST /v1/conversations/{id}/block", RoutePermission::ConversationStaff),
     // The same requests as on the WebSocket.
     ("POST /v1/frames", RoutePermission::Anybody),
+    ("POST /v1/mail", RoutePermission::OnlyApiKeys),
     ("POST /v1/password-link", RoutePermission::Anybody),
     ("POST /v1/password-link/request", RoutePermission::Anybody),
     ("POST /v1/password-link/use", RoutePermission::Anybody),
@@ -101,6 +104,7 @@ fn expected_statuses(
         (_, ConversationScope::Own) | (CallerRole::Supervisor, ConversationScope::SameSite)
     );
     match permission {
+        RoutePermission::OnlyApiKeys => 403..404,
         _ if permission != RoutePermission::AnyStaff && !may_read => 404..405,
         RoutePermission::AnyStaff | RoutePermission::ConversationStaff => match role {
             CallerRole::Visitor => 403..404,

@@ -9,7 +9,12 @@ import { useAdminCall } from "../use-admin-call";
 import { SecretDialog } from "./secret-dialog";
 import { t } from "./texts";
 
-const SCOPES = ["API_KEY_SCOPE_READ", "API_KEY_SCOPE_SEND", "API_KEY_SCOPE_CONFIGURE"] as const;
+const SCOPES = [
+  "API_KEY_SCOPE_READ",
+  "API_KEY_SCOPE_SEND",
+  "API_KEY_SCOPE_CONFIGURE",
+  "API_KEY_SCOPE_MAIL",
+] as const;
 
 export function ApiKeysCard() {
   const admin = useAdmin();
