@@ -1,5 +1,6 @@
 //! The settings of the courier role.
 
+use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -17,6 +18,22 @@ pub struct CourierSettings {
     pub smtp_url: String,
     /// A PEM file with authorities that are trusted for the SMTP server, besides the system's.
     pub smtp_ca_file: Option<PathBuf>,
+    /// The mailbox for incoming mail: `imaps://USER:PASSWORD@HOST/INBOX`. Empty: no mailbox.
+    pub imap_url: String,
+    /// A PEM file with the authorities that are trusted for the IMAP server, instead of the
+    /// system's.
+    pub imap_ca_file: Option<PathBuf>,
+    /// Seconds between two checks of a mailbox whose server has no IDLE.
+    pub imap_poll_secs: u64,
+    /// Set it only if the receiving server puts `Authentication-Results` on top of every mail.
+    /// Senders who pass DMARC then count as verified.
+    pub trust_authentication_results: bool,
+    /// A copy of `gateway.limits`, for incoming mail.
+    #[serde(skip)]
+    pub limits: LimitSettings,
+    /// A copy of `gateway.attachment_max_bytes`, for incoming mail.
+    #[serde(skip)]
+    pub attachment_max_bytes: usize,
     /// Set only by `frontdesk dev`, which learns its own address after the courier has started.
     #[serde(skip)]
     pub dev_url: Option<Arc<OnceLock<String>>>,
@@ -34,6 +51,12 @@ impl Default for CourierSettings {
             public_url: String::new(),
             smtp_url: String::new(),
             smtp_ca_file: None,
+            imap_url: String::new(),
+            imap_ca_file: None,
+            imap_poll_secs: 30,
+            trust_authentication_results: false,
+            limits: LimitSettings::default(),
+            attachment_max_bytes: frontdesk_core::incoming_mail::MAX_MAIL_BYTES,
             dev_url: None,
             webhook_allowed_networks: None,
             webhook_proxy_url: None,

@@ -92,6 +92,8 @@ pub(crate) fn load_settings(args: &SettingsArgs) -> Result<FrontdeskSettings, Se
     if let Some(name) = find_misplaced_secret("", &values) {
         return Err(SettingsError::MisplacedSecret(name));
     }
+    settings.courier.limits = settings.gateway.limits.clone();
+    settings.courier.attachment_max_bytes = settings.gateway.attachment_max_bytes;
     if let Some(listen) = args.listen {
         settings.gateway.listen = listen;
     }

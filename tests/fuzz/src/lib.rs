@@ -5,6 +5,7 @@
 mod client_decoders;
 mod cluster_decoders;
 mod loadtest_decoders;
+mod mail_decoders;
 mod openid_decoders;
 mod operator_decoders;
 mod round_trip;
@@ -26,6 +27,7 @@ pub fn all_fuzz_targets() -> Vec<FuzzTarget> {
     [
         client_decoders::client_fuzz_targets(),
         openid_decoders::openid_fuzz_targets(),
+        mail_decoders::mail_fuzz_targets(),
         cluster_decoders::cluster_fuzz_targets(),
         storage_decoders::storage_fuzz_targets(),
         operator_decoders::operator_fuzz_targets(),

@@ -5,6 +5,7 @@
 mod encryption;
 mod file_store;
 mod finding;
+mod imap_mailbox;
 mod keys_and_certificates;
 mod openid_provider;
 mod postgres_and_redis;
@@ -81,6 +82,7 @@ async fn run_all_checks(
     findings.extend(processes::check_processes(&link, view.as_ref()).await);
     findings.extend(openid_provider::check_openid_provider(&link.settings.gateway).await);
     findings.extend(smtp_server::check_outgoing_mail(&link.settings.courier).await);
+    findings.extend(imap_mailbox::check_incoming_mail(&link.settings.courier).await);
     link.close_cluster_link().await;
     Ok(findings)
 }

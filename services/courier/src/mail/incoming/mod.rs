@@ -1,16 +1,76 @@
-//! Receives mail.
+//! Receives mail from an IMAP mailbox and from gateways, and appends it to conversations. A mail is
+//! appended once, however often it arrives.
+
+mod html_text;
+mod imap_account;
+mod imap_connection;
+mod mail_append;
+mod mail_budgets;
+mod mail_files;
+mod mail_identity;
+mod mailbox_reader;
+mod mime_parts;
+mod parsed_mail;
+#[cfg(test)]
+mod parsing_tests;
+mod receiver;
+mod thread_search;
+
+pub use parsed_mail::fuzz_incoming_mail;
 
 use crate::follow::Subject;
-use crate::{CourierContext, CourierStartError};
+use crate::{CourierContext, CourierSettings, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::{ApiError, IncomingMail, MailReceipt, RawMail};
+use imap_account::ImapAccount;
+use imap_connection::ImapConnection;
+use mail_files::FileNeed;
+use mailbox_reader::{MailboxReader, report_mailbox_away_time};
+use receiver::MailReceiver;
+use std::time::Duration;
+use tokio_util::sync::CancellationToken;
 
-pub(crate) struct IncomingMailService;
+pub(crate) struct IncomingMailService {
+    receiver: MailReceiver,
+    imap_account: Option<ImapAccount>,
+}
 
 impl IncomingMailService {
-    pub(crate) fn new(_: &CourierContext) -> Result<Self, CourierStartError> {
-        Ok(Self)
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        let imap_account = ImapAccount::from_settings(&context.settings)
+            .map_err(CourierStartError::InvalidSetting)?;
+        Ok(Self { receiver: MailReceiver::new(context), imap_account })
     }
 }
 
-impl Subject for IncomingMailService {}
+#[async_trait]
+impl Subject for IncomingMailService {
+    async fn run_singleton(&self, stop: CancellationToken) {
+        let Some(account) = &self.imap_account else { return };
+        stop.run_until_cancelled(MailboxReader::new(&self.receiver, account).keep_reading()).await;
+        // Another courier reports about the mailbox from now on.
+        report_mailbox_away_time(Duration::ZERO);
+    }
+}
 
-impl frontdesk_rpc::IncomingMail for IncomingMailService {}
+#[async_trait]
+impl IncomingMail for IncomingMailService {
+    async fn receive_mail(&self, site: &SiteId, mail: RawMail) -> Result<MailReceipt, ApiError> {
+        self.receiver.receive_raw_mail(Some(site), mail, FileNeed::Required).await
+    }
+}
+
+/// Opens the mailbox as the courier would, and describes the result. `None` if no mailbox is set.
+pub async fn examine_mailbox(settings: &CourierSettings) -> Option<Result<String, String>> {
+    let account = match ImapAccount::from_settings(settings).transpose()? {
+        Ok(account) => account,
+        Err(problem) => return Some(Err(problem)),
+    };
+    let name = account.mailbox_name();
+    Some(match ImapConnection::open_mailbox(&account).await {
+        Ok(connection) if connection.has_idle => Ok(format!("{name} announces new mails")),
+        Ok(_) => Ok(format!("{name} is asked every {} s", settings.imap_poll_secs)),
+        Err(error) => Err(format!("{name}: {error}")),
+    })
+}

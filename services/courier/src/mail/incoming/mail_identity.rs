@@ -1,0 +1,41 @@
+//! Derives the ids of a mail and of its sender. A change of a derivation would separate senders
+//! from their conversations.
+
+use super::parsed_mail::ParsedMail;
+use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::ids::{ClientMsgId, SiteId, VisitorId};
+use frontdesk_core::mail::MailAddress;
+use sha2::{Digest as _, Sha256};
+
+fn hash_fields(fields: &[&[u8]]) -> [u8; 16] {
+    let mut hash = [0; 16];
+    hash.copy_from_slice(&Sha256::digest(fields.join(&b'\n'))[..16]);
+    hash
+}
+
+/// A forged mail neither joins the history of the address's owner nor uses their budgets.
+pub(super) fn sender_visitor_id(
+    site: &SiteId,
+    from: &MailAddress,
+    check: SenderCheck,
+) -> VisitorId {
+    let kind = if check == SenderCheck::Failed { "forged-mail" } else { "mail" };
+    let hash = hash_fields(&[kind, site.as_str(), from.as_str()].map(str::as_bytes));
+    VisitorId::from_uuid(uuid::Builder::from_custom_bytes(hash).into_uuid())
+}
+
+/// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.
+pub(super) fn mail_id_of_sender(from: &str, message_id: &[u8]) -> ClientMsgId {
+    let hash = u128::from_be_bytes(hash_fields(&[from.as_bytes(), message_id]));
+    format!("mail:{hash:032x}").parse().expect("a word and 32 digits are a valid id")
+}
+
+impl ParsedMail {
+    pub(super) fn mail_id(&self) -> ClientMsgId {
+        let from = self.from.as_ref().map_or("", MailAddress::as_str);
+        match self.message_id.as_str() {
+            "" => mail_id_of_sender(from, &self.content_hash),
+            message_id => mail_id_of_sender(from, message_id.as_bytes()),
+        }
+    }
+}

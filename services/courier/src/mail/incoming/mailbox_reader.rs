@@ -1,0 +1,212 @@
+//! Reads the new mails of the IMAP mailbox, one after another. The cursor moves only behind a mail
+//! that is handled. An outage makes the mails wait, but no single mail may hold up the others.
+
+use super::imap_account::ImapAccount;
+use super::imap_connection::{ImapConnection, ImapError, ListedMail};
+use super::mail_files::FileNeed;
+use super::receiver::MailReceiver;
+use frontdesk_core::incoming_mail::{
+    MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES, MailboxCursor, reconnect_delay,
+};
+use frontdesk_rpc::{ApiError, MailReceipt, RawMail};
+use frontdesk_store::desk::DeskStoreError;
+use frontdesk_telemetry::LogLimit;
+use metrics::{counter, gauge};
+use std::convert::Infallible;
+use std::fmt::Display;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const ALARM_AFTER: Duration = Duration::from_secs(15 * 60);
+/// After a connection of this age, the next attempt comes at once.
+const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(30);
+const DESCRIBED_AT_ONCE: usize = 200;
+/// After so many failures that only this mail explains, only its beginning is read.
+const FAULTS_BEFORE_SHORTENING: u32 = 6;
+const FAULTS_BEFORE_SKIPPING: u32 = 8;
+/// About a quarter of an hour.
+const OUTAGES_BEFORE_LEAVING_FILES: u32 = 25;
+
+#[derive(Debug, thiserror::Error)]
+enum MailboxError {
+    #[error(transparent)]
+    Imap(#[from] ImapError),
+    #[error("cannot keep the position in the mailbox: {0}")]
+    Cursor(#[from] DeskStoreError),
+    #[error("cannot append a mail: {0}")]
+    Append(ApiError),
+}
+
+/// The failed attempts at the mail behind the cursor.
+#[derive(Debug, Clone, Copy, Default)]
+struct MailAttempts {
+    uid: u32,
+    /// The server does not hand the mail over, or it meets a defect.
+    faults: u32,
+    /// A part of Frontdesk is away.
+    outages: u32,
+}
+
+pub(super) struct MailboxReader<'a> {
+    receiver: &'a MailReceiver,
+    account: &'a ImapAccount,
+    attempts: MailAttempts,
+    /// The first failure since all mails were last read.
+    away_since: Option<Instant>,
+    has_raised_alarm: bool,
+}
+
+pub(super) fn report_mailbox_away_time(time: Duration) {
+    gauge!("frontdesk_courier_mailbox_away_seconds").set(time.as_secs_f64());
+}
+
+/// The UID lets the operator find the mail, which stays in the mailbox.
+fn log_refused_mail(uid: u32, reason: &dyn Display) {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
+        tracing::warn!(
+            event = "mail.incoming_refused",
+            uid,
+            %reason,
+            skipped_lines,
+            "refused a mail, it stays in the mailbox"
+        );
+    }
+}
+
+impl<'a> MailboxReader<'a> {
+    pub(super) fn new(receiver: &'a MailReceiver, account: &'a ImapAccount) -> Self {
+        let attempts = MailAttempts::default();
+        Self { receiver, account, attempts, away_since: None, has_raised_alarm: false }
+    }
+
+    /// Runs until it is dropped, which is safe at any point.
+    pub(super) async fn keep_reading(mut self) {
+        let mut failures = 0_u32;
+        loop {
+            let connected_at = Instant::now();
+            let Err(error) = self.read_until_failure().await;
+            let was_stable =
+                self.away_since.is_none() && connected_at.elapsed() > STABLE_CONNECTION_AGE;
+            failures = if was_stable { 1 } else { failures.saturating_add(1) };
+            self.report_failure(&error, failures);
+            sleep(reconnect_delay(failures, rand::random()).to_duration()).await;
+        }
+    }
+
+    fn report_failure(&mut self, error: &MailboxError, failures: u32) {
+        let away_time = self.away_since.get_or_insert_with(Instant::now).elapsed();
+        report_mailbox_away_time(away_time);
+        if away_time >= ALARM_AFTER && !self.has_raised_alarm {
+            self.has_raised_alarm = true;
+            tracing::error!(
+                event = "mail.mailbox_alarm",
+                %error,
+                "no mail was read for 15 minutes, new mails wait in the mailbox"
+            );
+        } else if failures == 2 {
+            // Servers end connections now and then, so the first failure is no news.
+            tracing::warn!(event = "mail.mailbox_away", %error, "cannot read the mailbox, retrying");
+        }
+    }
+
+    async fn read_until_failure(&mut self) -> Result<Infallible, MailboxError> {
+        let receiver = self.receiver;
+        let (context, name) = (&receiver.context, self.account.mailbox_name());
+        let mut connection = ImapConnection::open_mailbox(self.account).await?;
+        let stored = context.store.find_mailbox_cursor(&name).await?;
+        let (validity, newest_uid) = (connection.uid_validity, connection.newest_uid);
+        let mut cursor =
+            MailboxCursor::resume_reading(stored, validity, newest_uid, context.clock.now());
+        if stored != Some(cursor) {
+            context.store.put_mailbox_cursor(&name, cursor).await?;
+            tracing::info!(after_uid = cursor.last_uid, "the mailbox is new or was renumbered");
+        }
+        let poll_time = Duration::from_secs(context.settings.imap_poll_secs.max(1));
+        loop {
+            let uids = connection.list_uids_after(cursor.last_uid).await?;
+            for uids in uids.chunks(DESCRIBED_AT_ONCE) {
+                cursor = self.read_mails(&mut connection, uids, cursor).await?;
+            }
+            if uids.is_empty() {
+                self.report_progress();
+                counter!("frontdesk_courier_mailbox_checks_total").increment(1);
+                connection = connection.wait_for_mail(poll_time).await?;
+            }
+        }
+    }
+
+    fn report_progress(&mut self) {
+        (self.away_since, self.has_raised_alarm) = (None, false);
+        report_mailbox_away_time(Duration::ZERO);
+    }
+
+    async fn read_mails(
+        &mut self,
+        connection: &mut ImapConnection,
+        uids: &[u32],
+        mut cursor: MailboxCursor,
+    ) -> Result<MailboxCursor, MailboxError> {
+        let receiver = self.receiver;
+        let (context, name) = (&receiver.context, self.account.mailbox_name());
+        let listed_mails = connection.describe_mails(uids).await?;
+        for &uid in uids {
+            let (listed, now) = (listed_mails.get(&uid), context.clock.now());
+            let arrived_at = listed.map_or(now, |listed| listed.arrived_at);
+            let is_old = cursor.is_old_mail(uid, arrived_at);
+            if !is_old {
+                self.read_mail(connection, uid, listed).await?;
+                self.report_progress();
+            }
+            cursor = cursor.after_mail(uid, arrived_at, now);
+            if !is_old || uids.last() == Some(&uid) {
+                context.store.put_mailbox_cursor(&name, cursor).await?;
+            }
+        }
+        Ok(cursor)
+    }
+
+    async fn read_mail(
+        &mut self,
+        connection: &mut ImapConnection,
+        uid: u32,
+        listed: Option<&ListedMail>,
+    ) -> Result<(), MailboxError> {
+        if self.attempts.uid != uid {
+            self.attempts = MailAttempts { uid, ..MailAttempts::default() };
+        }
+        let MailAttempts { faults, outages, .. } = self.attempts;
+        if faults >= FAULTS_BEFORE_SKIPPING {
+            log_refused_mail(uid, &"reading it has failed too often");
+            return Ok(());
+        }
+        let is_read_whole = faults < FAULTS_BEFORE_SHORTENING
+            && listed.is_none_or(|listed| listed.size_bytes <= MAX_MAIL_BYTES);
+        let max_bytes = if is_read_whole { MAX_MAIL_BYTES } else { MAIL_BEGINNING_BYTES };
+        // One byte more shows whether the mail goes on, whatever size the server has named.
+        let fetched = connection.fetch_mail(uid, max_bytes + 1).await;
+        let bytes = fetched.inspect_err(|_| self.attempts.faults += 1)?;
+        let raw = if bytes.len() > max_bytes {
+            RawMail::from_beginning(bytes)
+        } else {
+            RawMail::from_bytes(bytes)
+        };
+        let has_waited = outages >= OUTAGES_BEFORE_LEAVING_FILES;
+        let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
+        match self.receiver.receive_raw_mail(None, raw, file_need).await {
+            Ok(MailReceipt::Refused(reason)) => log_refused_mail(uid, &reason),
+            Ok(_) => {}
+            // Waiting for one site's budget would hold up the other sites and all replies.
+            Err(error @ ApiError::RateLimited { .. }) => log_refused_mail(uid, &error),
+            Err(error @ (ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode)) => {
+                self.attempts.outages += 1;
+                return Err(MailboxError::Append(error));
+            }
+            Err(error) => {
+                self.attempts.faults += 1;
+                return Err(MailboxError::Append(error));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,201 @@
+//! Reads everything that Frontdesk uses from the bytes of a mail. It refuses nothing, and its time
+//! and memory are proportional to the mail's size.
+
+use super::html_text::html_to_text;
+use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
+use bytes::Bytes;
+use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, MailOmission};
+use frontdesk_core::file_name::clean_file_name;
+use frontdesk_core::file_type::FileTypeDetector;
+use frontdesk_core::incoming_mail::{
+    MailAuthor, MailHeaders, classify_mail_author, clean_mail_line, clean_mail_text,
+    cut_quoted_history, find_permanent_failure,
+};
+use frontdesk_core::language::Language;
+use frontdesk_core::mail::{MailAddress, is_reply_marker_line};
+use frontdesk_rpc::RawMail;
+use mail_parser::{Message, MimeHeaders as _};
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeSet;
+
+const MAX_SUBJECT_BYTES: usize = 500;
+const MAX_MESSAGE_ID_BYTES: usize = 250;
+const MAX_RECIPIENTS: usize = 100;
+const MAX_REFERENCES: usize = 100;
+
+pub(super) struct MailFile {
+    pub(super) name: String,
+    pub(super) media_type: &'static str,
+    pub(super) content: Bytes,
+}
+
+pub(super) struct ParsedMail {
+    pub(super) headers: MailHeaders,
+    pub(super) author: MailAuthor,
+    /// `None` unless the mail has exactly one address to which an answer can go.
+    pub(super) from: Option<MailAddress>,
+    pub(super) sender_name: String,
+    /// From To, Cc, Delivered-To and X-Original-To, in this order.
+    pub(super) recipients: Vec<MailAddress>,
+    pub(super) subject: String,
+    pub(super) language: String,
+    /// Empty if it is missing or not fit for a header.
+    pub(super) message_id: String,
+    /// The same for each delivery of this mail, also without a Message-ID.
+    pub(super) content_hash: [u8; 32],
+    /// The Message-IDs of the mails that this one answers or returns, the nearest first.
+    pub(super) references: Vec<String>,
+    pub(super) whole_text: String,
+    /// Without quoted history and signature.
+    pub(super) reply_text: String,
+    pub(super) files: Vec<MailFile>,
+    pub(super) omissions: BTreeSet<MailOmission>,
+    /// The reason in a permanent bounce.
+    pub(super) delivery_failure: Option<String>,
+}
+
+/// `None` if the bytes do not begin with a header.
+pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
+    let root = MimePart::from_bytes(&raw.bytes);
+    let mut mail = read_header(root.header.as_ref()?);
+    let leaves = LeafParts::from_mail(&raw.bytes);
+    mail.omissions.extend(raw.is_cut_off.then_some(MailOmission::TooLarge));
+    mail.omissions.extend(leaves.is_incomplete.then_some(MailOmission::TooComplex));
+    for (index, part) in leaves.parts.iter().enumerate() {
+        let is_complete = !raw.is_cut_off || index + 1 < leaves.parts.len();
+        if part.is_inline_text() {
+            mail.add_text(part);
+        } else if is_complete {
+            mail.add_file(part);
+        }
+    }
+    mail.whole_text = clean_mail_text(&mail.whole_text);
+    mail.reply_text = cut_quoted_history(&mail.whole_text, is_reply_marker_line);
+    if mail.author == MailAuthor::MailServer {
+        mail.read_delivery_report(&leaves.parts);
+    }
+    if mail.message_id.is_empty() {
+        mail.content_hash = mail.hash_content();
+    }
+    Some(mail)
+}
+
+fn is_usable_message_id(id: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_graphic() && !matches!(byte, b'<' | b'>');
+    (1..=MAX_MESSAGE_ID_BYTES).contains(&id.len()) && id.bytes().all(is_allowed)
+}
+
+fn read_header(header: &Message<'_>) -> ParsedMail {
+    let headers: MailHeaders = header.headers_raw().collect();
+    let senders: Vec<_> = header.from().into_iter().flat_map(|from| from.iter()).take(2).collect();
+    let sender = senders.first().filter(|_| senders.len() == 1);
+    let claimed_address = sender.and_then(|sender| sender.address()).unwrap_or_default();
+    let name = sender.and_then(|sender| sender.name()).unwrap_or(claimed_address);
+    let named = header.all_to().chain(header.all_cc()).flat_map(|field| field.iter());
+    let delivered = headers.values_of("delivered-to").chain(headers.values_of("x-original-to"));
+    let parse_address = |text: &str| text.trim_matches(['<', '>']).parse::<MailAddress>().ok();
+    let named = named.filter_map(|to| parse_address(to.address()?)).take(MAX_RECIPIENTS);
+    let recipients =
+        named.chain(delivered.filter_map(parse_address).take(MAX_RECIPIENTS)).collect();
+    let references = [header.in_reply_to(), header.references()]
+        .into_iter()
+        .flat_map(|field| field.as_text_list().unwrap_or_default().iter().rev())
+        .filter(|id| is_usable_message_id(id));
+    let language = header.content_language().as_text_list().and_then(|tags| tags.first());
+    let language = language.and_then(|tag| Language::from_tag(tag));
+    let message_id = header.message_id().filter(|id| is_usable_message_id(id));
+    ParsedMail {
+        author: classify_mail_author(&headers, &claimed_address.to_ascii_lowercase()),
+        from: claimed_address.parse().ok(),
+        sender_name: clean_mail_line(name, 4 * MAX_NAME_CHARS)
+            .chars()
+            .take(MAX_NAME_CHARS)
+            .collect(),
+        recipients,
+        subject: clean_mail_line(header.subject().unwrap_or_default(), MAX_SUBJECT_BYTES),
+        language: language.map(|language| language.as_str().to_owned()).unwrap_or_default(),
+        message_id: message_id.unwrap_or_default().to_owned(),
+        content_hash: [0; 32],
+        references: references.take(MAX_REFERENCES).map(ToString::to_string).collect(),
+        whole_text: String::new(),
+        reply_text: String::new(),
+        files: Vec::new(),
+        omissions: BTreeSet::new(),
+        delivery_failure: None,
+        headers,
+    }
+}
+
+impl ParsedMail {
+    fn add_text(&mut self, part: &MimePart<'_>) {
+        if self.whole_text.len() >= MAX_READ_TEXT_BYTES {
+            self.omissions.insert(MailOmission::TextShortened);
+            return;
+        }
+        let (text, is_shortened) = part.decode_text();
+        self.omissions.extend(is_shortened.then_some(MailOmission::TextShortened));
+        let text = if part.media_type().1 == "html" { html_to_text(&text) } else { text };
+        self.whole_text.extend([text.as_str(), "\n"]);
+    }
+
+    fn add_file(&mut self, part: &MimePart<'_>) {
+        let default_name = match part.media_type() {
+            (_, "pkcs7-signature" | "x-pkcs7-signature" | "pgp-signature") => return,
+            ("message", "rfc822") => "mail.eml".to_owned(),
+            ("image", format) => format!("image.{format}"),
+            _ => "file".to_owned(),
+        };
+        if self.files.len() == MAX_ATTACHMENTS {
+            self.omissions.insert(MailOmission::FilesRefused);
+            return;
+        }
+        let content = Bytes::from(part.decode_bytes().into_owned());
+        let mut detector = FileTypeDetector::default();
+        content.chunks(64 * 1024).for_each(|chunk| detector.examine_chunk(chunk));
+        let name = clean_file_name(part.file_name().unwrap_or(&default_name));
+        if !content.is_empty() {
+            self.files.push(MailFile { name, media_type: detector.media_type(), content });
+        }
+    }
+
+    /// The returned mail is attached, or some servers paste it into their text.
+    fn read_delivery_report(&mut self, parts: &[MimePart<'_>]) {
+        let is_report = |part: &&MimePart<'_>| part.media_type().1.ends_with("delivery-status");
+        let report = parts.iter().find(is_report).map(|part| part.decode_text().0);
+        self.delivery_failure = find_permanent_failure(&self.headers, &report.unwrap_or_default());
+        let find_returned_id = |part: &MimePart<'_>| {
+            let (text, _) = part.decode_text();
+            let at = text.to_ascii_lowercase().find("message-id:")?;
+            let id = text[at..].split(['<', '>']).nth(1)?;
+            is_usable_message_id(id).then(|| id.to_owned())
+        };
+        self.references.splice(0..0, parts.iter().filter_map(find_returned_id));
+    }
+
+    /// Leaves out the fields that servers add on the way.
+    fn hash_content(&self) -> [u8; 32] {
+        let date = self.headers.values_of("date").next().unwrap_or_default();
+        let texts = [date, self.subject.as_str(), self.whole_text.as_str()].map(str::as_bytes);
+        let mut hash = Sha256::new();
+        for bytes in texts.into_iter().chain(self.files.iter().map(|file| &file.content[..])) {
+            hash.update((bytes.len() as u64).to_be_bytes());
+            hash.update(bytes);
+        }
+        hash.finalize().into()
+    }
+}
+
+/// For fuzzing. Panics if the result breaks a limit of messages. Returns whether it has a sender.
+pub fn fuzz_incoming_mail(bytes: &[u8]) -> bool {
+    let Some(mail) = parse_mail(&RawMail::from_bytes(bytes.to_vec())) else { return false };
+    let is_forbidden = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
+    assert!(!mail.whole_text.contains(is_forbidden) && !mail.reply_text.contains(is_forbidden));
+    assert_eq!(mail.reply_text.is_empty(), mail.whole_text.is_empty());
+    for line in [&mail.subject, &mail.sender_name, &mail.message_id] {
+        assert!(line.len() <= MAX_SUBJECT_BYTES && !line.contains(char::is_control), "{line:?}");
+    }
+    assert!(mail.files.len() <= MAX_ATTACHMENTS);
+    assert!(mail.files.iter().all(|file| !file.name.is_empty() && !file.name.contains('/')));
+    frontdesk_core::incoming_mail::check_sender(&mail.headers, "customer.example", true);
+    mail.from.is_some()
+}

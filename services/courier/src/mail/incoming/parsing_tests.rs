@@ -1,0 +1,101 @@
+//! Ordinary and hostile mails through the parser.
+
+use super::parsed_mail::{ParsedMail, parse_mail};
+use frontdesk_core::conversation::MailOmission;
+use frontdesk_core::incoming_mail::{MAX_MAIL_BYTES, MailAuthor};
+use frontdesk_rpc::RawMail;
+
+const FROM: &str = "From: =?utf-8?q?Ada_L=C3=B6w?= <Ada@Customer.example>\r\n";
+
+fn parse_with_sender(rest: impl AsRef<[u8]>) -> ParsedMail {
+    parse_mail(&RawMail::from_bytes([FROM.as_bytes(), rest.as_ref()].concat())).unwrap()
+}
+
+fn multipart(kind: &str, parts: &[&str]) -> String {
+    let parts: String = parts.iter().map(|part| format!("--{kind}\r\n{part}\r\n")).collect();
+    format!("Content-Type: multipart/{kind}; boundary={kind}\r\n\r\npreamble\r\n{parts}--{kind}--")
+}
+
+#[test]
+fn text_files_and_header_are_read() {
+    let plain = "Content-Type: text/plain; charset=ISO-8859-1\r\n\
+        Content-Transfer-Encoding: quoted-printable\r\n\r\nGr=F6=\r\n=DFe\r\n\r\n> old";
+    let texts = multipart("alternative", &[plain, "Content-Type: text/html\r\n\r\n<p>HTML</p>"]);
+    let file = "Content-Type: image/png; name=\"../a.pdf\"\r\n\
+        Content-Transfer-Encoding: BASE64\r\n\r\nJVBERi0x";
+    let mail = parse_with_sender(format!(
+        "To: a@shop.example\r\nCc: B <b@shop.example>\r\nDelivered-To: c+1@shop.example\r\n\
+         Message-ID: <3@x>\r\nReferences: <1@x> <2@x>\r\nContent-Language: de-DE\r\n{}",
+        multipart("mixed", &[&texts, file])
+    ));
+    assert_eq!(mail.from.unwrap().as_str(), "ada@customer.example");
+    assert_eq!([&mail.sender_name, &mail.language, &mail.message_id], ["Ada Löw", "de", "3@x"]);
+    let recipients: Vec<_> = mail.recipients.iter().map(|to| to.as_str()).collect();
+    assert_eq!(recipients, ["a@shop.example", "b@shop.example", "c+1@shop.example"]);
+    assert_eq!(mail.references, ["2@x", "1@x"]);
+    assert_eq!([&mail.whole_text, &mail.reply_text], ["Größe\n\n> old", "Größe"]);
+    let [file] = &mail.files[..] else { panic!("expected one file") };
+    assert_eq!((file.name.as_str(), file.media_type), ("a.pdf", "application/pdf"));
+    assert_eq!(&file.content[..], b"%PDF-1");
+    assert!(mail.omissions.is_empty());
+}
+
+#[test]
+fn unknown_encodings_and_nul_bytes_leave_readable_text() {
+    for header in [
+        "Content-Type: text/plain; charset=x-martian",
+        "Content-Transfer-Encoding: x-uuencode",
+        "Content-Transfer-Encoding: base64",
+        "Content-Type: multipart/mixed; boundary=missing",
+    ] {
+        let mail = parse_with_sender([header.as_bytes(), b"\r\n\r\nHe\0llo \xff!"].concat());
+        assert_eq!(mail.whole_text, "Hello \u{fffd}!", "{header}");
+    }
+}
+
+#[test]
+fn many_parts_and_deep_nesting_are_cut_short() {
+    let many = parse_with_sender(multipart("mixed", &vec!["\r\nword"; 10_000]));
+    assert_eq!(many.whole_text.lines().count(), 99);
+    let level = |n| format!("Content-Type: multipart/mixed; boundary=b{n}\r\n\r\n--b{n}\r\n");
+    let deep = parse_with_sender((0..2_000).map(level).collect::<String>());
+    for mail in [many, deep] {
+        assert_eq!(Vec::from_iter(mail.omissions), [MailOmission::TooComplex]);
+    }
+    let attached = parse_with_sender("Content-Type: message/rfc822\r\n\r\n".repeat(50_000));
+    assert_eq!(attached.files[0].name, "mail.eml");
+}
+
+#[test]
+fn oversized_mail_keeps_its_text_and_no_partial_file() {
+    let file = format!("Content-Type: application/zip\r\n\r\n{}", "A".repeat(MAX_MAIL_BYTES));
+    let mail = parse_with_sender(multipart("mixed", &["\r\nSee the file", &file]));
+    assert_eq!((mail.whole_text.as_str(), mail.files.len()), ("See the file", 0));
+    assert_eq!(Vec::from_iter(mail.omissions), [MailOmission::TooLarge]);
+}
+
+#[test]
+fn content_identifies_a_mail_without_message_id() {
+    let hash = |rest: &str| parse_with_sender(rest).content_hash;
+    assert_eq!(hash("Received: by a\r\n\r\nHello\r\n"), hash("Received: by b\n\nHello\n"));
+    assert_ne!(hash("\r\nHello"), hash("\r\nHallo"));
+    assert_ne!(hash("Date: 1\r\n\r\nHello"), hash("Date: 2\r\n\r\nHello"));
+}
+
+#[test]
+fn bounce_names_the_returned_mail_and_the_reason() {
+    let status = "Content-Type: message/delivery-status\r\n\r\nAction: failed\r\nStatus: 5.1.1";
+    let returned = "Content-Type: text/rfc822-headers\r\n\r\nMessage-Id:\r\n <ours@shop.example>";
+    let report = multipart("report", &["\r\nSorry", status, returned]);
+    let mail = parse_with_sender(report.replacen(';', "; report-type=delivery-status;", 1));
+    assert_eq!(mail.author, MailAuthor::MailServer);
+    assert_eq!(mail.delivery_failure.as_deref(), Some("5.1.1"));
+    assert_eq!(mail.references, ["ours@shop.example"]);
+}
+
+#[test]
+fn mail_from_two_addresses_has_no_sender() {
+    let raw = RawMail::from_bytes(b"From: a@x.example, b@y.example\r\n\r\nHi".to_vec());
+    assert!(parse_mail(&raw).unwrap().from.is_none());
+    assert!(parse_mail(&RawMail::from_bytes(Vec::new())).is_none());
+}

@@ -1,0 +1,279 @@
+//! Decides what becomes of a mail. A robot's mail never becomes a message, so it cannot fire a rule,
+//! wake a conversation or get an answer.
+//!
+//! After an error, the same mail may be received again. A refusal is a receipt and is final.
+
+use super::mail_budgets::MailBudgets;
+use super::mail_files::FileNeed;
+use super::mail_identity::sender_visitor_id;
+use super::parsed_mail::{ParsedMail, parse_mail};
+use super::thread_search::FoundThread;
+use crate::CourierContext;
+use crate::context::store_error_to_api_error;
+use crate::mail::outgoing::MailKey;
+use frontdesk_core::conversation::{Command, SenderCheck};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::incoming_mail::{MailAuthor, MailSender, check_sender};
+use frontdesk_core::limits::{LimitScope, Requester, Resource};
+use frontdesk_core::mail::{MailAddress, MailKind, MailProblem, MailStatus};
+use frontdesk_core::principal::Origin;
+use frontdesk_rpc::{ApiError, CommandEnvelope, MailReceipt, RawMail, SiteConfig, with_deadline};
+use frontdesk_store::incoming_mail::IncomingMailRecord;
+use metrics::counter;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{OnceCell, Semaphore};
+use uuid::Uuid;
+
+/// Long enough for a shard to move.
+pub(super) const CALL_DEADLINE: Duration = Duration::from_secs(15);
+const MAX_PARSING_THREADS: usize = 2;
+
+pub(super) struct MailReceiver {
+    pub(super) context: CourierContext,
+    pub(super) budgets: MailBudgets,
+    mail_key: OnceCell<MailKey>,
+    parsing_places: Arc<Semaphore>,
+}
+
+/// A mail of a person to a site.
+pub(super) struct PersonalMail<'a> {
+    pub(super) site: &'a SiteConfig,
+    pub(super) mail: &'a ParsedMail,
+    pub(super) from: &'a MailAddress,
+    pub(super) sender: MailSender<'a>,
+    pub(super) file_need: FileNeed,
+}
+
+fn refusal(reason: &str) -> MailReceipt {
+    MailReceipt::Refused(reason.to_owned())
+}
+
+impl MailReceiver {
+    pub(super) fn new(context: &CourierContext) -> Self {
+        Self {
+            context: context.clone(),
+            budgets: MailBudgets::new(&context.settings.limits),
+            mail_key: OnceCell::new(),
+            parsing_places: Arc::new(Semaphore::new(MAX_PARSING_THREADS)),
+        }
+    }
+
+    /// Without `site`, the mail's recipients decide.
+    pub(super) async fn receive_raw_mail(
+        &self,
+        site: Option<&SiteId>,
+        raw: RawMail,
+        file_need: FileNeed,
+    ) -> Result<MailReceipt, ApiError> {
+        let result = match self.parse_on_thread(raw).await {
+            Some(mail) => self.receive_parsed_mail(site, &mail, file_need).await,
+            None => Ok(refusal("this is not a mail that can be read")),
+        };
+        let outcome = result.as_ref().map_or("postponed", MailReceipt::outcome_name);
+        counter!("frontdesk_courier_incoming_mails_total", "outcome" => outcome).increment(1);
+        result
+    }
+
+    /// A panic of the parser ends only its thread's task.
+    async fn parse_on_thread(&self, raw: RawMail) -> Option<ParsedMail> {
+        let place = self.parsing_places.clone().acquire_owned().await;
+        let parsing = tokio::task::spawn_blocking(move || {
+            let _place = place;
+            parse_mail(&raw)
+        });
+        parsing.await.ok().flatten()
+    }
+
+    async fn receive_parsed_mail(
+        &self,
+        site: Option<&SiteId>,
+        mail: &ParsedMail,
+        file_need: FileNeed,
+    ) -> Result<MailReceipt, ApiError> {
+        let load_key = || MailKey::load_from_store(&*self.context.store);
+        let key = self.mail_key.get_or_try_init(load_key).await?;
+        let mut threads = self.find_signed_threads(mail, key).await?;
+        let site = match site {
+            Some(site) => {
+                let call = self.context.desk.find_site_config(site);
+                with_deadline(CALL_DEADLINE, "desk", call).await?
+            }
+            None => self.find_addressed_site(mail, &threads).await?,
+        };
+        let Some(site) = site else { return Ok(refusal("no single site has this address")) };
+        threads.retain(|thread| thread.summary.site == site.id);
+        if mail.author == MailAuthor::MailServer {
+            return self.record_bounce(mail, key, threads.first()).await;
+        }
+        let is_from_site = |from: &MailAddress| {
+            site.mail.sender_address.as_ref() == Some(from)
+                || site.mail.find_incoming_address(from).is_some()
+        };
+        if key.parse_message_id(&mail.message_id).is_some()
+            || mail.from.as_ref().is_some_and(is_from_site)
+        {
+            return Ok(MailReceipt::Robot);
+        }
+        if mail.author == MailAuthor::Robot {
+            self.record_refusal(mail, threads.first(), MailProblem::AutomaticReply).await?;
+            return Ok(MailReceipt::Robot);
+        }
+        let Some(from) = &mail.from else {
+            self.record_refusal(mail, threads.first(), MailProblem::OtherSender).await?;
+            return Ok(refusal("the mail needs one valid From address in ASCII"));
+        };
+        let trusts_server = self.context.settings.trust_authentication_results;
+        let check = check_sender(&mail.headers, from.domain(), trusts_server);
+        let visitor = sender_visitor_id(&site.id, from, check);
+        let sender = MailSender { address: from.as_str(), check, visitor };
+        let personal = PersonalMail { site: &site, mail, from, sender, file_need };
+        self.receive_personal_mail(personal, threads).await
+    }
+
+    async fn receive_personal_mail(
+        &self,
+        mut personal: PersonalMail<'_>,
+        mut threads: Vec<FoundThread>,
+    ) -> Result<MailReceipt, ApiError> {
+        let PersonalMail { site, mail, from, sender, .. } = personal;
+        let (store, mail_id) = (&self.context.store, mail.mail_id());
+        let known = store.find_incoming_mail(&site.id, &mail_id).await;
+        let known = known.map_err(store_error_to_api_error)?;
+        if known.is_some_and(|record| record.is_appended) {
+            return Ok(MailReceipt::Duplicate);
+        }
+        let signed_count = threads.len();
+        let check_of = |thread: &FoundThread| sender.check_for_continuing(&thread.as_candidate());
+        if !threads.iter().any(|thread| check_of(thread).is_some()) {
+            threads.extend(self.find_unsigned_threads(&site.id, mail, from).await?);
+        }
+        let own_thread = threads.iter().find(|thread| check_of(thread).is_some());
+        if known.is_none()
+            && let Some(refusal) = self.find_refusal(&personal, own_thread).await?
+        {
+            return Ok(refusal);
+        }
+        if own_thread.is_none() {
+            let foreign_thread = threads[..signed_count].first();
+            self.record_refusal(mail, foreign_thread, MailProblem::OtherSender).await?;
+        }
+        // The conversation is chosen for good before the append, so a repetition finds the same.
+        let new_id = || ConversationId::from_uuid(Uuid::now_v7());
+        let conversation = own_thread.map_or_else(new_id, |thread| thread.summary.id);
+        let (record, now) =
+            (IncomingMailRecord { conversation, is_appended: false }, self.context.clock.now());
+        let record = store.record_incoming_mail(&site.id, &mail_id, record, now).await;
+        let record = record.map_err(store_error_to_api_error)?;
+        personal.sender.check = own_thread.and_then(check_of).unwrap_or(sender.check);
+        let receipt = self.append_mail(&personal, record.conversation).await?;
+        let appended = IncomingMailRecord { is_appended: true, ..record };
+        let stored = store.record_incoming_mail(&site.id, &mail_id, appended, now).await;
+        stored.map(|_| receipt).map_err(store_error_to_api_error)
+    }
+
+    /// Checks blocks and limits. A site's limit is an error, because it is not the sender's fault.
+    async fn find_refusal(
+        &self,
+        personal: &PersonalMail<'_>,
+        thread: Option<&FoundThread>,
+    ) -> Result<Option<MailReceipt>, ApiError> {
+        let PersonalMail { site, mail, from, sender, .. } = *personal;
+        let address_owner = sender_visitor_id(&site.id, from, SenderCheck::Unverified);
+        let thread_visitor = thread.map(|thread| VisitorId::from_uuid(thread.summary.visitor.id));
+        let mut visitors = vec![address_owner, sender.visitor];
+        visitors.extend(thread_visitor);
+        visitors.dedup();
+        for visitor in visitors {
+            let call =
+                self.context.desk.is_visitor_blocked(&site.id, visitor, self.context.clock.now());
+            if with_deadline(CALL_DEADLINE, "desk", call).await? {
+                return Ok(Some(refusal("the sender is blocked")));
+            }
+        }
+        let requester = Requester::of_mail(site.id.clone()).with_person(sender.visitor.as_uuid());
+        let spent = match thread {
+            Some(thread) => {
+                let requester = requester.with_conversation(thread.summary.id);
+                self.budgets.spend_budget(Resource::MailReplies, &requester, 1)
+            }
+            None => self.budgets.spend_budget(Resource::DailyMailStarts, &requester, 1),
+        };
+        let Err(exceeded) = spent else { return Ok(None) };
+        if exceeded.limit.scope == LimitScope::Site {
+            return Err(exceeded.into());
+        }
+        let shown_in = match thread {
+            Some(thread) => Some(thread.summary.id),
+            None => self.list_latest_conversations(personal).await?.first().map(|s| s.id),
+        };
+        self.record_refusal_in(shown_in, &site.id, mail, MailProblem::TooManyMails).await?;
+        Ok(Some(refusal("the sender has written too many mails")))
+    }
+
+    async fn record_bounce(
+        &self,
+        mail: &ParsedMail,
+        key: &MailKey,
+        thread: Option<&FoundThread>,
+    ) -> Result<MailReceipt, ApiError> {
+        let (Some(reason), Some(thread)) = (&mail.delivery_failure, thread) else {
+            // A warning about a delay, or a report that only a person can read.
+            self.record_refusal(mail, thread, MailProblem::AutomaticReply).await?;
+            return Ok(MailReceipt::Robot);
+        };
+        let conversation = thread.summary.id;
+        let mut references = mail.references.iter().filter_map(|id| key.parse_message_id(id));
+        let returned = references.find(|reference| reference.conversation == conversation);
+        let (kind, seq) = returned.map_or((MailKind::Answers, Seq::ZERO), |r| (r.kind, r.seq));
+        let status = MailStatus::of_bounce(kind, seq, reason);
+        self.record_status(conversation, &thread.summary.site, status).await?;
+        Ok(MailReceipt::Bounce)
+    }
+
+    async fn record_refusal(
+        &self,
+        mail: &ParsedMail,
+        thread: Option<&FoundThread>,
+        problem: MailProblem,
+    ) -> Result<(), ApiError> {
+        let Some(FoundThread { summary, .. }) = thread else { return Ok(()) };
+        self.record_refusal_in(Some(summary.id), &summary.site, mail, problem).await
+    }
+
+    async fn record_refusal_in(
+        &self,
+        conversation: Option<ConversationId>,
+        site: &SiteId,
+        mail: &ParsedMail,
+        problem: MailProblem,
+    ) -> Result<(), ApiError> {
+        let Some(conversation) = conversation else { return Ok(()) };
+        // A stranger's words must not be stored where the stranger's erasure does not find them.
+        let detail = if problem == MailProblem::OtherSender { "" } else { mail.subject.as_str() };
+        let status = MailStatus::of_refused_mail(&mail.mail_id(), problem, detail);
+        self.record_status(conversation, site, status).await
+    }
+
+    async fn record_status(
+        &self,
+        conversation: ConversationId,
+        site: &SiteId,
+        status: MailStatus,
+    ) -> Result<(), ApiError> {
+        let requester = Requester::of_mail(site.clone()).with_conversation(conversation);
+        if status.kind == MailKind::Incoming
+            && self.budgets.spend_budget(Resource::MailRefusalNotices, &requester, 1).is_err()
+        {
+            return Ok(());
+        }
+        let command = Command::RecordMailStatus(Box::new(status));
+        let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
+        let call = self.context.sessions.submit_command(envelope);
+        match with_deadline(CALL_DEADLINE, "sessions", call).await {
+            Err(error) if error.is_retryable() => Err(error),
+            // An erased conversation accepts no more events.
+            Ok(_) | Err(_) => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Finds the site of a mail and the conversations to which it refers. Finding one gives the sender
+//! no right: `frontdesk_core::incoming_mail` decides that.
+
+use super::mail_identity::mail_id_of_sender;
+use super::parsed_mail::ParsedMail;
+use super::receiver::{CALL_DEADLINE, MailReceiver};
+use crate::context::store_error_to_api_error;
+use crate::mail::outgoing::MailKey;
+use crate::search::find_conversations_by_reference;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::incoming_mail::{ThreadCandidate, ThreadEvidence};
+use frontdesk_core::mail::MailAddress;
+use frontdesk_core::tickets::ConversationReference;
+use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
+use std::sync::Arc;
+
+/// For each kind of evidence. Each costs a call, and the sender chooses how many there are.
+const MAX_CANDIDATES: usize = 4;
+
+pub(super) struct FoundThread {
+    pub(super) summary: ConversationSummary,
+    evidence: ThreadEvidence,
+}
+
+impl FoundThread {
+    pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {
+        ThreadCandidate {
+            evidence: self.evidence,
+            visitor: VisitorId::from_uuid(self.summary.visitor.id),
+            mail_address: self.summary.mail_address.as_deref(),
+        }
+    }
+}
+
+impl MailReceiver {
+    pub(super) async fn find_summary(
+        &self,
+        conversation: ConversationId,
+    ) -> Result<Option<ConversationSummary>, ApiError> {
+        let call = self.context.sessions.read_conversation_summary(conversation, None);
+        match with_deadline(CALL_DEADLINE, "sessions", call).await {
+            Ok(summary) => Ok(Some(summary)),
+            Err(ApiError::NotFound(_)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn load_threads(
+        &self,
+        conversations: Vec<ConversationId>,
+        evidence: ThreadEvidence,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let mut distinct = Vec::new();
+        for conversation in conversations {
+            if !distinct.contains(&conversation) && distinct.len() < MAX_CANDIDATES {
+                distinct.push(conversation);
+            }
+        }
+        let mut threads = Vec::new();
+        for conversation in distinct {
+            let summary = self.find_summary(conversation).await?;
+            threads.extend(summary.map(|summary| FoundThread { summary, evidence }));
+        }
+        Ok(threads)
+    }
+
+    /// By our Message-IDs, then by plus-addresses. They may belong to any site.
+    pub(super) async fn find_signed_threads(
+        &self,
+        mail: &ParsedMail,
+        key: &MailKey,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let by_id = mail.references.iter().filter_map(|id| key.parse_message_id(id));
+        let by_tag = mail.recipients.iter().filter_map(|to| key.parse_plus_tag(to.plus_tag()?));
+        let conversations = by_id.map(|reference| reference.conversation).chain(by_tag).collect();
+        self.load_threads(conversations, ThreadEvidence::Signed).await
+    }
+
+    /// By the sender's own earlier mails, then by the reference in the subject.
+    pub(super) async fn find_unsigned_threads(
+        &self,
+        site: &SiteId,
+        mail: &ParsedMail,
+        from: &MailAddress,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let mut conversations = Vec::new();
+        for message_id in mail.references.iter().take(MAX_CANDIDATES) {
+            let earlier_mail = mail_id_of_sender(from.as_str(), message_id.as_bytes());
+            let record = self.context.store.find_incoming_mail(site, &earlier_mail).await;
+            conversations.extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
+        }
+        let references: Vec<_> =
+            ConversationReference::find_in_text(&mail.subject).take(MAX_CANDIDATES).collect();
+        for reference in references {
+            let call = find_conversations_by_reference(&self.context, site, reference);
+            conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
+        }
+        let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
+        threads.retain(|thread| thread.summary.site == *site);
+        Ok(threads)
+    }
+
+    /// For a mailbox that several sites share. An address that two sites claim counts for neither,
+    /// so that no site can take the mail of another.
+    pub(super) async fn find_addressed_site(
+        &self,
+        mail: &ParsedMail,
+        signed_threads: &[FoundThread],
+    ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        let call = self.context.desk.list_site_configs();
+        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let find_only_site = |to: &MailAddress| {
+            let mut owners = sites.iter().filter(|s| s.mail.find_incoming_address(to).is_some());
+            owners.next().filter(|_| owners.next().is_none())
+        };
+        let addressed: Vec<_> = mail.recipients.iter().filter_map(find_only_site).collect();
+        let has_thread =
+            |site: &&Arc<SiteConfig>| signed_threads.iter().any(|t| t.summary.site == site.id);
+        let site = addressed.iter().copied().find(has_thread).or(addressed.first().copied());
+        Ok(site.or_else(|| sites.iter().find(has_thread)).cloned())
+    }
+}
