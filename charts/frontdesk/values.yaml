@@ -119,7 +119,7 @@ redis:
     # -- `true` if the servers ask for a client certificate. The same secret must contain it (`tls.crt`, `tls.key`).
     clientCertificate: false
 
-# @section -- Token keys, OpenID and files
+# @section -- Token keys, OpenID, mail and files
 tokenKeys:
   existingSecret:
     # -- **Required.** Secret with the keys that sign the tokens of visitors and agents.
@@ -137,6 +137,16 @@ oidc:
   caSecret:
     # -- Secret with the authority that signed the provider's certificate (`ca.crt`), if it is not a public one.
     name: ""
+
+# Mail servers. The other settings are in `settings.courier`.
+mail:
+  existingSecret:
+    # -- Secret with the URLs of the mail servers. Empty: Frontdesk sends and reads no mail.
+    name: ""
+    # -- Key of the SMTP server's URL in this secret. Empty: Frontdesk sends no mail.
+    smtpKey: smtp-url
+    # -- Key of the IMAP mailbox's URL in this secret. Empty: Frontdesk reads no mailbox.
+    imapKey: ""
 
 # Secrets for files in a bucket. The other settings are in `settings.attachments.s3`.
 attachments:
@@ -188,6 +198,8 @@ settings:
   routing: {}
   # -- `[desk]`: limits for sign-ins, and the cost of a password hash.
   desk: {}
+  # -- `[courier]`: `public_url` for links in mails, the networks that webhooks may reach, `check_secs`.
+  courier: {}
 
 # @section -- Processes
 presence:
@@ -412,6 +424,47 @@ desk:
   # -- More containers in each pod.
   extraContainers: []
 
+courier:
+  # -- Number of `courier` processes. They send mail and webhooks, read mail, and keep the search index. One process serves a whole site.
+  replicas: 2
+  # -- Seconds that a process has to stop before Kubernetes kills it.
+  gracePeriodSeconds: 45
+  # -- Requests and limits of CPU and memory.
+  resources:
+    requests: { cpu: 100m, memory: 128Mi }
+    limits: { memory: 1Gi }
+  spread:
+    # -- Spread the pods evenly over zones: if possible (`ScheduleAnyway`), or strictly (`DoNotSchedule`).
+    zones: ScheduleAnyway
+    # -- Spread the pods evenly over hosts: if possible (`ScheduleAnyway`), or strictly (`DoNotSchedule`).
+    hosts: ScheduleAnyway
+  # -- Priority class of the pods.
+  priorityClassName: ""
+  # -- Node selector of the pods.
+  nodeSelector: {}
+  # -- Tolerations of the pods.
+  tolerations: []
+  # -- Affinity of the pods.
+  affinity: {}
+  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  annotations: {}
+  # -- More labels of the pods.
+  podLabels: {}
+  # -- More annotations of the pods.
+  podAnnotations: {}
+  # -- More environment variables.
+  extraEnv: []
+  # -- ConfigMaps and Secrets whose entries become environment variables.
+  extraEnvFrom: []
+  # -- More volumes.
+  extraVolumes: []
+  # -- Where these volumes are mounted.
+  extraVolumeMounts: []
+  # -- More init containers. With `restartPolicy: Always`, they keep running beside the process.
+  extraInitContainers: []
+  # -- More containers in each pod.
+  extraContainers: []
+
 # @section -- Gateways
 gateway:
   # -- Number of gateways. They accept the connections of browsers and apps. With autoscaling, this number is ignored.
@@ -588,6 +641,10 @@ networkPolicy:
     oidcPorts: [443]
     # -- Ports of the object store, if `settings.attachments.s3` names one. Add 80 if the pods get their identity from EKS Pod Identity or from their node.
     filesPorts: [443]
+    # -- Ports of mail servers, of the receivers of webhooks, and of their proxy. Only couriers may connect to them.
+    courierPorts: [443, 465, 587, 993]
+    # -- Addresses that couriers may reach on these ports: `[{ipBlock: {cidr: …}}]`. Empty: any address.
+    courierTargets: []
     # -- Ports of the trace collector, if `settings.telemetry` names one.
     tracePorts: [4317]
     # -- Addresses of PostgreSQL and Redis: `[{ipBlock: {cidr: …}}]`. Empty: any address with these ports.

@@ -18,7 +18,7 @@ EXAMPLES_FOLDER = CHART_FOLDER / "examples"
 NAMESPACE = "chat"
 #: The parser in C is faster, but not available everywhere.
 YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-ROLES = ["presence", "sessions", "queueing", "routing", "desk", "gateway"]
+ROLES = ["presence", "sessions", "queueing", "routing", "desk", "courier", "gateway"]
 
 #: The smallest valid values.
 MINIMAL_VALUES = {
@@ -201,6 +201,11 @@ def chart_cases():
             settings={"attachments": {"s3": {"bucket": "files", "endpoint": "https://store.internal"}}},
             networkPolicy={"egress": {"filesPorts": [9000]}},
         ),
+        "mail": minimal_values(
+            mail={"existingSecret": {"name": "mail", "imapKey": "imap-url"}},
+            settings={"courier": {"public_url": "https://chat.example"}},
+            networkPolicy={"egress": {"courierPorts": [2525]}},
+        ),
         "provider": minimal_values(
             oidc={"existingSecret": {"name": "oidc"}, "caSecret": {"name": "corporate-ca"}},
             settings={"gateway": {"oidc": ALL_SETTINGS["gateway"]["oidc"]}},
@@ -289,6 +294,13 @@ ALL_SETTINGS = {
     },
     "queueing": {"site_groups": 8, "reconcile_secs": 20},
     "routing": {"reconcile_secs": 30},
+    "courier": {
+        "check_secs": 20,
+        "public_url": "https://chat.example",
+        "smtp_ca_file": "/tls/mail/ca.crt",
+        "webhook_allowed_networks": ["10.40.0.0/16"],
+        "webhook_proxy_url": "http://proxy.internal:3128",
+    },
     "desk": {
         "max_concurrent_sign_ins": 3,
         "max_waiting_sign_ins": 32,

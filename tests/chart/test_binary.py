@@ -42,7 +42,9 @@ def find_differences(expected, actual, path=""):
     """The settings that the binary has read with a different value."""
     if isinstance(expected, dict):
         return [d for key, value in expected.items() for d in find_differences(value, (actual or {}).get(key), f"{path}.{key}")]
-    return [] if expected == actual else [f"{path}: {expected!r} became {actual!r}"]
+    # The binary does not print URLs, because they may contain passwords.
+    is_hidden_url = path.endswith("_url") and actual == "(hidden)"
+    return [] if expected == actual or is_hidden_url else [f"{path}: {expected!r} became {actual!r}"]
 
 
 class RenderedSettings(unittest.TestCase):
@@ -77,7 +79,7 @@ class RenderedSettings(unittest.TestCase):
             ("cluster", "name"), ("cluster", "advertise"),
             # They come from secrets. The token keys are in a separate file.
             ("postgres", "url"), ("gateway", "token_keys"),
-            ("telemetry", "admin_token"),
+            ("telemetry", "admin_token"), ("courier", "smtp_url"), ("courier", "imap_url"),
             # The pre-stop hook of the pod waits instead.
             ("gateway", "drain_notice_seconds"),
             # Whatever the file says, a cluster's owners send them.
@@ -99,14 +101,15 @@ class RenderedSettings(unittest.TestCase):
         """A changed setting of one role does not replace the pods of other roles."""
         allowed_sections = {"gateway.rs": {"gateway"}, "sessions.rs": {"sessions"}, "desk.rs": {"desk"}}
         allowed_sections["queueing_and_routing.rs"] = {"queueing", "routing"}
+        allowed_sections["courier.rs"] = {"courier"}
         # Only gateways read these settings there.
         allowed_sections["process_info.rs"] = {"gateway"}
         all_used_sections = set()
         for file in (chart.REPOSITORY_FOLDER / "services/node/src/cluster").glob("*.rs"):
-            used_sections = re.findall(r"settings\s*\.(gateway|sessions|queueing|routing|desk)\b", file.read_text())
+            used_sections = re.findall(r"settings\s*\.(gateway|sessions|queueing|routing|desk|courier)\b", file.read_text())
             self.assertLessEqual(set(used_sections), allowed_sections.get(file.name, set()), file.name)
             all_used_sections |= set(used_sections)
-        self.assertEqual(all_used_sections, {"gateway", "sessions", "queueing", "routing", "desk"})
+        self.assertEqual(all_used_sections, {"gateway", "sessions", "queueing", "routing", "desk", "courier"})
 
     def test_defaults_in_templates_match_the_binary(self):
         """The templates calculate times with these defaults."""

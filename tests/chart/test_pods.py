@@ -12,6 +12,7 @@ SECRETS_BY_ROLE = {
     "queueing": set(),
     "routing": {"FRONTDESK_REDIS__PASSWORD"},
     "desk": {"FRONTDESK_POSTGRES__URL"},
+    "courier": {"FRONTDESK_POSTGRES__URL"},
     "gateway": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD"},
 }
 #: The variables with secrets of the pods that create accounts.
@@ -190,14 +191,14 @@ class Pods(unittest.TestCase):
                 self.assertTrue(s3[key].startswith(mounts[mount] + "/"))
         s3_mounts = lambda resource: [m for m in resource["volumeMounts"] if m["name"].startswith("s3-")]
         self.assertEqual(s3_mounts(desk), s3_mounts(gateway))
-        for role in set(chart.ROLES) - {"gateway", "desk"}:
+        for role in set(chart.ROLES) - {"gateway", "desk", "courier"}:
             others = chart.workloads_by_component(objects)[role]["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]
             self.assertFalse([m for m in others if m["name"].startswith("s3-")], role)
 
     @chart.in_every_case
     def test_database_certificates_are_mounted_where_needed(self, values, objects):
         settings = chart.read_settings(objects)
-        users = {"postgres": {"sessions", "desk", "gateway"}, "redis": {"sessions", "routing", "gateway"}}
+        users = {"postgres": {"sessions", "desk", "courier", "gateway"}, "redis": {"sessions", "routing", "gateway"}}
         for engine, roles in users.items():
             paths = [v for k, v in settings.get(engine, {}).items() if k in ("ca", "client_cert", "client_key")]
             mounted = {
@@ -261,7 +262,7 @@ class Pods(unittest.TestCase):
         # A new database address replaces only the pods of roles that use the database.
         urls = [{"url": f"postgresql://{host}/f", "existingSecret": {"name": ""}} for host in "ab"]
         for engine, places, roles in [
-            ("postgres", urls, {"sessions", "desk", "gateway"}),
+            ("postgres", urls, {"sessions", "desk", "courier", "gateway"}),
             ("redis", [{"host": "a"}, {"host": "b"}], {"sessions", "routing", "gateway"}),
         ]:
             a, b = (chart.workloads_by_component(chart.render_objects(chart.minimal_values(**{engine: place}))) for place in places)

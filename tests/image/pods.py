@@ -271,7 +271,7 @@ def render_release(image, secrets, voters=3):
             "internalTls": {"mode": "existingSecret", "existingSecret": "tls"},
             "presence": {"replicas": voters, "initialVoters": 3},
         },
-        {role: {"replicas": 2} for role in ("sessions", "queueing", "routing", "desk")},
+        {role: {"replicas": 2} for role in ("sessions", "queueing", "routing", "desk", "courier")},
     )
     return chart.render_objects(values) + secrets
 

@@ -21,6 +21,9 @@ routing:
 desk:
   replicas: 3
   spread: { zones: DoNotSchedule, hosts: ScheduleAnyway }
+courier:
+  replicas: 3
+  spread: { zones: DoNotSchedule, hosts: ScheduleAnyway }
 gateway:
   spread: { zones: DoNotSchedule, hosts: ScheduleAnyway }
   autoscaling:

@@ -23,6 +23,7 @@ sessions: { replicas: 1 }
 queueing: { replicas: 1 }
 routing: { replicas: 1 }
 desk: { replicas: 1 }
+courier: { replicas: 1 }
 gateway:
   replicas: 2
   connectionsPerPod: 1000

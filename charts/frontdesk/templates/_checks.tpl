@@ -37,7 +37,7 @@
 {{- define "frontdesk.checkOwnersDrain" -}}
 {{- $closing := include "frontdesk.closingSeconds" . | int -}}
 {{- $drain := get .Values.settings.cluster "drain_seconds" | default 15 | int -}}
-{{- range $role := list "sessions" "queueing" "routing" -}}
+{{- range $role := list "sessions" "queueing" "routing" "courier" -}}
 {{- $grace := (index $.Values $role).gracePeriodSeconds | int -}}
 {{- $sum := add $drain 10 $closing | int -}}
 {{- if gt $sum $grace -}}
@@ -70,6 +70,9 @@
 {{- end -}}
 {{- if and (or .Values.oidc.existingSecret.name .Values.oidc.caSecret.name) (not (get .Values.settings.gateway "oidc")) -}}
 {{- fail "\n\nsettings.gateway.oidc is missing, but oidc.existingSecret.name or oidc.caSecret.name is set. Set the provider in settings.gateway.oidc, or remove the secrets.\n" -}}
+{{- end -}}
+{{- if and .Values.mail.existingSecret.name .Values.mail.existingSecret.smtpKey (not (get .Values.settings.courier "public_url")) -}}
+{{- fail "\n\nsettings.courier.public_url is missing, but mail.existingSecret.name is set. Mails contain links, so set the address at which people reach Frontdesk, such as https://chat.example.com.\n" -}}
 {{- end -}}
 {{- with .Values.attachments.s3 -}}
 {{- if and (or .existingSecret.name .caSecret.name) (not (get $.Values.settings.attachments "s3")) -}}

@@ -77,13 +77,13 @@ helm.sh/chart: {{ printf "%s-%s" (index . 0).Chart.Name (index . 0).Chart.Versio
 
 {{/* Whether a role speaks to an engine: (list "gateway" "redis"). */}}
 {{- define "frontdesk.usesEngine" -}}
-{{- $roles := dict "postgres" (list "sessions" "desk" "gateway" "load") "redis" (list "sessions" "routing" "gateway") -}}
+{{- $roles := dict "postgres" (list "sessions" "desk" "courier" "gateway" "load") "redis" (list "sessions" "routing" "gateway") -}}
 {{- if has (index . 0) (index $roles (index . 1)) }}yes{{ end -}}
 {{- end }}
 
 {{/* Whether a role speaks to the object store: "gateway". */}}
 {{- define "frontdesk.usesFiles" -}}
-{{- if has . (list "gateway" "desk") }}yes{{ end -}}
+{{- if has . (list "gateway" "desk" "courier") }}yes{{ end -}}
 {{- end }}
 
 {{/* Whether it does so with certificates: (list $ "gateway" "redis"). */}}

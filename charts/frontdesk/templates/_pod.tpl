@@ -124,7 +124,7 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
     secretName: {{ $root.Values.oidc.caSecret.name }}
     defaultMode: 0440
 {{- end }}
-{{- if and (eq $role "gateway") (get $root.Values.settings.attachments "s3") }}
+{{- if and (has $role (list "gateway" "courier")) (get $root.Values.settings.attachments "s3") }}
 # Uploads are collected here before they go to the bucket.
 - name: uploads
   emptyDir: {}
@@ -186,7 +186,7 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
   mountPath: /tls/oidc
   readOnly: true
 {{- end }}
-{{- if and (eq $role "gateway") (get $root.Values.settings.attachments "s3") }}
+{{- if and (has $role (list "gateway" "courier")) (get $root.Values.settings.attachments "s3") }}
 - name: uploads
   mountPath: /tmp
 {{- end }}
@@ -242,6 +242,19 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
     secretKeyRef:
       name: {{ .name }}
       key: {{ .key }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with $root.Values.mail.existingSecret }}
+{{- if and .name (eq $role "courier") }}
+{{- range $setting, $key := dict "SMTP_URL" .smtpKey "IMAP_URL" .imapKey }}
+{{- if $key }}
+- name: FRONTDESK_COURIER__{{ $setting }}
+  valueFrom:
+    secretKeyRef:
+      name: {{ $root.Values.mail.existingSecret.name }}
+      key: {{ $key }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -104,7 +104,7 @@ client_key: /tls/{{ index . 0 }}/tls.key
 {{/* What of it a role goes by: all but what is named after the others. (list $ "gateway") */}}
 {{- define "frontdesk.settingsOf" -}}
 {{- $role := index . 1 -}}
-{{- $others := without (list "sessions" "queueing" "routing" "desk" "gateway") $role -}}
+{{- $others := without (list "sessions" "queueing" "routing" "desk" "courier" "gateway") $role -}}
 {{- range list "postgres" "redis" }}
 {{- if not (include "frontdesk.usesEngine" (list $role .)) }}{{ $others = append $others . }}{{ end }}
 {{- end -}}

@@ -76,8 +76,8 @@ groups:
           long.
   - name: frontdesk.processes
     rules:
-      {{- $effects := dict "sessions" "no message is accepted" "queueing" "waiting visitors get no agent" "routing" "waiting visitors get no agent" "desk" "nobody can sign in" "gateway" "nobody can connect" }}
-      {{- range $role := list "sessions" "queueing" "routing" "desk" "gateway" }}
+      {{- $effects := dict "sessions" "no message is accepted" "queueing" "waiting visitors get no agent" "routing" "waiting visitors get no agent" "desk" "nobody can sign in" "courier" "no mail and no webhook is sent" "gateway" "nobody can connect" }}
+      {{- range $role := list "sessions" "queueing" "routing" "desk" "courier" "gateway" }}
       {{- $effect := get $effects $role }}
       - alert: FrontdeskRoleGone
         expr: sum(up{ {{- $m -}} ,role={{ $role | quote }}}) == 0 or absent(up{ {{- $m -}} ,role={{ $role | quote }}})
@@ -275,4 +275,28 @@ groups:
         description: >-
           The queues had missed the end of {{ $count }} chats, and have removed them now. Until then, visitors
           behind them saw a position that was too high.
+  - name: frontdesk.courier
+    rules:
+      - alert: FrontdeskMailNotDelivered
+        expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="mail"}) > 900
+        severity: critical
+        summary: Mail has not been delivered for 15 minutes
+        description: >-
+          The SMTP server has not accepted a mail for {{ $duration }}. Visitors who have left get no answer.
+          Check the SMTP server and the log of the couriers.
+      - alert: FrontdeskWebhookStuck
+        expr: sum(frontdesk_courier_stuck_conversations{ {{- $m -}} ,kind="webhook"}) > 0
+        severity: warning
+        summary: A webhook is stuck
+        description: >-
+          A receiver has refused events for three days, so Frontdesk no longer retries {{ $count }} conversations.
+          Repair the receiver. Then retry or skip these events.
+      - alert: FrontdeskCourierBehind
+        expr: max by (kind) (frontdesk_courier_lag_seconds{ {{- $m -}} }) > 300
+        for: 15m
+        severity: warning
+        summary: The courier is behind
+        description: >-
+          Events wait {{ $duration }} for mail, search, rules or a webhook. Check whether a receiver or the
+          database is slow.
 {{- end }}

@@ -72,7 +72,7 @@ spec:
     {{- end }}
 {{- if .egress.enabled }}
 ---
-# Out: names, each other, the database and the broker. Nothing else is ever called.
+# Out: names, each other, the database and the broker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -165,6 +165,28 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+---
+# Out of couriers, besides: mail servers and the receivers of webhooks.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "frontdesk.name" (list $ "out-courier") }}
+  labels:
+    {{- include "frontdesk.labels" (list $ "out-courier") | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "frontdesk.selector" (list $ "courier") | nindent 6 }}
+  policyTypes: [Egress]
+  egress:
+    - ports:
+        {{- range .egress.courierPorts }}
+        - port: {{ int . }}
+        {{- end }}
+      {{- with .egress.courierTargets }}
+      to:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
 {{- if get $.Values.settings.gateway "oidc" }}
 ---
 # Out of gateways, besides: the OpenID provider, wherever it is.
@@ -187,7 +209,7 @@ spec:
 {{- end }}
 {{- if get $.Values.settings.attachments "s3" }}
 ---
-# Out of gateways and desks, besides: the object store, wherever it is.
+# Out of gateways, desks and couriers, besides: the object store, wherever it is.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -201,7 +223,7 @@ spec:
     matchExpressions:
       - key: app.kubernetes.io/component
         operator: In
-        values: [gateway, desk]
+        values: [gateway, desk, courier]
   policyTypes: [Egress]
   egress:
     - ports:
