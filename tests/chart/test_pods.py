@@ -19,7 +19,7 @@ SECRETS_BY_ROLE = {
 LOADTEST_SECRETS = {"FRONTDESK_POSTGRES__URL"}
 #: Secrets that the operator creates before the installation.
 EXISTING_SECRETS = {"keys", "pg", "redis", "tls", "web", "frontdesk-postgres", "frontdesk-redis", "frontdesk-token-keys"}
-EXISTING_SECRETS |= {"oidc", "corporate-ca", "pg-ca", "redis-tls", "admin", "s3", "s3-ca"}
+EXISTING_SECRETS |= {"oidc", "corporate-ca", "pg-ca", "redis-tls", "admin", "s3", "s3-ca", "mail"}
 
 
 class Pods(unittest.TestCase):
@@ -119,6 +119,8 @@ class Pods(unittest.TestCase):
                 expected.add("FRONTDESK_REDIS__SENTINEL_PASSWORD")
             if role == "gateway" and values.get("oidc"):
                 expected.add("FRONTDESK_GATEWAY__OIDC__CLIENT_SECRET")
+            if role == "courier" and values.get("mail"):
+                expected |= {"FRONTDESK_COURIER__SMTP_URL", "FRONTDESK_COURIER__IMAP_URL"}
             if "adminToken" in values.get("monitoring", {}) and role in chart.ROLES:
                 expected.add("FRONTDESK_TELEMETRY__ADMIN_TOKEN")
             self.assertEqual(names, expected, role)
