@@ -119,9 +119,51 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
   await page.getByText(/^When the visitor writes, if the message contains “refund”: send/).waitFor();
 });
 
+test("a follow-up with a mail of its own and a macro that parks are set up in forms", async () => {
+  await frontdesk.apply(JSON.stringify({ priorities: [{ name: "urgent", title: "Urgent", minutes: 240 }] }));
+  await page.reload();
+  await click("Add rule");
+  await textbox("Name").fill("Come back");
+  await page.getByLabel("The rule runs when").selectOption("the chat ends");
+  await page.getByRole("spinbutton", { name: "After", exact: true }).fill("45");
+  await click("Add condition");
+  await click("Number of the visitor’s chats");
+  await page.getByRole("spinbutton", { name: "At least" }).fill("2");
+  await click(/^Remove.*Send a message/);
+  await click("Add action");
+  await click("Send a mail");
+  await textbox("Subject").fill("We miss you");
+  await page.locator(".mail-preview").getByText("Hello Emma,").waitFor();
+  await page.getByText(/^45 days after a chat ends, .* send the mail “We miss you”/).waitFor();
+  await page.getByText("Would have fired 0 times in the last 30 days").waitFor();
+  await checkAppearance("follow-up");
+  await save();
+  assert.deepEqual(await readSavedRule("Come back"), {
+    name: "Come back",
+    on: "closed",
+    after: "45days",
+    when: { chats: "2.." },
+    do: [{ mail: "mail" }],
+  });
+
+  await goToPage("Rules");
+  await click("Add rule");
+  await textbox("Name").fill("Your turn");
+  await page.getByLabel("The rule runs when").selectOption("an agent picks it with /");
+  await click("Add action");
+  await click("Park the chat");
+  await page.getByRole("combobox", { name: "Park the chat" }).selectOption("Until the visitor answers");
+  await click("Add action");
+  await click("Move ahead in the queue");
+  await page.getByRole("combobox", { name: "Move ahead in the queue" }).selectOption("Urgent");
+  await checkAppearance("macro");
+  await save();
+  assert.deepEqual((await readSavedRule("Your turn")).do.slice(1), [{ priority: "urgent" }, { park: "reply" }]);
+});
+
 test("the server accepts every template", async () => {
   for (const [name, count] of [
-    ["Rules", 4],
+    ["Rules", 8],
     ["Questions", 2],
   ]) {
     for (let left = count; left > 0; left--) {

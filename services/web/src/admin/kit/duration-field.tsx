@@ -22,7 +22,7 @@ export function DurationField(props: DurationFieldProps) {
   // The typed amount stays as it is, or "60" seconds would turn into "1" minute under the fingers.
   const [typed, setTyped] = useState<{ amount: string; unit: DurationUnit; seconds?: number }>();
   const isTyped = typed !== undefined && typed.seconds === seconds;
-  const emptyUnit = units.includes("m") ? "m" : (units[0] ?? "s");
+  const emptyUnit = units.find((unit) => unit !== "s") ?? "s";
   const unit = isTyped ? typed.unit : seconds ? largestWholeUnit(seconds) : emptyUnit;
   const amount = isTyped
     ? typed.amount

@@ -2,8 +2,15 @@
 
 import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { DurationField, ListEditor, SelectField, TextField } from "../kit";
+import { ListEditor, SelectField, TextField } from "../kit";
 import { FieldGroup } from "../kit/field";
+import {
+  MailActionFields,
+  ParkActionFields,
+  PriorityActionFields,
+  SenderField,
+  useAddMailTemplate,
+} from "./action-value-fields";
 import { AddMenu, VisitorTextField } from "./form-parts";
 import {
   type ActionKind,
@@ -18,6 +25,8 @@ import { useRuleContext } from "./use-rule-editing";
 
 const MAX_ACTIONS = 8;
 const REPEATABLE_ACTIONS: readonly ActionKind[] = ["message", "tag"];
+/** Nothing can follow them. */
+const FINAL_ACTIONS: readonly string[] = ["park", "close"];
 
 interface ActionFieldsProps {
   /** The place of the list in the document. */
@@ -27,10 +36,18 @@ interface ActionFieldsProps {
   askedQuestion?: string;
 }
 
-function createAction(kind: ActionKind, site: RuleContext): RuleAction {
-  if (kind === "notify" || kind === "close") return kind;
-  const ask = site.questions[0]?.name;
-  const values = { message: {}, ask, tag: "", priority: "5m", queue: site.queues[0]?.name };
+function createAction(kind: ActionKind, site: RuleContext, addMail: () => string): RuleAction {
+  if (kind === "notify" || kind === "transcript" || kind === "close") return kind;
+  if (kind === "mail") return { mail: Object.keys(site.mail?.templates ?? {})[0] ?? addMail() };
+  const values = {
+    message: {},
+    ask: site.questions[0]?.name,
+    tag: "",
+    priority: "5m",
+    queue: site.queues[0]?.name,
+    webhook: site.webhooks?.[0]?.name,
+    park: "1d",
+  };
   return { [kind]: values[kind] };
 }
 
@@ -46,14 +63,17 @@ export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps
   const site = { ...wholeSite, questions };
   const actions = document.get<RuleAction[]>(path) ?? [];
   const kinds = actions.map((action) => splitAction(action)[0]);
+  const addMail = useAddMailTemplate(site);
+  const hasFinalAction = FINAL_ACTIONS.includes(kinds.at(-1) ?? "");
   const canAdd = (kind: ActionKind) =>
     actions.length < MAX_ACTIONS &&
     (REPEATABLE_ACTIONS.includes(kind) || !kinds.includes(kind)) &&
+    !(hasFinalAction && FINAL_ACTIONS.includes(kind)) &&
+    (kind !== "webhook" || Boolean(site.webhooks?.length)) &&
     (kind !== "ask" || questions.length > 0);
   const add = (kind: ActionKind) => {
-    // Nothing can follow the end of the chat.
-    const position = kinds.at(-1) === "close" ? actions.length - 1 : actions.length;
-    const added = createAction(kind, site);
+    const position = hasFinalAction ? actions.length - 1 : actions.length;
+    const added = createAction(kind, site, addMail);
     document.set(path, [...actions.slice(0, position), added, ...actions.slice(position)]);
   };
   return (
@@ -104,7 +124,22 @@ function ActionField(props: { action: RuleAction; path: DocumentPath; site: Rule
       );
     }
     case "priority":
-      return <DurationField {...field} units={["m", "h"]} help={t("priorityHelp")} />;
+      return <PriorityActionFields {...field} site={site} />;
+    case "park":
+      return <ParkActionFields {...field} site={site} />;
+    case "mail":
+      return <MailActionFields {...field} site={site} />;
+    case "transcript":
+      return (
+        <div class="action-values">
+          <FieldGroup label={field.label} help={t("transcriptHelp")}>
+            {null}
+          </FieldGroup>
+          <SenderField actionPath={path} site={site} />
+        </div>
+      );
+    case "webhook":
+      return <SelectField {...field} options={options(site.webhooks ?? [], String)} />;
     default: {
       const help = kind === "notify" ? t("notifyHelp") : kind !== "close" && t("keptAsItIs");
       return (

@@ -15,6 +15,7 @@ import {
   isConditionName,
   parseRange,
   type Rule,
+  TARGETS,
   toPagePattern,
 } from "./rule-document";
 import {
@@ -23,6 +24,7 @@ import {
   questionTitle,
   queueTitle,
   shorten,
+  targetTitle,
 } from "./rule-sentences";
 import { t } from "./texts";
 import { useRuleContext } from "./use-rule-editing";
@@ -132,6 +134,20 @@ function ConditionField(props: FieldProps<unknown> & { name: ConditionName; rule
       const visitor = { value: "visitor", label: t("theVisitor") };
       return <SelectField {...text} options={[any, agent, visitor]} />;
     }
+    case "target":
+      return checkboxes([...TARGETS], targetTitle);
+    case "agreed": {
+      const questions = site.questions.filter(({ choices }) => namesOf(choices).includes("yes"));
+      const options = questions.map(({ name }) => ({
+        value: name,
+        label: shorten(questionTitle(name, site)),
+      }));
+      const help = !options[0] && t("noYesQuestion", { template: t("template.discount") });
+      return <SelectField {...text} options={[any, ...options]} help={help} />;
+    }
+    case "chats":
+      return <RangeField {...props} min={1} max={100} help={t("chatsHelp")} />;
+    case "rated":
     case "served":
       return (
         <SelectField

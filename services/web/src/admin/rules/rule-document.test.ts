@@ -36,6 +36,7 @@ describe("withTrigger", () => {
   it("keeps a delay only where there is one", () => {
     const late = rule("a", "late", { after: "5m", when: { queue: ["general"] } });
     expect(withTrigger(late, "unanswered").after).toBe("5m");
+    expect(withTrigger(late, "closed").after).toBeUndefined();
     expect(withTrigger(late, "hand")).toStrictEqual(rule("a", "hand"));
   });
 });
@@ -82,6 +83,13 @@ describe("createSurveyRule", () => {
     expect(first.on).toBe("closed");
     const second = { on: "answered", when: { question: ["rating"] }, do: [{ ask: "nps" }] };
     expect(createSurveyRule("nps", [first])).toEqual(second);
+    const third = createSurveyRule("offers", [first, { name: "b", ...second }]);
+    expect(third.when).toEqual({ question: ["nps"] });
+  });
+
+  it("does not wait for a question of a later day", () => {
+    const tomorrow = rule("a", "closed", { after: "1d", do: [{ ask: "rating" }] });
+    expect(createSurveyRule("nps", [tomorrow]).on).toBe("closed");
   });
 });
 

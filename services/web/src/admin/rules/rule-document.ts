@@ -34,10 +34,18 @@ export interface RuleSections {
   questions: Question[];
 }
 
+export interface MailTemplate {
+  subject?: LocalizedText | undefined;
+  text?: LocalizedText | undefined;
+}
+
 /** Everything that a rule can refer to. */
 export interface RuleContext extends RuleSections {
-  queues: { name: string; title?: string }[];
+  queues: { name: string; title?: string; [setting: string]: unknown }[];
   calendars: { name: string }[];
+  priorities?: { name: string; title?: string; minutes: number }[] | undefined;
+  webhooks?: { name: string }[] | undefined;
+  mail?: { sender_address?: string; templates?: Record<string, MailTemplate> } | undefined;
 }
 
 export const ACTION_KINDS = [
@@ -47,13 +55,20 @@ export const ACTION_KINDS = [
   "priority",
   "queue",
   "notify",
+  "mail",
+  "transcript",
+  "webhook",
+  "park",
   "close",
 ] as const;
 
 export type ActionKind = (typeof ACTION_KINDS)[number];
 
 export const ANSWER_ACTIONS = ACTION_KINDS.filter((kind) => kind !== "notify");
-const AFTER_END_ACTIONS = ["message", "ask", "tag"] as const;
+const AFTER_END_ACTIONS = ["message", "ask", "tag", "mail", "transcript", "webhook"] as const;
+const ACTIONS_WITHOUT_PARK = ACTION_KINDS.filter((kind) => kind !== "park");
+
+export const TARGETS = ["answer", "reply", "solve"] as const;
 
 export const QUESTION_KINDS = [
   "choice",
@@ -83,6 +98,10 @@ const OWN_CONDITIONS = [
   "by",
   "visits",
   "event",
+  "rated",
+  "agreed",
+  "chats",
+  "target",
 ] as const;
 
 export type ConditionName = (typeof CHAT_CONDITIONS | typeof OWN_CONDITIONS)[number];
@@ -94,21 +113,28 @@ interface TriggerAbilities {
   delay?: "optional" | "required";
 }
 
+const LATER_CONDITIONS = [...CHAT_CONDITIONS, "agreed"] as const;
+
 export const CHAT_TRIGGERS = {
   started: { conditions: ["text", ...CHAT_CONDITIONS], actions: ACTION_KINDS },
-  message: { conditions: ["text", ...CHAT_CONDITIONS], actions: ACTION_KINDS },
+  message: { conditions: ["text", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_PARK },
   answered: {
-    conditions: ["question", "answer", "score", ...CHAT_CONDITIONS],
+    conditions: ["question", "answer", "score", ...LATER_CONDITIONS],
     actions: ACTION_KINDS,
   },
-  late: { conditions: CHAT_CONDITIONS, actions: ACTION_KINDS, delay: "optional" },
+  late: { conditions: LATER_CONDITIONS, actions: ACTION_KINDS, delay: "optional" },
   unanswered: {
-    conditions: CHAT_CONDITIONS,
+    conditions: LATER_CONDITIONS,
     actions: [...AFTER_END_ACTIONS, "notify", "close"],
     delay: "required",
   },
-  closed: { conditions: ["by", ...CHAT_CONDITIONS], actions: AFTER_END_ACTIONS },
-  rated: { conditions: ["rating", ...CHAT_CONDITIONS], actions: AFTER_END_ACTIONS },
+  due: { conditions: ["target", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_PARK },
+  closed: {
+    conditions: ["by", "rated", "rating", "chats", ...LATER_CONDITIONS],
+    actions: AFTER_END_ACTIONS,
+    delay: "optional",
+  },
+  rated: { conditions: ["rating", ...LATER_CONDITIONS], actions: AFTER_END_ACTIONS },
   hand: { conditions: [], actions: ACTION_KINDS },
 } satisfies Record<string, TriggerAbilities>;
 
@@ -138,6 +164,15 @@ export function findActionValue<Value>(actions: RuleAction[] | undefined, kind: 
   return actions?.map(splitAction).find(([other]) => other === kind)?.[1] as Value | undefined;
 }
 
+/** The value of the action `priority` is a name or a duration. */
+export function isPriorityName(value: unknown): boolean {
+  return /^[a-z]/.test(String(value ?? ""));
+}
+
+export function hasTarget(queue: RuleContext["queues"][number]): boolean {
+  return TARGETS.some((target) => queue[`${target}_within`] !== undefined);
+}
+
 export type RulePage = "greetings" | "replies" | "rules";
 
 /** The page that lists the rule. */
@@ -154,7 +189,9 @@ export function withTrigger(rule: Rule, on: string): Rule {
   const kept = Object.entries(when).filter(
     ([name]) => !isConditionName(name) || conditions.includes(name),
   );
-  const newAfter = delay && (after ?? (delay === "required" ? "2m" : undefined));
+  // The time after the end has nothing to do with a waiting time.
+  const keptAfter = (on === "closed") === (rule.on === "closed") ? after : undefined;
+  const newAfter = delay && (keptAfter ?? (delay === "required" ? "2m" : undefined));
   return {
     ...rest,
     on,
@@ -208,7 +245,7 @@ export function pickText(text: LocalizedText | undefined, language: string): str
 export function findQuestionUsers(name: string, { rules, questions }: RuleSections): RuleSections {
   const asks = (owner: { do?: RuleAction[] | undefined }) =>
     owner.do?.map(splitAction).some(([kind, value]) => kind === "ask" && value === name);
-  const waits = ({ when }: Rule) => Array.isArray(when?.question) && when.question.includes(name);
+  const waits = ({ when }: Rule) => [when?.question, when?.agreed].flat().includes(name);
   return {
     rules: rules.filter((rule) => asks(rule) || waits(rule)),
     questions: questions.filter(
@@ -218,16 +255,23 @@ export function findQuestionUsers(name: string, { rules, questions }: RuleSectio
 }
 
 /**
- * A rule that asks a question after a chat. Only one question can be open, so a second
- * survey waits for the answer to the first.
+ * A rule that asks a question after a chat. Only one question can be open, so a further
+ * survey waits for the answer to the last one.
  */
 export function createSurveyRule(question: string, rules: readonly Rule[]): Omit<Rule, "name"> {
-  const first = rules
-    .filter(({ on, disabled }) => on === "closed" && !disabled)
-    .map((rule) => findActionValue<string>(rule.do, "ask"))
-    .find((asked) => asked !== undefined && asked !== question);
+  const chain: string[] = [];
+  const follows = ({ on, after, when }: Rule) =>
+    chain.length === 0
+      ? on === "closed" && !after
+      : on === "answered" && [when?.question].flat().includes(chain.at(-1));
+  const findNext = () =>
+    rules
+      .filter((rule) => !rule.disabled && follows(rule))
+      .map((rule) => findActionValue<string>(rule.do, "ask"))
+      .find((asked) => asked !== undefined && asked !== question && !chain.includes(asked));
+  for (let next = findNext(); next; next = findNext()) chain.push(next);
   const ask = [{ ask: question }];
-  if (first) return { on: "answered", when: { question: [first] }, do: ask };
+  if (chain.length > 0) return { on: "answered", when: { question: chain.slice(-1) }, do: ask };
   return { on: "closed", when: { served: true }, do: ask };
 }
 

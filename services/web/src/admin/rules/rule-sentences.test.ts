@@ -7,6 +7,8 @@ const site: RuleContext = {
   questions: [{ name: "email", kind: "email", text: { de: "Adresse?", en: "Your address?" } }],
   queues: [{ name: "sales", title: "Sales team" }],
   calendars: [],
+  priorities: [{ name: "urgent", title: "Urgent", minutes: 240 }],
+  mail: { templates: { back: { subject: { en: "Come back" } } } },
 };
 
 describe("describeRule", () => {
@@ -27,7 +29,19 @@ describe("describeRule", () => {
       { on: "visit", after: "15s", when: { page: ["*/cart*"] }, do: [{ invite: {} }] },
       "After 15 seconds on a page, if the page is “…/cart…”: show the greeting.",
     ],
-    [{ on: "due", when: { agreed: 1 }, do: [{ mail: "x" }] }, "due, if agreed: mail."],
+    [
+      { on: "closed", after: "14days", when: { chats: "2.." }, do: [{ mail: "back" }] },
+      "14 days after a chat ends, if the visitor’s number of chats is 2 or more: send the mail “Come back”.",
+    ],
+    [
+      { on: "due", when: { target: ["reply"] }, do: [{ priority: "urgent" }, { webhook: "crm" }] },
+      "When a chat misses a target, if the target is “Next answer”: set the priority “Urgent” and call the webhook “crm”.",
+    ],
+    [
+      { on: "hand", do: ["transcript", { park: "reply" }] },
+      "When an agent picks this rule: mail the transcript and park the chat until the visitor answers.",
+    ],
+    [{ on: "moon", when: { phase: 1 }, do: [{ howl: "x" }] }, "moon, if phase: howl."],
     [{ on: "started" }, "When a chat starts: …."],
   ])("describes %j", (rule, sentence) => {
     expect(describeRule({ name: "a rule", ...rule }, site)).toBe(sentence);

@@ -8,6 +8,7 @@ import {
   isActionKind,
   isChatTrigger,
   isConditionName,
+  isPriorityName,
   type LocalizedText,
   parseRange,
   pickText,
@@ -15,6 +16,7 @@ import {
   type RuleAction,
   type RuleContext,
   splitAction,
+  TARGETS,
 } from "./rule-document";
 import { t } from "./texts";
 
@@ -48,6 +50,19 @@ export function queueTitle(name: unknown, { queues }: RuleContext): string {
   return queues.find((other) => other.name === name)?.title ?? String(name);
 }
 
+export function mailTitle(name: unknown, { mail }: RuleContext): string {
+  return textForStaff(mail?.templates?.[String(name)]?.subject) || String(name);
+}
+
+export function priorityTitle(name: unknown, { priorities }: RuleContext): string {
+  return priorities?.find((other) => other.name === name)?.title ?? String(name);
+}
+
+export function targetTitle(name: string): string {
+  const target = TARGETS.find((other) => other === name);
+  return target ? t(`target.${target}`) : name;
+}
+
 export function choiceTitle(name: string, { questions }: RuleContext): string {
   if (name === "person") return t("talkToPerson");
   const choices = questions.flatMap((question) => question.choices ?? []);
@@ -69,6 +84,11 @@ export function describeCondition(name: ConditionName, value: unknown, site: Rul
       return value ? t("if.served") : t("ifNotServed");
     case "by":
       return value === "agent" ? t("if.by") : t("ifByVisitor");
+    case "rated":
+      return value ? t("if.rated") : t("ifNotRated");
+    case "target":
+      return describeAny((target) => quote(targetTitle(target)));
+    case "chats":
     case "visits":
     case "rating":
     case "score":
@@ -84,6 +104,7 @@ export function describeCondition(name: ConditionName, value: unknown, site: Rul
       return describeAny(languageName);
     case "queue":
       return describeAny((queue) => quote(queueTitle(queue, site)));
+    case "agreed":
     case "question":
       return describeAny((question) => quote(questionTitle(question, site)));
     case "answer":
@@ -97,6 +118,9 @@ function describeAction(action: RuleAction, site: RuleContext): string {
   const [kind, value] = splitAction(action);
   if (kind === "invite") return t("do.invite");
   if (!isActionKind(kind)) return kind;
+  if (kind === "park" && value === "reply") return t("doParkUntilReply");
+  if (kind === "priority" && isPriorityName(value))
+    return t("doSetPriority", { value: quote(priorityTitle(value, site)) });
   const describeValue = {
     message: () => quote(textForStaff(value)),
     ask: () => quote(questionTitle(value, site)),
@@ -104,6 +128,10 @@ function describeAction(action: RuleAction, site: RuleContext): string {
     priority: () => durationInWords(value),
     queue: () => quote(queueTitle(value, site)),
     notify: () => "",
+    mail: () => quote(mailTitle(value, site)),
+    transcript: () => "",
+    webhook: () => quote(String(value)),
+    park: () => durationInWords(value),
     close: () => "",
   };
   return t(`do.${kind}`, { value: describeValue[kind]() });
@@ -113,6 +141,7 @@ function describeTrigger({ on, after }: Rule): string {
   const time = durationInWords(after);
   if (on === "visit" || on === "event") return t(`on.${on}`, { time });
   if (on === "late" && after) return t("onLateAfter", { time });
+  if (on === "closed" && after) return t("onClosedAfter", { time });
   return isChatTrigger(on) ? t(`on.${on}`, { time }) : on;
 }
 

@@ -96,6 +96,8 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
   const asked = findActionValue<string>(rule.do, "ask");
   const text = findActionValue<LocalizedText>(rule.do, "message");
   const shown = site.questions.find(({ name }) => name === asked) ?? (text && { text });
+  const mail = site.mail?.templates?.[findActionValue<string>(rule.do, "mail") ?? ""];
+  const isAfterEnd = rule.on === "closed";
   const fieldPaths = [
     ...["name", "on", ...(delay ? ["after"] : [])].map((member) => [member]),
     ...Object.keys(rule.when ?? {}).map((name) => ["when", name]),
@@ -107,7 +109,7 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
       title={rule.name}
       description={describeRule(rule, site)}
       {...{ path, fieldPaths }}
-      preview={<VisitorPreview message={shown} />}
+      preview={<VisitorPreview message={shown} mail={mail} />}
     >
       <Card>
         <RuleNameField open={open} label={t("name")} help={t("ruleNameHelp")} />
@@ -125,7 +127,8 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
           {delay && (
             <DurationField
               label={t("after")}
-              help={delay === "optional" && t("afterOptionalHelp")}
+              help={delay === "optional" && t(isAfterEnd ? "afterEndHelp" : "afterOptionalHelp")}
+              {...(isAfterEnd && { units: ["d", "h", "m"] })}
               {...document.bind<string>([...path, "after"])}
             />
           )}
@@ -133,7 +136,11 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
       </Card>
       {conditions.length > 0 && (
         <Card title={t("onlyIf")} description={t("onlyIfHelp")}>
-          <ConditionFields rule={rule} path={path} allowed={conditions} />
+          <ConditionFields
+            rule={rule}
+            path={path}
+            allowed={conditions.filter((name) => name !== "chats" || rule.after)}
+          />
         </Card>
       )}
       <Card title={t("then")}>

@@ -4,16 +4,20 @@ import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { navigate, pageHref } from "../routing";
 import { pageOfRule, type RuleContext, type RuleSections, withTemplate } from "./rule-document";
+import type { RuleTemplate } from "./rule-templates";
 
 export function useRuleContext(): RuleContext {
   const { document } = useAdmin();
-  const list = <Name extends keyof RuleContext>(name: Name) =>
-    document.get<RuleContext[Name]>([name]) ?? [];
+  const section = <Name extends keyof RuleContext>(name: Name) =>
+    document.get<RuleContext[Name]>([name]);
   return {
-    rules: list("rules"),
-    questions: list("questions"),
-    queues: list("queues"),
-    calendars: list("calendars"),
+    rules: section("rules") ?? [],
+    questions: section("questions") ?? [],
+    queues: section("queues") ?? [],
+    calendars: section("calendars") ?? [],
+    priorities: section("priorities"),
+    webhooks: section("webhooks"),
+    mail: section("mail"),
   };
 }
 
@@ -21,7 +25,9 @@ export function useRuleContext(): RuleContext {
 export function useAddToDraft() {
   const { document } = useAdmin();
   const site = useRuleContext();
-  return (added: Partial<RuleSections>, opened: keyof RuleSections) => {
+  return (added: Partial<RuleTemplate>, opened: keyof RuleSections) => {
+    for (const [path, value] of added.defaults ?? [])
+      if (document.get(path) === undefined) document.set(path, value);
     const { rules, questions } = withTemplate(site, { rules: [], questions: [], ...added });
     if (rules.length > 0) document.set(["rules"], rules);
     if (questions.length > 0) document.set(["questions"], questions);

@@ -5,7 +5,7 @@ import { TEXTS_LANGUAGE } from "../../staff/page-language";
 import { WidgetPreview } from "../../widget/preview-frame";
 import { useAdmin } from "../admin-store";
 import { languageName } from "../kit/languages";
-import { type LocalizedText, pickText, type Question } from "./rule-document";
+import { type LocalizedText, type MailTemplate, pickText, type Question } from "./rule-document";
 import { t } from "./texts";
 
 const SAMPLE_VISITOR_NAME = "Emma";
@@ -14,21 +14,24 @@ interface VisitorPreviewProps {
   invitation?: LocalizedText;
   /** A question, or a plain message if it has no kind. */
   message?: Partial<Question> | undefined;
+  mail?: MailTemplate | undefined;
 }
 
-export function VisitorPreview({ invitation, message }: VisitorPreviewProps) {
+export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProps) {
   const {
     texts,
     team_picture: teamPicture,
     ...appearance
   } = useAdmin().document.draft.widget ?? {};
   const [chosen, setChosen] = useState(TEXTS_LANGUAGE);
-  const languages = Object.keys(invitation ?? message?.text ?? {});
+  const languages = Object.keys(invitation ?? message?.text ?? mail?.text ?? {});
   const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);
   const show = (text: LocalizedText | undefined) => pickText(text, language) || "…";
+  const showWithName = (text: LocalizedText | undefined) =>
+    show(text).replaceAll("{name}", SAMPLE_VISITOR_NAME);
   const choices = message?.choices?.map(({ label }) => show(label));
   const question = message && {
-    text: show(message.text).replaceAll("{name}", SAMPLE_VISITOR_NAME),
+    text: showWithName(message.text),
     ...(message.kind && { kind: message.kind }),
     ...(choices && { choices }),
   };
@@ -50,6 +53,15 @@ export function VisitorPreview({ invitation, message }: VisitorPreviewProps) {
           </select>
         )}
       </div>
+      {mail && (
+        <div class="mail-preview" lang={language} dir="auto">
+          <h3>{showWithName(mail.subject)}</h3>
+          <p>{showWithName(mail.text)}</p>
+          <p class="muted" lang={TEXTS_LANGUAGE}>
+            {t("mailLinkNote")}
+          </p>
+        </div>
+      )}
       {invitation || question ? (
         <WidgetPreview
           title={t("preview")}
@@ -59,7 +71,7 @@ export function VisitorPreview({ invitation, message }: VisitorPreviewProps) {
           question={question}
         />
       ) : (
-        <p>{t("previewNothing")}</p>
+        !mail && <p>{t("previewNothing")}</p>
       )}
     </section>
   );

@@ -1,0 +1,136 @@
+// The fields of the actions that have more than one value: mail, parking and priority.
+
+import { useState } from "preact/hooks";
+import { useAdmin } from "../admin-store";
+import { DurationField, FieldRow, SelectField, TextField } from "../kit";
+import type { FieldLabels } from "../kit/field";
+import { VisitorTextField } from "./form-parts";
+import { isPriorityName, type RuleContext, uniqueName } from "./rule-document";
+import { mailTitle, priorityTitle, shorten } from "./rule-sentences";
+import { createMailTemplate } from "./rule-templates";
+import { t } from "./texts";
+
+/** No template can have this name. */
+const NEW_MAIL = "+";
+
+interface ActionValueProps extends FieldLabels {
+  value: string | undefined;
+  onChange(value?: string): void;
+  site: RuleContext;
+}
+
+/** Returns a function that adds a mail template to the draft, and returns its name. */
+export function useAddMailTemplate(site: RuleContext): () => string {
+  const { document } = useAdmin();
+  return () => {
+    const taken = Object.keys(site.mail?.templates ?? {}).map((name) => ({ name }));
+    const name = uniqueName("mail", taken, "-");
+    document.set(["mail", "templates", name], createMailTemplate("newMail"));
+    return name;
+  };
+}
+
+export function MailActionFields({ site, ...field }: ActionValueProps) {
+  const addTemplate = useAddMailTemplate(site);
+  const names = Object.keys(site.mail?.templates ?? {});
+  const options = names.map((name) => ({ value: name, label: shorten(mailTitle(name, site)) }));
+  const { path, ...select } = field;
+  const { value = "", onChange } = field;
+  const textPath = (member: string) => ["mail", "templates", value, member];
+  // The sender's field explains the only problem that an existing template can have here.
+  const exists = names.includes(value);
+  return (
+    <div class="action-values">
+      <SelectField
+        {...(exists ? select : field)}
+        help={t("mailHelp")}
+        options={[...options, { value: NEW_MAIL, label: t("writeNewMail") }]}
+        onChange={(name) => onChange(name === NEW_MAIL ? addTemplate() : name)}
+      />
+      {exists && (
+        <>
+          <VisitorTextField label={t("mailSubject")} textPath={textPath("subject")} />
+          <VisitorTextField
+            label={t("mailText")}
+            textPath={textPath("text")}
+            multiline
+            canUseName
+          />
+        </>
+      )}
+      <SenderField actionPath={path} site={site} />
+    </div>
+  );
+}
+
+/** Asks for the sender's address if the site had none when the form opened. */
+export function SenderField(props: { actionPath: FieldLabels["path"]; site: RuleContext }) {
+  const { document } = useAdmin();
+  const isMissing = !props.site.mail?.sender_address;
+  const [wasMissing] = useState(isMissing);
+  if (!wasMissing && !isMissing) return null;
+  const isRefused = isMissing && document.problemsAt(props.actionPath ?? []).length > 0;
+  return (
+    <TextField
+      label={t("sender")}
+      help={t("senderHelp")}
+      placeholder="support@example.com"
+      problem={isRefused ? t("senderMissing") : ""}
+      {...document.bind<string>(["mail", "sender_address"])}
+    />
+  );
+}
+
+export function ParkActionFields({ site, ...field }: ActionValueProps) {
+  const isTimed = field.value !== "reply";
+  return (
+    <FieldRow>
+      <SelectField
+        {...field}
+        help={t("parkHelp")}
+        options={[
+          { value: "time", label: t("parkForTime") },
+          { value: "reply", label: t("parkUntilReply") },
+        ]}
+        value={isTimed ? "time" : "reply"}
+        onChange={(kind) => field.onChange(kind === "time" ? "1d" : "reply")}
+      />
+      {isTimed && (
+        <DurationField
+          label={t("duration")}
+          units={["d", "h", "m"]}
+          value={field.value}
+          onChange={field.onChange}
+        />
+      )}
+    </FieldRow>
+  );
+}
+
+export function PriorityActionFields({ site, ...field }: ActionValueProps) {
+  const isNamed = isPriorityName(field.value);
+  const time = { units: ["m", "h"], help: t("priorityHelp") } as const;
+  const named = (site.priorities ?? []).map(({ name }) => ({
+    value: name,
+    label: priorityTitle(name, site),
+  }));
+  if (named.length === 0 && !isNamed) return <DurationField {...field} {...time} />;
+  return (
+    <FieldRow>
+      <SelectField
+        {...field}
+        options={[...named, { value: "", label: t("priorityByTime") }]}
+        value={isNamed ? field.value : undefined}
+        onChange={(name = "5m") => field.onChange(name)}
+      />
+      {!isNamed && (
+        <DurationField
+          label={t("duration")}
+          {...time}
+          value={field.value}
+          onChange={field.onChange}
+        />
+      )}
+    </FieldRow>
+  );
+}
