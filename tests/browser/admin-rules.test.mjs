@@ -25,7 +25,8 @@ setUpFixture(async (fixture) => {
   const options = { reducedMotion: "reduce", viewport: { width: 1280, height: 900 } };
   [owner, visitor] = await fixture.openUsers(2, options);
   ({ page } = owner);
-  await frontdesk.apply(JSON.stringify({ queues: [{ name: "general" }], rules: [HANDWRITTEN_RULE] }));
+  const priorities = [{ name: "urgent", title: "Urgent", minutes: 240 }];
+  await frontdesk.apply(JSON.stringify({ queues: [{ name: "general" }], priorities, rules: [HANDWRITTEN_RULE] }));
   await signInOnPage(owner, frontdesk, "supervisor", `${frontdesk.listen}/admin/`);
 });
 
@@ -120,8 +121,7 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
 });
 
 test("a follow-up with a mail of its own and a macro that parks are set up in forms", async () => {
-  await frontdesk.apply(JSON.stringify({ priorities: [{ name: "urgent", title: "Urgent", minutes: 240 }] }));
-  await page.reload();
+  await goToPage("Rules");
   await click("Add rule");
   await textbox("Name").fill("Come back");
   await page.getByLabel("The rule runs when").selectOption("the chat ends");
@@ -135,6 +135,9 @@ test("a follow-up with a mail of its own and a macro that parks are set up in fo
   await textbox("Subject").fill("We miss you");
   await page.locator(".mail-preview").getByText("Hello Emma,").waitFor();
   await page.getByText(/^45 days after a chat ends, .* send the mail “We miss you”/).waitFor();
+  await page.getByRole("button", { name: "Save", exact: true }).click();
+  await page.getByText("Enter the address that your mails come from.").waitFor();
+  await textbox("Your sender address").fill("shop@demo.example");
   await page.getByText("Would have fired 0 times in the last 30 days").waitFor();
   await checkAppearance("follow-up");
   await save();

@@ -11,6 +11,7 @@ mod conversation_guests;
 mod customers;
 mod file_transfers;
 mod files_and_pages;
+mod follow_ups;
 mod http_fallback;
 mod loopholes;
 mod metrics_and_logs;

@@ -40,7 +40,7 @@ async fn start_server_with_rules(document: &str) -> TestServer {
     server
 }
 
-async fn connect_online_agent(server: &TestServer) -> TestConnection {
+pub(crate) async fn connect_online_agent(server: &TestServer) -> TestConnection {
     let account = server.agent_account(0);
     let mut agent =
         TestConnection::connect_staff(server, Transport::WebSocketProtobuf, &account).await;
@@ -49,7 +49,12 @@ async fn connect_online_agent(server: &TestServer) -> TestConnection {
 }
 
 /// Waits for the question and answers it.
-async fn answer_question(visitor: &mut TestConnection, question: &str, value: &str, comment: &str) {
+pub(crate) async fn answer_question(
+    visitor: &mut TestConnection,
+    question: &str,
+    value: &str,
+    comment: &str,
+) {
     let is_asked = |event: &Event| match &event.body {
         Some(Body::Message(message)) => {
             message.ask.as_ref().is_some_and(|a| a.question == question)

@@ -80,8 +80,7 @@ impl DelayedRuleSubscriber {
                     let proposal = self.propose_rule(rule, summary);
                     if let Err(error) = with_deadline(SESSIONS_DEADLINE, "sessions", proposal).await
                     {
-                        let at = now + retry_pause(attempts);
-                        return NextCall::Retry { at, error: error.to_string() };
+                        return retry_after_failure(summary, &error, attempts, now);
                     }
                 }
             }
@@ -103,6 +102,25 @@ impl DelayedRuleSubscriber {
             CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
         self.sessions.submit_command(envelope).await.map(drop)
     }
+}
+
+/// The first failures are no news: the owner of a conversation gets new rules a moment later.
+fn retry_after_failure(
+    summary: &ConversationSummary,
+    error: &ApiError,
+    attempts: u32,
+    now: Timestamp,
+) -> NextCall {
+    if attempts == MAX_RETRY_DOUBLINGS {
+        tracing::warn!(
+            event = "courier.delayed_rule_failed",
+            site = %summary.site,
+            conversation = %summary.id,
+            %error,
+            "failed to fire a delayed rule, retrying until it is outdated"
+        );
+    }
+    NextCall::Retry { at: now + retry_pause(attempts), error: error.to_string() }
 }
 
 fn retry_pause(attempts: u32) -> Millis {

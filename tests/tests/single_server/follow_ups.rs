@@ -1,0 +1,155 @@
+//! Tests rules that fire after the end of a chat, and the actions mail, transcript, webhook and park.
+
+use crate::rules::{answer_question, connect_online_agent};
+use crate::terminal_commands::{run_ctl, run_ctl_json};
+use frontdesk_client::{AdminClient, Transport};
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::{
+    ConversationPhase, Event, OpenConversationLinkRequest, OpenConversationLinkResponse, RuleFired,
+    RunMacro,
+};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::fake_clock::FakeClock;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::{TestConnection, message_text, new_uuid};
+use frontdesk_tests::webhook_receiver::{
+    WebhookReceiver, add_webhook, apply_document, connect_supervisor, read_journal,
+};
+use std::time::Duration;
+
+const RATE_US_TOMORROW: &str = "
+mail:
+  sender_address: support@demo.example
+  templates: { rate-us: { subject: { en: 'How did we do?' }, text: { en: 'Please rate us.' } } }
+questions: [{ name: csat, kind: stars, text: { en: 'How was it?' } }]
+rules:
+  - { name: outdated, on: closed, after: 2h, do: [{ tag: outdated }] }
+  - name: rate us tomorrow
+    on: closed
+    after: 1d
+    when: { rated: false }
+    do: [{ ask: csat }, { mail: rate-us }]
+";
+
+const RETURNING_CUSTOMERS: &str = "
+rules:
+  - { name: returning, on: closed, after: 1s, when: { chats: 2.. }, do: [{ webhook: crm }] }
+  - { name: every chat, on: closed, after: 1s, do: [{ message: { en: 'Come again.' } }] }
+  - { name: your turn, on: hand, do: [transcript, { park: reply }] }
+";
+
+async fn start_chat_with_address(visitor: &mut TestConnection, address: &str) -> String {
+    let attributes = [("email".to_owned(), address.to_owned())].into();
+    visitor.start_conversation_with_attributes("Hello", attributes).await.conversation_id
+}
+
+fn fired_rules(events: &[Event]) -> Vec<&RuleFired> {
+    let fired = events.iter().filter_map(|event| match &event.body {
+        Some(Body::RuleFired(fired)) => Some(fired),
+        _ => None,
+    });
+    fired.collect()
+}
+
+async fn read_fired_rule_names(admin: &mut AdminClient, conversation: &str) -> Vec<String> {
+    let events = read_journal(admin, conversation).await;
+    fired_rules(&events).iter().map(|fired| fired.rule.clone()).collect()
+}
+
+/// Returns the page of the built-in mailbox as soon as it contains this text.
+async fn wait_for_mailbox_text(server: &TestServer, text: &str) -> String {
+    let ready: serde_json::Value = serde_json::from_str(server.ready_json()).expect("invalid JSON");
+    let url = ready["mailbox"].as_str().expect("the server has no mailbox");
+    let path = &url[url.find("/mailbox/").expect("the URL has another path")..];
+    wait_until(format!("the mailbox shows {text}"), || async move {
+        Some(server.http_client().get(path).await.body_text()).filter(|page| page.contains(text))
+    })
+    .await
+}
+
+/// Connects as the reader of a mail who has clicked its link.
+async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
+    let (_, link_end) = mail.split_once("/portal/#").expect("the mail has no link");
+    let secret = link_end.split(['&', '"']).next().unwrap_or_default().to_owned();
+    let request = OpenConversationLinkRequest { secret };
+    let response = server.http_client().post_json("/v1/conversation-link", &request).await;
+    let opened: OpenConversationLinkResponse = response.expect_ok().parse_json_body();
+    let token = opened.token.expect("the answer has no token").token;
+    let (mut reader, _) =
+        TestConnection::connect_with_token(server, Transport::WebSocketJson, &token).await;
+    reader.subscribe_to_conversation(&opened.conversation_id).await;
+    reader
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
+    let clock = FakeClock::with_error(-25);
+    let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let before_rule = start_chat_with_address(&mut visitor, "early@customer.example").await;
+    visitor.close_conversation(&before_rule).await;
+    apply_document(&mut connect_supervisor(&server).await, RATE_US_TOMORROW).await;
+    let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
+    let mut agent = connect_online_agent(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    agent.close_conversation(&id).await;
+    server.kill();
+    clock.set_error(0);
+    server.start_again().await;
+
+    let mail = wait_for_mailbox_text(&server, "Please rate us.").await;
+    assert!(mail.contains("ada@customer.example") && !mail.contains("early@"), "{mail}");
+    let mut reader = open_link_of_mail(&server, &mail).await;
+    answer_question(&mut reader, "csat", "4", "").await;
+
+    let statistics = run_ctl_json(&server, &["statistics", "--from", "2d", "--by", "agent"]);
+    let rows = statistics["rows"].as_array().expect("the statistics have no rows");
+    let rated = rows.iter().find(|row| row["rating"] == 4.0).expect("no agent has the rating");
+    let agent_id = rated["key"][0].as_str().expect("the id is missing");
+    assert_eq!(statistics["agentNames"][agent_id], "Alex");
+    assert_eq!(rated["counts"]["served"], 1);
+    let mut admin = connect_supervisor(&server).await;
+    assert_eq!(read_fired_rule_names(&mut admin, &id).await, ["rate us tomorrow"]);
+    assert!(read_fired_rule_names(&mut admin, &before_rule).await.is_empty());
+    assert!(run_ctl(&server, &["config", "get"]).contains("after: 1day"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
+    let server = TestServer::start().await;
+    let mut admin = connect_supervisor(&server).await;
+    let receiver = WebhookReceiver::start(Duration::ZERO).await;
+    let fields = format!("url: '{}', only_from_rules: true", receiver.url());
+    add_webhook(&mut admin, "crm", &fields).await;
+    apply_document(&mut admin, RETURNING_CUSTOMERS).await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut ids = Vec::new();
+    for _ in 0..2 {
+        let id = visitor.start_conversation("Hello").await.conversation_id;
+        visitor.close_conversation(&id).await;
+        let is_follow_up = |event: &Event| {
+            event.conversation_id == id && message_text(event) == Some("Come again.")
+        };
+        visitor.wait_for_event("the follow-up", is_follow_up).await;
+        ids.push(id);
+    }
+    assert_eq!(read_fired_rule_names(&mut admin, &ids[0]).await, ["every chat"]);
+    let delivered = wait_until("the webhook gets an event", || async {
+        Some(receiver.accepted_events(&ids[1])).filter(|events| !events.is_empty())
+    })
+    .await;
+    let fired = fired_rules(&delivered)[0];
+    assert_eq!((&*fired.rule, &*fired.webhook), ("returning", "crm"));
+    assert!(fired.closed_at.is_some() && receiver.accepted_events(&ids[0]).is_empty());
+
+    let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
+    let mut agent = connect_online_agent(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    visitor.send_message(&id, "My lamp flickers").await;
+    let (conversation_id, name) = (id.clone(), "your turn".to_owned());
+    agent.request_or_panic(RunMacro { conversation_id, client_msg_id: new_uuid(), name }).await;
+    assert_eq!(visitor.subscribe_to_conversation(&id).await.phase(), ConversationPhase::Parked);
+    wait_for_mailbox_text(&server, "My lamp flickers").await;
+    visitor.send_message(&id, "It still does").await;
+    agent.wait_for_offer(&id).await;
+}
