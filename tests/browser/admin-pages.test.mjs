@@ -29,6 +29,8 @@ rules:
   - { name: Help at the checkout, on: visit, after: 15s, do: [{ invite: { a: { en: "Can I help?" } } }] }
   - { name: delivery, on: hand, do: [{ message: { en: We deliver within two days. } }] }
   - { name: Ask for a rating, on: closed, do: [{ ask: rating }] }
+webhooks:
+  - { name: crm, url: "https://crm.example/frontdesk", events: [message, closed] }
 questions:
   - { name: rating, kind: stars, text: { en: "How was this chat?" } }
 `;
@@ -85,7 +87,7 @@ for (const width of [1280, 390]) {
     const { page } = owner;
     const links = page.locator(".admin-sidebar .admin-page-links a");
     const addresses = await links.evaluateAll((all) => all.map((link) => link.hash));
-    assert.ok(addresses.length >= 11);
+    assert.ok(addresses.length >= 12);
     const problems = [];
     for (const address of addresses) {
       await page.setViewportSize({ width, height: 800 });

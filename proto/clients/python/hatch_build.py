@@ -19,6 +19,7 @@ SCHEMA_FILES = [
     "queue.proto",
     "chat.proto",
     "auth.proto",
+    "webhooks.proto",
 ]
 # The Python type and the default value of each type that the schema does not declare.
 BUILT_IN_TYPES = {

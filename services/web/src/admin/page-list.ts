@@ -13,6 +13,7 @@ import { RULE_PAGES } from "./rules/rule-page-list";
 import { SitesPage } from "./sites/sites-page";
 import { StartPage } from "./start/start-page";
 import { t } from "./texts";
+import { WEBHOOKS_PAGE } from "./webhooks/webhooks-page";
 import { WidgetPage } from "./widget/widget-page";
 
 export interface AdminPage {
@@ -59,5 +60,6 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
     View: SitesPage,
     sections: ["title", "origins"],
   },
+  WEBHOOKS_PAGE,
   { path: "history", title: () => t("page.history"), Icon: HistoryIcon, View: HistoryPage },
 ];

@@ -17,6 +17,7 @@ import { calculateSiteTotals } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { ConversationTable } from "./conversation-table";
 import { QueueTable } from "./queue-table";
+import { StuckWebhooksNotice } from "./stuck-webhooks-notice";
 import { SummaryTiles } from "./summary-tiles";
 import { t } from "./texts";
 import { WatchedChat } from "./watched-chat";
@@ -46,6 +47,7 @@ export function BoardView({ store }: { store: BoardStore }) {
             <span class="spinner" /> {t("reconnecting")}
           </p>
         )}
+        {store.isSupervisor && <StuckWebhooksNotice session={store.session} />}
         <MissedOffersNotice store={store} />
         <OfferCards store={store} />
       </div>

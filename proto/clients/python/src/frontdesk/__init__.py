@@ -11,6 +11,7 @@ from ._client import Client, ClientOptions
 from ._errors import ConnectionEnded, FrontdeskError, OutboxFull, Refused
 from ._storage import FolderStorage
 from ._visitor import Visitor, VisitorChat
+from ._webhooks import verify_webhook
 
 __all__ = [
     "Agent",
@@ -27,4 +28,5 @@ __all__ = [
     "Visitor",
     "VisitorChat",
     "schema",
+    "verify_webhook",
 ]

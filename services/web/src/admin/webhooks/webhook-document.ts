@@ -1,0 +1,32 @@
+// A webhook in the site's document, and the server's errors in plain words.
+
+import type { SiteDocument } from "../document/site-document";
+import { t } from "./texts";
+
+export interface DocumentWebhook {
+  readonly name: string;
+  readonly url?: string;
+  readonly audience?: "public" | "internal";
+  readonly events?: readonly string[];
+  readonly only_from_rules?: boolean;
+}
+
+export const MAX_WEBHOOKS = 32;
+
+export function webhooksOf(document: SiteDocument): readonly DocumentWebhook[] {
+  return (document.webhooks as DocumentWebhook[] | undefined) ?? [];
+}
+
+export function isWebhookUrl(text: string): boolean {
+  return /^https?:\/\/[^\s/@#]+(\/[^\s#]*)?$/i.test(text);
+}
+
+/** An error that no pattern knows is shown as it is. */
+export function describeDeliveryError(error: string): string {
+  const [, status] = /^the receiver answered with status (\d+)$/.exec(error) ?? [];
+  if (status) return t(status.startsWith("3") ? "error.redirect" : "error.status", { status });
+  if (error.startsWith("the receiver did not answer")) return t("error.timeout");
+  if (error.startsWith("the address is not public")) return t("error.private");
+  const [, cause] = /^cannot reach the receiver: (.*)$/.exec(error) ?? [];
+  return cause ? t("error.unreachable", { cause }) : error;
+}

@@ -1,0 +1,111 @@
+// The settings of one webhook in the draft.
+
+import { useState } from "preact/hooks";
+import { useAdmin } from "../admin-store";
+import { CheckboxGroup, ConfirmDialog, SegmentedField, SwitchField, TextField } from "../kit";
+import { t as common } from "../texts";
+import { t } from "./texts";
+import { type DocumentWebhook, isWebhookUrl, webhooksOf } from "./webhook-document";
+
+type EventMode = "all" | "chosen" | "rules";
+const EVENT_MODES: readonly EventMode[] = ["all", "chosen", "rules"];
+
+interface WebhookSettingsProps {
+  webhook: DocumentWebhook;
+  index: number;
+  eventTypes: readonly string[];
+}
+
+export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsProps) {
+  const { document } = useAdmin();
+  const [isRemoving, setRemoving] = useState(false);
+  const change = (fields: Partial<DocumentWebhook>) => {
+    for (const [field, value] of Object.entries(fields))
+      document.set(["webhooks", index, field], value);
+  };
+  const chooseMode = (mode: EventMode | undefined) =>
+    change({
+      events: mode === "chosen" ? ["message"] : undefined,
+      only_from_rules: mode === "rules" || undefined,
+    });
+  const remove = () => {
+    const others = webhooksOf(document.draft).filter(({ name }) => name !== webhook.name);
+    document.set(["webhooks"], others.length > 0 ? others : undefined);
+  };
+  const mode = webhook.only_from_rules ? "rules" : webhook.events ? "chosen" : "all";
+  return (
+    <div class="disclosure-body">
+      <TextField
+        label={common("field.url")}
+        help={t("urlHelp")}
+        type="url"
+        problem={isWebhookUrl(webhook.url ?? "") ? undefined : t("urlProblem")}
+        {...document.bind<string>(["webhooks", index, "url"])}
+      />
+      <SegmentedField<EventMode>
+        label={common("field.events")}
+        help={mode === "rules" && t("rulesHelp")}
+        options={EVENT_MODES.map((value) => ({ value, label: t(`mode.${value}`) }))}
+        value={mode}
+        onChange={chooseMode}
+      />
+      {mode === "chosen" && <EventChoice {...{ webhook, index, eventTypes }} />}
+      {mode !== "rules" && (
+        <SwitchField
+          label={t("internal")}
+          help={t("internalHelp")}
+          value={webhook.audience === "internal"}
+          onChange={(isOn) => change({ audience: isOn ? "internal" : undefined })}
+        />
+      )}
+      <button type="button" class="secondary danger" onClick={() => setRemoving(true)}>
+        {t("remove")}
+      </button>
+      {isRemoving && (
+        <ConfirmDialog
+          title={common("removeItem", { name: webhook.name })}
+          confirmLabel={t("remove")}
+          danger
+          confirm={remove}
+          close={() => setRemoving(false)}
+        >
+          <p>{t("removeText")}</p>
+        </ConfirmDialog>
+      )}
+    </div>
+  );
+}
+
+/** The common types have names in words. The others appear on request, as the schema names them. */
+function EventChoice({ webhook: { events = [] }, index, eventTypes }: WebhookSettingsProps) {
+  const { document } = useAdmin();
+  const [showsAll, setShowsAll] = useState(false);
+  const path = ["webhooks", index, "events"];
+  const wordsFor = (type: string) => t.optional(`event.${type}`);
+  const others = eventTypes.filter((type) => !wordsFor(type));
+  const shown = [
+    ...eventTypes.filter(wordsFor),
+    ...others.filter((type) => showsAll || events.includes(type)),
+  ];
+  return (
+    <div class="webhook-events">
+      <CheckboxGroup
+        label={t("mode.chosen")}
+        hideLabel
+        options={shown.map((value) => ({ value, label: wordsFor(value) ?? value }))}
+        value={[...events]}
+        path={path}
+        // The last type stays, because an empty list would select all events.
+        onChange={(chosen) => document.set(path, chosen ?? [...events])}
+      />
+      <button
+        type="button"
+        class="link-button"
+        aria-expanded={showsAll}
+        onClick={() => setShowsAll(!showsAll)}
+      >
+        {t("moreEvents")}
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,37 @@
+// Tells a supervisor about webhooks whose deliveries have failed for three days.
+
+import { callAdmin } from "@frontdesk/client/admin";
+import { useEffect, useState } from "preact/hooks";
+import type { StaffSession } from "../staff/staff-session";
+import { AlertIcon } from "../ui/icons";
+import { t } from "./texts";
+
+const CHECK_INTERVAL_MS = 60_000;
+
+async function listStuckWebhooks(session: StaffSession): Promise<string[]> {
+  const access = { baseUrl: session.baseUrl, token: await session.getToken() };
+  const { webhooks = [] } = await callAdmin(access, "ListWebhooks", {});
+  const stuck = webhooks.filter(({ state }) => state === "WEBHOOK_STATE_STUCK");
+  return stuck.map(({ name = "" }) => name);
+}
+
+export function StuckWebhooksNotice({ session }: { session: StaffSession }) {
+  const [names, setNames] = useState<string[]>([]);
+  useEffect(() => {
+    // After a failure the last answer stays. The board reports a lost connection itself.
+    const check = () => listStuckWebhooks(session).then(setNames, () => undefined);
+    const timer = setInterval(check, CHECK_INTERVAL_MS);
+    void check();
+    return () => clearInterval(timer);
+  }, [session]);
+  if (names.length === 0) return null;
+  return (
+    <div class="stuck-webhooks" role="alert">
+      <AlertIcon />
+      <p>
+        {t("stuckWebhooks", { count: names.length, names: names.join(", ") })}{" "}
+        <a href="../admin/#/webhooks">{t("openWebhooks")}</a>
+      </p>
+    </div>
+  );
+}
