@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 const ALLOWED_TOP_LEVEL_FOLDERS: [&str; 6] =
     [".ci", "charts", "loadtest", "proto", "services", "tests"];
 /// Allowed files at the top level.
-const ALLOWED_TOP_LEVEL_FILES: [&str; 23] = [
+const ALLOWED_TOP_LEVEL_FILES: &[&str] = &[
     ".dockerignore",
     ".gitignore",
     ".npmrc",
@@ -24,6 +24,7 @@ const ALLOWED_TOP_LEVEL_FILES: [&str; 23] = [
     "README.md",
     "RULES.md",
     "SECURITY.md",
+    "WEBHOOKS.md",
     "clippy.toml",
     "compose.yaml",
     "deny.toml",
