@@ -49,7 +49,7 @@ test("a supervisor invites a colleague", async () => {
   await expectGoodPage(supervisor, "invite");
   await click(supervisor, "Create invitation");
   link = await page.getByRole("textbox", { name: "Link" }).inputValue();
-  const mail = await page.getByRole("link", { name: "Send by e-mail" }).getAttribute("href");
+  const mail = await page.getByRole("link", { name: /my mail program/ }).getAttribute("href");
   assert.ok(mail.startsWith(`mailto:${EMAIL}?`) && mail.includes(encodeURIComponent(link)), mail);
   await expectGoodPage(supervisor, "link");
   await click(supervisor, "Done");

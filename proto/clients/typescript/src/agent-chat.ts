@@ -89,6 +89,11 @@ export class AgentChat extends Conversation {
     await this.host.request({ setPriority: { conversationId: this.id, extraPriorityMinutes } });
   }
 
+  /** Mails the public messages to `email`, by default to the visitor. Rejects with `Refused`. */
+  async mailTranscript(email = ""): Promise<void> {
+    await this.host.request({ mailTranscript: { conversationId: this.id, email } });
+  }
+
   /** Replaces all tags. Rejects with `Refused`. */
   async setTags(tags: string[]): Promise<void> {
     await this.host.request({ setTags: { conversationId: this.id, tags } });

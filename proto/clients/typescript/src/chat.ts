@@ -28,6 +28,14 @@ export class Chat extends Conversation {
     return this.deliver({ rate: { conversationId: this.id, score, comment } });
   }
 
+  /**
+   * Mails the messages to `email`, by default to the address that the visitor has left. Works at most
+   * 5 times, and only if `welcome.sendsMail` is true.
+   */
+  mailTranscript(email = ""): Delivery {
+    return this.deliver({ mailTranscript: { conversationId: this.id, email } });
+  }
+
   /** Leaves an e-mail address or a telephone number, and optionally a question. */
   provideContact(contact: ContactDetails): Delivery {
     return this.deliver({ provideContact: { ...contact, conversationId: this.id } });

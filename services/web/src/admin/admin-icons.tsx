@@ -16,6 +16,12 @@ export const CopyIcon = createIcon(
     <path d="M15.5 5.5V5a1 1 0 00-1-1H6a2 2 0 00-2 2v8.5a1 1 0 001 1h.5" />
   </>,
 );
+export const EnvelopeIcon = createIcon(
+  <>
+    <rect x="3.5" y="5.5" width="17" height="13" rx="2" />
+    <path d="M4 7.5l8 5.5 8-5.5" />
+  </>,
+);
 export const HomeIcon = createIcon(<path d="M4.5 10.5L12 4l7.5 6.5v9H14.5v-5.5h-5v5.5h-5z" />);
 export const GlobeIcon = createIcon(
   <>

@@ -2,10 +2,11 @@
 
 import type { ComponentType } from "preact";
 import { ClockIcon, PersonIcon } from "../ui/icons";
-import { GlobeIcon, HistoryIcon, HomeIcon, PaletteIcon } from "./admin-icons";
+import { EnvelopeIcon, GlobeIcon, HistoryIcon, HomeIcon, PaletteIcon } from "./admin-icons";
 import type { DocumentPath } from "./document/document-path";
 import type { SiteDocument } from "./document/site-document";
 import { HistoryPage } from "./history/history-page";
+import { MailPage } from "./mail/mail-page";
 import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
 import { QueuesPage } from "./queues/queues-page";
 import { REPORTS_PAGE } from "./reports/reports-page";
@@ -50,6 +51,8 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
   },
 
   ...RULE_PAGES,
+
+  { path: "mail", title: () => t("page.mail"), Icon: EnvelopeIcon, View: MailPage, sections: ["mail"] },
 
   REPORTS_PAGE,
 

@@ -1,9 +1,9 @@
 // Adds the chat to the demo shop with the same script tag that a real shop uses, and with this
 // installation's site key. `?language=ar&theme=dark&position=left` in the address tries settings.
 
-import { decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
+import { decodeBool, decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
 
-const decodeDemoConfig = messageDecoder({ siteKey: decodeString }, "siteKey");
+const decodeDemoConfig = messageDecoder({ siteKey: decodeString, hasMailbox: decodeBool }, "siteKey");
 const MAX_CONFIG_LENGTH = 64 * 1024;
 
 async function addChatWidget(): Promise<void> {
@@ -11,6 +11,7 @@ async function addChatWidget(): Promise<void> {
   if (!response.ok) throw new Error(`no demo site: HTTP status ${response.status}`);
   const config = decodeJson(await response.text(), decodeDemoConfig, MAX_CONFIG_LENGTH);
   if (!config) throw new Error("no demo site: its settings cannot be read");
+  document.getElementById("mailbox")?.toggleAttribute("hidden", !config.hasMailbox);
   const script = document.createElement("script");
   script.src = "../widget/loader.js";
   script.async = true;

@@ -94,6 +94,11 @@ class Chat:
         """Ends the conversation for all participants."""
         return self._enqueue(ClientFrame(close=schema.CloseConversation(conversation_id=self.id)))
 
+    def mail_transcript(self, email: str = "") -> asyncio.Future[None]:
+        """Mails the public messages to `email`, by default to the visitor. At most 5 times."""
+        request = schema.MailTranscript(conversation_id=self.id, email=email)
+        return self._enqueue(ClientFrame(mail_transcript=request))
+
     async def events(self, *, after: int = 0) -> AsyncIterator[schema.Event]:
         """Yields each event whose `seq` is above `after` once and in order, and waits for more.
 

@@ -8,8 +8,8 @@ use crate::v1::client_frame::Request;
 use crate::v1::event::Body;
 use crate::v1::transfer_conversation::Target;
 use crate::v1::{
-    Answer, Attachment, CloseConversation, ConversationPhase, ConversationState, Event, MarkRead,
-    RateConversation, Subscribe, TransferConversation, Typing,
+    Answer, Attachment, CloseConversation, ConversationPhase, ConversationState, Event,
+    MailTranscript, MarkRead, RateConversation, Subscribe, TransferConversation, Typing,
 };
 use std::sync::{Arc, Weak};
 use tokio::sync::oneshot;
@@ -155,6 +155,12 @@ impl Chat {
     pub async fn rate(&self, score: u32, comment: &str) -> Result<(), ClientError> {
         let (conversation_id, comment) = (self.id().to_owned(), comment.to_owned());
         self.client.request(RateConversation { conversation_id, score, comment }).await.map(drop)
+    }
+
+    /// Mails the public messages to `email`, or to the visitor if it is empty. Works at most 5 times.
+    pub async fn mail_transcript(&self, email: &str) -> Result<(), ClientError> {
+        let (conversation_id, email) = (self.id().to_owned(), email.to_owned());
+        self.client.request(MailTranscript { conversation_id, email }).await.map(drop)
     }
 
     /// Closes the conversation for everybody.

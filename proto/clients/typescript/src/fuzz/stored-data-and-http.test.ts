@@ -45,6 +45,7 @@ const anyOutboxRequest: fc.Arbitrary<OutboxRequest> = fc.oneof(
     ["rate", "RateConversation"],
     ["reopen", "ReopenConversation"],
     ["provideContact", "ProvideContact"],
+    ["mailTranscript", "MailTranscript"],
     ["close", "CloseConversation"],
   ].map(([name = "", type = ""]) =>
     anySchemaMessage(type, ALWAYS_WRITTEN).map(

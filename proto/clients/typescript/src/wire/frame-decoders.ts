@@ -141,6 +141,7 @@ export const decodeConversationState = messageDecoder(
     visitorLeftAt: decodeTimestamp,
     inQuickReplies: decodeBool,
     flaggedByRule: decodeString,
+    mailAddress: decodeString,
   } satisfies MemberDecoders<schema.ConversationStateJson>,
   "conversationId",
 );
@@ -170,6 +171,7 @@ export const visitorWelcomeMembers = {
   consent: decodeConsentText,
   fileExtensions: listDecoder(decodeString),
   maxFileBytes: decodeUint32,
+  sendsMail: decodeBool,
 } satisfies Partial<MemberDecoders<schema.WelcomeJson>>;
 
 /** Only the position of an event is required, because newer servers may send other kinds. */

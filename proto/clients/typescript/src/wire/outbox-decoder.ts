@@ -88,6 +88,10 @@ const decodeOutboxRequests = messageDecoder({
     { conversationId: decodeId } satisfies MemberDecoders<schema.ReopenConversationJson>,
     "conversationId",
   ),
+  mailTranscript: messageDecoder(
+    { conversationId: decodeId, email: decodeString } satisfies MemberDecoders<schema.MailTranscriptJson>,
+    "conversationId",
+  ),
   provideContact: messageDecoder(
     {
       conversationId: decodeId,

@@ -85,6 +85,18 @@ export const decodeEvent = messageDecoder(
     transferReturned: messageDecoder({
       toAgent: decodeParticipant,
     } satisfies MemberDecoders<schema.TransferReturnedJson>),
+    mailStatusChanged: messageDecoder({
+      id: decodeString,
+      kind: decodeEnumName<schema.MailKindJson>,
+      state: decodeEnumName<schema.MailStateJson>,
+      problem: decodeEnumName<schema.MailProblemJson>,
+      firstSeq: decodeUint32,
+      seq: decodeUint32,
+      reason: decodeString,
+    } satisfies MemberDecoders<schema.MailStatusChangedJson>),
+    transcriptRequested: messageDecoder({
+      email: decodeString,
+    } satisfies MemberDecoders<schema.TranscriptRequestedJson>),
     ruleFired: messageDecoder({
       rule: decodeString,
       trigger: decodeString,

@@ -6,6 +6,7 @@ export interface SiteDocument {
   readonly origins?: readonly string[];
   readonly default_queue?: string;
   readonly widget?: DocumentWidget;
+  readonly mail?: DocumentMail;
   readonly calendars?: readonly DocumentCalendar[];
   readonly queues?: readonly DocumentQueue[];
   readonly agents?: readonly DocumentAgent[];
@@ -21,6 +22,17 @@ export interface DocumentWidget {
   /** By language, then by the key of the widget's text. */
   readonly texts?: Record<string, Record<string, string>>;
   readonly show_typing_text?: boolean;
+}
+
+export interface DocumentMail {
+  readonly sender_address?: string;
+  readonly addresses?: readonly DocumentIncomingAddress[];
+  readonly templates?: Readonly<Record<string, unknown>>;
+}
+
+export interface DocumentIncomingAddress {
+  readonly address: string;
+  readonly queue?: string;
 }
 
 /** Shifts such as "09:00-17:00", by weekday or by date. */

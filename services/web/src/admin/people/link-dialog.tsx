@@ -1,10 +1,12 @@
 // Creates the link of an invitation or a reset, and shows it once.
 
 import { fetchSignInMethods } from "../../staff/account/provider-sign-in";
+import { PAGE_LANGUAGE } from "../../staff/page-language";
 import type { AdminStore } from "../admin-store";
 import { useAdmin } from "../admin-store";
 import type { DocumentAgent } from "../document/site-document";
 import { CopyField, Dialog } from "../kit";
+import { useMailSending } from "../mail/use-mail-sending";
 import { formatEnd } from "./format-end";
 import { t } from "./texts";
 
@@ -14,6 +16,8 @@ export interface CreatedLink {
   person: DocumentAgent;
   purpose: LinkPurpose;
   url: string;
+  /** Absent together with `expiresAt`. */
+  token?: string;
   /** Absent if the link only leads to the sign-in through an OpenID provider. */
   expiresAt?: string;
 }
@@ -30,12 +34,15 @@ export async function createLink(
     account: person.email,
     purpose,
   });
-  return { person, purpose, url: `${url}#link=${token}`, expiresAt: link?.expiresAt };
+  return { person, purpose, url: `${url}#link=${token}`, token, expiresAt: link?.expiresAt };
 }
 
 export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }) {
-  const { person, purpose, url, expiresAt } = link;
-  const values = { name: person.name, site: useAdmin().document.saved.title ?? "Frontdesk" };
+  const { person, purpose, url, token, expiresAt } = link;
+  const admin = useAdmin();
+  const { send, isBusy, result } = useMailSending();
+  const sendLink = () => send(person.email, () => admin.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }));
+  const values = { name: person.name, site: admin.document.saved.title ?? "Frontdesk" };
   const [subject, greeting] =
     purpose === "PASSWORD_LINK_PURPOSE_INVITATION"
       ? [t("invitationSubject", values), t("invitationMail", values)]
@@ -46,13 +53,19 @@ export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }
   return (
     <Dialog title={t("linkTitle", values)} close={close}>
       <CopyField label={t("link")} value={url} help={help} />
+      {result}
       <div class="actions">
         <a
           class="secondary"
           href={`mailto:${recipient}?subject=${encodeURIComponent(subject)}&body=${body}`}
         >
-          {t("sendByMail")}
+          {t("openMailProgram")}
         </a>
+        {token && admin.document.saved.mail?.sender_address && (
+          <button type="button" class="secondary" aria-disabled={isBusy} onClick={sendLink}>
+            {t("sendByMail")}
+          </button>
+        )}
         <button type="button" class="primary" onClick={close}>
           {t("done")}
         </button>

@@ -7,7 +7,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { StaffSession } from "../staff-session";
 import { accountErrorText, postToGateway, useSubmission } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
-import { SignInCard } from "./sign-in-form";
+import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
 const decodeLink = messageDecoder(

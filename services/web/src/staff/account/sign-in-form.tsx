@@ -1,14 +1,13 @@
 // The sign-in form. It asks for a site only if e-mail address and password fit several.
 
 import { HttpError } from "@frontdesk/client/staff";
-import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { FrontdeskLogo } from "../frontdesk-logo";
-import { LanguageChooser } from "../language-chooser";
 import type { StaffSession } from "../staff-session";
 import { accountErrorText, useSubmission } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./provider-sign-in";
+import { ForgotPasswordForm } from "./forgot-password-form";
+import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
 /** The pages with a sign-in form. */
@@ -36,6 +35,10 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
     setSites(isAmbiguous ? error.details : undefined);
     return isAmbiguous ? undefined : signInErrorText(error);
   }, reason);
+  /** Set while the person asks for a new password. */
+  const [resetEmail, setResetEmail] = useState<string>();
+  const emailInput = useRef<HTMLInputElement>(null);
+  if (resetEmail !== undefined) return <ForgotPasswordForm email={resetEmail} back={() => setResetEmail(undefined)} />;
   const submit = async (form: FormData) => {
     const field = (name: string) => String(form.get(name) ?? "");
     const site = field("site") || (session.siteFromAddress ?? "");
@@ -61,6 +64,7 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
           <label>
             {t("email")}
             <input
+              ref={emailInput}
               name="email"
               type="email"
               required
@@ -83,7 +87,7 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
           <button type="submit" class="primary" disabled={isBusy}>
             {isBusy ? t("signingIn") : t("signIn")}
           </button>
-          {problem === t("wrongPassword") && <small class="muted">{t("forgotPassword")}</small>}
+          <button type="button" class="sign-in-switch" onClick={() => setResetEmail(emailInput.current?.value ?? "")}>{t("forgotPassword")}</button>
         </>
       )}
     </SignInCard>
@@ -104,32 +108,6 @@ function SiteChoice({ sites }: { sites: Record<string, string> }) {
           </label>
         ))}
     </fieldset>
-  );
-}
-
-interface SignInCardProps {
-  purpose: string | undefined;
-  submit(form: FormData): void;
-  children: ComponentChildren;
-}
-
-/** The frame of the pages that people see before they are signed in. */
-export function SignInCard({ purpose, submit, children }: SignInCardProps) {
-  const onSubmit = (event: SubmitEvent) => {
-    event.preventDefault();
-    submit(new FormData(event.currentTarget as HTMLFormElement));
-  };
-  return (
-    <main class="sign-in">
-      <form onSubmit={onSubmit}>
-        <h1>
-          <FrontdeskLogo /> Frontdesk
-        </h1>
-        {purpose && <p class="muted">{purpose}</p>}
-        {children}
-      </form>
-      <LanguageChooser />
-    </main>
   );
 }
 

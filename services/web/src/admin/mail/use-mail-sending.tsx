@@ -1,0 +1,37 @@
+// Sends one mail at a time, and shows the result. A mail server's reason is shown as it is.
+
+import "./mail.css";
+import { HttpError } from "@frontdesk/client/staff";
+import { useState } from "preact/hooks";
+import { describeFailure } from "../admin-store";
+import { ProblemText } from "../kit";
+import { t } from "./texts";
+
+interface Sending {
+  isBusy?: boolean;
+  sentTo?: string;
+  problem?: string;
+}
+
+export function useMailSending() {
+  const [{ isBusy = false, sentTo, problem }, setSending] = useState<Sending>({});
+  const send = async (email: string, call: () => Promise<unknown>) => {
+    if (isBusy) return;
+    setSending({ isBusy: true });
+    try {
+      await call();
+      setSending({ sentTo: email });
+    } catch (error) {
+      const hasReason = error instanceof HttpError && error.status >= 400 && error.status < 500;
+      const reason = hasReason ? error.message : describeFailure(error);
+      setSending({ problem: t("notSent", { reason }) });
+    }
+  };
+  const result = (
+    <div role="status" class="mail-result">
+      {sentTo && <p>{t("sent", { email: sentTo })}</p>}
+      {problem && <ProblemText>{problem}</ProblemText>}
+    </div>
+  );
+  return { send, isBusy, result };
+}
