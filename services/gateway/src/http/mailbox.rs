@@ -11,7 +11,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use frontdesk_rpc::{ApiError, DevMailDraft};
+use frontdesk_rpc::{ApiError, DevMailDraft, MAIL_CALL_DEADLINE, MailReceipt, RawMail};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -73,7 +73,8 @@ pub(super) async fn serve_mailbox_form(
     };
     let (mail, new) = (form.reply_to, form.reply_to.is_none());
     let refusal = match submit_mail(&shared, form).await {
-        Ok(()) => return Ok(Redirect::to("?sent=true").into_response()),
+        Ok(MailReceipt::Refused(reason)) => reason,
+        Ok(_) => return Ok(Redirect::to("?sent=true").into_response()),
         Err(error) => error.to_string(),
     };
     let (query, notice) =
@@ -97,7 +98,7 @@ fn parse_form(body: &[u8]) -> Option<MailboxForm> {
     Query::<MailboxForm>::try_from_uri(&uri).ok().map(|Query(form)| form)
 }
 
-async fn submit_mail(shared: &GatewayState, form: MailboxForm) -> Result<(), ApiError> {
+async fn submit_mail(shared: &GatewayState, form: MailboxForm) -> Result<MailReceipt, ApiError> {
     let MailboxForm { reply_to, name, from, to, subject, text, .. } = form;
     let draft = match reply_to {
         Some(number) => DevMailDraft::Reply { number, text },
@@ -108,8 +109,9 @@ async fn submit_mail(shared: &GatewayState, form: MailboxForm) -> Result<(), Api
     };
     let courier = &shared.deps.courier;
     let call = courier.outgoing_mail.encode_dev_mail(draft);
-    with_deadline(CALL_DEADLINE, "courier", call).await?;
-    Err(ApiError::Unimplemented("incoming mail".into()))
+    let (site, mime) = with_deadline(CALL_DEADLINE, "courier", call).await?;
+    let call = courier.incoming_mail.receive_mail(&site, RawMail::from_bytes(mime));
+    with_deadline(MAIL_CALL_DEADLINE, "courier", call).await
 }
 
 async fn show_mailbox(

@@ -52,7 +52,13 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
 
   ...RULE_PAGES,
 
-  { path: "mail", title: () => t("page.mail"), Icon: EnvelopeIcon, View: MailPage, sections: ["mail"] },
+  {
+    path: "mail",
+    title: () => t("page.mail"),
+    Icon: EnvelopeIcon,
+    View: MailPage,
+    sections: ["mail"],
+  },
 
   REPORTS_PAGE,
 

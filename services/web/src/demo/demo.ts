@@ -3,7 +3,10 @@
 
 import { decodeBool, decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
 
-const decodeDemoConfig = messageDecoder({ siteKey: decodeString, hasMailbox: decodeBool }, "siteKey");
+const decodeDemoConfig = messageDecoder(
+  { siteKey: decodeString, hasMailbox: decodeBool },
+  "siteKey",
+);
 const MAX_CONFIG_LENGTH = 64 * 1024;
 
 async function addChatWidget(): Promise<void> {

@@ -13,7 +13,15 @@ import type { OutboxStore } from "./outbox-store.js";
 /** Requests that must reach the server, in the order in which they were made. */
 export type OutboxRequestsByKind = Pick<
   ClientRequestsByKind,
-  "start" | "send" | "addNote" | "whisper" | "rate" | "reopen" | "provideContact" | "mailTranscript" | "close"
+  | "start"
+  | "send"
+  | "addNote"
+  | "whisper"
+  | "rate"
+  | "reopen"
+  | "provideContact"
+  | "mailTranscript"
+  | "close"
 >;
 
 export type OutboxRequest = ExactlyOneOf<OutboxRequestsByKind>;

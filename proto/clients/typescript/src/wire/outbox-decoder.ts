@@ -89,7 +89,10 @@ const decodeOutboxRequests = messageDecoder({
     "conversationId",
   ),
   mailTranscript: messageDecoder(
-    { conversationId: decodeId, email: decodeString } satisfies MemberDecoders<schema.MailTranscriptJson>,
+    {
+      conversationId: decodeId,
+      email: decodeString,
+    } satisfies MemberDecoders<schema.MailTranscriptJson>,
     "conversationId",
   ),
   provideContact: messageDecoder(

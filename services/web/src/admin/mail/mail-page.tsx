@@ -16,10 +16,27 @@ export function MailPage() {
       <ServerCard />
       <Card title={t("sending")}>
         <FieldRow>
-          <TextField label={common("field.sender_address")} help={t("senderHelp")} type="email" placeholder="support@shop.example" {...bind("sender_address")} />
-          <TextField label={common("field.sender_name")} placeholder={document.draft.title} maxLength={80} {...bind("sender_name")} />
+          <TextField
+            label={common("field.sender_address")}
+            help={t("senderHelp")}
+            type="email"
+            placeholder="support@shop.example"
+            {...bind("sender_address")}
+          />
+          <TextField
+            label={common("field.sender_name")}
+            placeholder={document.draft.title}
+            maxLength={80}
+            {...bind("sender_name")}
+          />
         </FieldRow>
-        <DurationField label={common("field.unread_after")} help={t("unreadHelp")} units={["s", "m", "h"]} placeholder="10" {...bind("unread_after")} />
+        <DurationField
+          label={common("field.unread_after")}
+          help={t("unreadHelp")}
+          units={["s", "m", "h"]}
+          placeholder="10"
+          {...bind("unread_after")}
+        />
       </Card>
       <AddressesCard />
       <TemplatesCard />
@@ -29,13 +46,19 @@ export function MailPage() {
 
 function AddressesCard() {
   const { document } = useAdmin();
-  const queues = (document.draft.queues ?? []).map((queue) => ({ value: queue.name, label: queueTitle(queue) }));
-  const bind = (index: number, field: string) => document.bind<string>(["mail", "addresses", index, field]);
+  const queues = (document.draft.queues ?? []).map((queue) => ({
+    value: queue.name,
+    label: queueTitle(queue),
+  }));
+  const bind = (index: number, field: string) =>
+    document.bind<string>(["mail", "addresses", index, field]);
   return (
     <Card title={common("field.addresses")} description={t("addressesHelp")}>
       <ListEditor<DocumentIncomingAddress>
         value={document.draft.mail?.addresses}
-        onChange={(items) => document.set(["mail", "addresses"], items.length > 0 ? items : undefined)}
+        onChange={(items) =>
+          document.set(["mail", "addresses"], items.length > 0 ? items : undefined)
+        }
         createItem={() => ({ address: "" })}
         addLabel={t("addAddress")}
         itemLabel={({ address }) => address || common("field.address")}
@@ -48,7 +71,11 @@ function AddressesCard() {
               value={address}
               onChange={(text = "") => bind(index, "address").onChange(text)}
             />
-            <SelectField label={common("field.queue")} options={[{ value: "", label: t("automaticQueue") }, ...queues]} {...bind(index, "queue")} />
+            <SelectField
+              label={common("field.queue")}
+              options={[{ value: "", label: t("automaticQueue") }, ...queues]}
+              {...bind(index, "queue")}
+            />
           </FieldRow>
         )}
       />

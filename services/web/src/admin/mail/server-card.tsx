@@ -46,10 +46,12 @@ function TestMailForm() {
   const admin = useAdmin();
   const [email, setEmail] = useState<string>();
   const { send, isBusy, result } = useMailSending();
-  if (!admin.document.saved.mail?.sender_address) return <p class="muted">{t("testNeedsSender")}</p>;
+  if (!admin.document.saved.mail?.sender_address)
+    return <p class="muted">{t("testNeedsSender")}</p>;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    if (email) void send(email, () => admin.call("SendTestMail", { email, language: PAGE_LANGUAGE }));
+    if (email)
+      void send(email, () => admin.call("SendTestMail", { email, language: PAGE_LANGUAGE }));
   };
   return (
     <>

@@ -34,7 +34,13 @@ export function TemplatesCard() {
         <TemplateFields key={name} name={name} />
       ))}
       <form class="mail-inline-form" onSubmit={add}>
-        <TextField label={t("templateName")} maxLength={50} required value={title} onChange={setTitle} />
+        <TextField
+          label={t("templateName")}
+          maxLength={50}
+          required
+          value={title}
+          onChange={setTitle}
+        />
         <button type="submit" class="secondary">
           <PlusIcon /> {t("addTemplate")}
         </button>
@@ -50,12 +56,20 @@ function TemplateFields({ name }: { name: string }) {
     <section class="mail-template" aria-label={name}>
       <header>
         <h3>{name}</h3>
-        <ItemButton label={common("removeItem", { name })} onClick={() => document.set([...PATH, name], undefined)}>
+        <ItemButton
+          label={common("removeItem", { name })}
+          onClick={() => document.set([...PATH, name], undefined)}
+        >
           <TrashIcon />
         </ItemButton>
       </header>
       <LocalizedTextField label={common("field.subject")} {...bind("subject")} />
-      <LocalizedTextField label={common("field.text")} help={t("textHelp", { name: "{name}" })} multiline {...bind("text")} />
+      <LocalizedTextField
+        label={common("field.text")}
+        help={t("textHelp", { name: "{name}" })}
+        multiline
+        {...bind("text")}
+      />
     </section>
   );
 }

@@ -41,7 +41,8 @@ export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }
   const { person, purpose, url, token, expiresAt } = link;
   const admin = useAdmin();
   const { send, isBusy, result } = useMailSending();
-  const sendLink = () => send(person.email, () => admin.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }));
+  const sendLink = () =>
+    send(person.email, () => admin.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }));
   const values = { name: person.name, site: admin.document.saved.title ?? "Frontdesk" };
   const [subject, greeting] =
     purpose === "PASSWORD_LINK_PURPOSE_INVITATION"

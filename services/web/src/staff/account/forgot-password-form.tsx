@@ -29,7 +29,15 @@ export function ForgotPasswordForm({ email, back }: { email: string; back(): voi
       <FormProblem text={problem} />
       <label>
         {t("email")}
-        <input ref={input} name="email" type="email" required maxLength={254} autocomplete="username" defaultValue={email} />
+        <input
+          ref={input}
+          name="email"
+          type="email"
+          required
+          maxLength={254}
+          autocomplete="username"
+          defaultValue={email}
+        />
       </label>
       <button type="submit" class="primary" aria-disabled={isBusy}>
         {t("sendResetLink")}

@@ -5,8 +5,8 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { StaffSession } from "../staff-session";
 import { accountErrorText, useSubmission } from "./account-calls";
 import { FormProblem } from "./account-fields";
-import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./provider-sign-in";
 import { ForgotPasswordForm } from "./forgot-password-form";
+import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./provider-sign-in";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
@@ -38,7 +38,8 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
   /** Set while the person asks for a new password. */
   const [resetEmail, setResetEmail] = useState<string>();
   const emailInput = useRef<HTMLInputElement>(null);
-  if (resetEmail !== undefined) return <ForgotPasswordForm email={resetEmail} back={() => setResetEmail(undefined)} />;
+  if (resetEmail !== undefined)
+    return <ForgotPasswordForm email={resetEmail} back={() => setResetEmail(undefined)} />;
   const submit = async (form: FormData) => {
     const field = (name: string) => String(form.get(name) ?? "");
     const site = field("site") || (session.siteFromAddress ?? "");
@@ -87,7 +88,13 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
           <button type="submit" class="primary" disabled={isBusy}>
             {isBusy ? t("signingIn") : t("signIn")}
           </button>
-          <button type="button" class="sign-in-switch" onClick={() => setResetEmail(emailInput.current?.value ?? "")}>{t("forgotPassword")}</button>
+          <button
+            type="button"
+            class="sign-in-switch"
+            onClick={() => setResetEmail(emailInput.current?.value ?? "")}
+          >
+            {t("forgotPassword")}
+          </button>
         </>
       )}
     </SignInCard>
