@@ -8,6 +8,7 @@ mod backup;
 mod courier_absence;
 mod courier_kills;
 mod faults;
+mod incoming_mail;
 mod internal_ports;
 mod network_partitions;
 mod object_store;

@@ -25,7 +25,7 @@ fn create_local_certificates(folder: &Path) {
 }
 
 /// Creates a certificate for this name, which does not resolve.
-fn create_certificate_for_name(folder: &Path, name: &str) -> Result<(), rcgen::Error> {
+pub(crate) fn create_certificate_for_name(folder: &Path, name: &str) -> Result<(), rcgen::Error> {
     let write =
         |file, text: String| fs::write(folder.join(file), text).expect("cannot write the file");
     let mut authority = CertificateParams::new(Vec::new())?;

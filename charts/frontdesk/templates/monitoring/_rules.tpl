@@ -284,6 +284,13 @@ groups:
         description: >-
           The SMTP server has not accepted a mail for {{ $duration }}. Visitors who have left get no answer.
           Check the SMTP server and the log of the couriers.
+      - alert: FrontdeskMailboxAway
+        expr: max(frontdesk_courier_mailbox_away_seconds{ {{- $m -}} }) > 900
+        severity: critical
+        summary: The mailbox has not been read for 15 minutes
+        description: >-
+          Reading the IMAP mailbox has been failing for {{ $duration }}. New mails wait there, and nobody sees them.
+          Check the IMAP server and the log of the couriers.
       - alert: FrontdeskWebhookStuck
         expr: sum(frontdesk_courier_stuck_conversations{ {{- $m -}} ,kind="webhook"}) > 0
         severity: warning

@@ -28,6 +28,7 @@ export type {
   ContactRequest,
   ConversationEvent,
   Customer,
+  MailOrigin,
   OfferOutcome,
   ParkedEvent,
   Participant,

@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The evidence that a mail comes from the address in its `From` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SenderCheck {
-    /// It has passed DMARC, or it answers a mail that was sent to this address.
+    /// It has passed DMARC, or it answers our mail in a conversation that this address has started.
     Verified,
     Unverified,
     /// The receiving server says that the address is forged.

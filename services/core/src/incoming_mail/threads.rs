@@ -48,8 +48,11 @@ impl MailSender<'_> {
                 Some(SenderCheck::Failed)
             }
             (SenderCheck::Failed, _) => None,
-            (_, ThreadEvidence::Signed) => Some(SenderCheck::Verified),
-            (check, ThreadEvidence::Unsigned) => Some(check),
+            // A visitor of the widget can claim any address and have a transcript sent to another.
+            (_, ThreadEvidence::Signed) if candidate.visitor == self.visitor => {
+                Some(SenderCheck::Verified)
+            }
+            (check, _) => Some(check),
         }
     }
 }
@@ -75,7 +78,8 @@ mod tests {
     fn only_the_address_of_the_conversation_continues_it() {
         let visitor = |number| VisitorId::from_uuid(Uuid::from_u128(number));
         for (check, evidence, mail_address, owner, expected) in [
-            (Unverified, Signed, Some("Ada@x"), 2, Some(Verified)),
+            (Unverified, Signed, Some("Ada@x"), 1, Some(Verified)),
+            (Unverified, Signed, Some("ada@x"), 2, Some(Unverified)),
             (Unverified, Unsigned, Some("ada@x"), 2, Some(Unverified)),
             (Verified, Unsigned, Some("ada@x"), 2, Some(Verified)),
             (Verified, Signed, Some("bob@x"), 1, None),

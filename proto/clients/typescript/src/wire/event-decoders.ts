@@ -85,6 +85,17 @@ export const decodeAnswer = messageDecoder({
 } satisfies MemberDecoders<schema.AnswerJson>);
 export type Answer = Decoded<typeof decodeAnswer>;
 
+const decodeMailOrigin = messageDecoder({
+  from: decodeString,
+  subject: decodeString,
+  messageId: decodeString,
+  senderCheck: decodeEnumName<schema.SenderCheckJson>,
+  omissions: listDecoder(decodeEnumName<schema.MailOmissionJson>),
+  mayBeRobot: decodeBool,
+} satisfies MemberDecoders<schema.MailOriginJson>);
+/** The facts about the mail that has brought a message. */
+export type MailOrigin = Decoded<typeof decodeMailOrigin>;
+
 export const decodeParked = messageDecoder({
   owner: decodeParticipant,
   until: decodeTimestamp,
@@ -124,6 +135,7 @@ export const publicEventMembers = {
     attachments: listDecoder(decodeAttachment),
     ask: decodeAsk,
     answer: decodeAnswer,
+    mail: decodeMailOrigin,
   } satisfies MemberDecoders<schema.MessageJson>),
   queued: messageDecoder({
     queue: decodeString,

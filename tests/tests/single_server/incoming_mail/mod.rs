@@ -1,0 +1,88 @@
+//! Tests incoming mail, as a supervisor sees it.
+
+mod over_http;
+mod over_imap;
+
+use crate::staff_accounts::post;
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::{ConversationList, ConversationState, Event, MailState, Message};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::TestConnection;
+use serde_json::json;
+
+const SUPPORT: &str = "support@demo.example";
+const ADA: &str = "ada@customer.test";
+
+/// Each line of `headers` ends with a line break.
+fn compose_mail(from: &str, message_id: &str, headers: &str, text: &str) -> String {
+    format!("{headers}From: Ada <{from}>\nTo: {SUPPORT}\nMessage-ID: <{message_id}>\n\n{text}\n")
+        .replace('\n', "\r\n")
+}
+
+struct Supervisor<'a> {
+    server: &'a TestServer,
+    token: String,
+}
+
+impl<'a> Supervisor<'a> {
+    async fn sign_in(server: &'a TestServer) -> Self {
+        Self { server, token: server.sign_in(&server.supervisor_account()).await.token }
+    }
+
+    async fn connect(&self) -> TestConnection {
+        TestConnection::connect_with_token(self.server, Transport::Grpc, &self.token).await.0
+    }
+
+    async fn list_conversations(&self) -> Vec<ConversationState> {
+        let (_, list) =
+            post(self.server, &self.token, "/v1/admin/ListConversations", json!({})).await;
+        serde_json::from_value::<ConversationList>(list).expect("no list").conversations
+    }
+
+    async fn wait_for_conversation(&self, first_text: &str) -> ConversationState {
+        let find = || async move {
+            for state in self.list_conversations().await {
+                if self.read_messages(&state.conversation_id).await[0].text == first_text {
+                    return Some(state);
+                }
+            }
+            None
+        };
+        wait_until(format!("a conversation that begins with {first_text:?}"), find).await
+    }
+
+    async fn read_events(&self, conversation: &str) -> Vec<Event> {
+        let history = self.connect().await.read_history(conversation).await;
+        history.into_iter().filter_map(|push| push.event).collect()
+    }
+
+    async fn read_messages(&self, conversation: &str) -> Vec<Message> {
+        let to_message = |event: Event| match event.body {
+            Some(Body::Message(message)) => Some(message),
+            _ => None,
+        };
+        self.read_events(conversation).await.into_iter().filter_map(to_message).collect()
+    }
+
+    /// The messages, and the problems with mails.
+    async fn read_lines(&self, conversation: &str) -> Vec<String> {
+        let to_line = |event: Event| match event.body? {
+            Body::Message(message) => Some(message.text),
+            Body::Reopened(_) => Some("reopened".to_owned()),
+            Body::MailStatusChanged(status) if status.state() != MailState::Sent => {
+                Some(format!("{:?}: {:?}", status.state(), status.problem()))
+            }
+            _ => None,
+        };
+        self.read_events(conversation).await.into_iter().filter_map(to_line).collect()
+    }
+
+    async fn wait_for_line(&self, conversation: &str, line: &str) -> Vec<String> {
+        let read = || async move {
+            Some(self.read_lines(conversation).await).filter(|all| all.iter().any(|l| l == line))
+        };
+        wait_until(format!("the line {line:?}"), read).await
+    }
+}

@@ -1,0 +1,154 @@
+//! Mails that a mail server posts to `/v1/mail`.
+
+use super::{ADA, SUPPORT, Supervisor, compose_mail};
+use crate::is_in_data_folder;
+use crate::staff_accounts::post;
+use crate::terminal_commands::run_ctl;
+use frontdesk_proto::v1::{MailOmission, SenderCheck};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use http::Method;
+use serde_json::{Value, json};
+
+struct MailPoster<'a> {
+    server: &'a TestServer,
+    api_key: String,
+}
+
+impl<'a> MailPoster<'a> {
+    fn new(server: &'a TestServer) -> Self {
+        let api_key = run_ctl(server, &["bots", "create", "Mail", "--scope", "mail"]);
+        Self { server, api_key: api_key.trim().to_owned() }
+    }
+
+    /// The outcome or the HTTP status, and the conversation.
+    async fn post_mail(&self, mail: &str) -> (String, String) {
+        let http = self.server.http_client();
+        let request = http.build_request_with_token(&self.api_key, Method::POST, "/v1/mail");
+        let request = request.header("content-type", "message/rfc822");
+        let response = http.send_request(request, mail.to_owned().into()).await;
+        let answer: Value = response.parse_json_body();
+        let outcome = answer["outcome"].as_str().unwrap_or(response.status.as_str());
+        (outcome.to_owned(), answer["conversationId"].as_str().unwrap_or_default().to_owned())
+    }
+
+    async fn expect_outcome(&self, expected: &str, mail: &str) -> String {
+        let (outcome, conversation) = self.post_mail(mail).await;
+        assert_eq!(outcome, expected, "{}", &mail[..mail.len().min(300)]);
+        conversation
+    }
+}
+
+fn reply_to_first(from: &str, message_id: &str, headers: &str, text: &str) -> String {
+    compose_mail(from, message_id, &format!("{headers}In-Reply-To: <first@x>\n"), text)
+}
+
+fn mail_with_parts(message_id: &str, parts: &[&str]) -> String {
+    let parts: String = parts.iter().map(|part| format!("--b\r\n{part}\r\n")).collect();
+    let header = compose_mail(ADA, message_id, "Content-Type: multipart/mixed; boundary=b\n", "");
+    format!("{header}{parts}--b--\r\n")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_its_sender_continues_a_conversation() {
+    let server =
+        ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
+    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let first = compose_mail(ADA, "first@x", "Subject: Order 7\n", "Where is it?");
+    let id = poster.expect_outcome("started", &first).await;
+    poster.expect_outcome("duplicate", &first).await;
+    let state = supervisor.wait_for_conversation("Where is it?").await;
+    assert_eq!(state.mail_address, ADA);
+    let origin = supervisor.read_messages(&id).await.remove(0).mail.expect("it came by mail");
+    assert_eq!((origin.sender_check(), &*origin.subject), (SenderCheck::Unverified, "Order 7"));
+
+    supervisor.connect().await.close_conversation(&id).await;
+    let away = reply_to_first(ADA, "away@x", "Auto-Submitted: auto-replied\n", "I am away");
+    poster.expect_outcome("robot", &away).await;
+    poster.expect_outcome("robot", &compose_mail(SUPPORT, "own@x", "", "Our own")).await;
+    let quoting = "Any news?\n\nOn 5 Jan 2026, Ada wrote:\n> Where is it?";
+    let without_id = reply_to_first(ADA, "", "", quoting);
+    assert_eq!(poster.expect_outcome("continued", &without_id).await, id);
+    poster.expect_outcome("duplicate", &format!("Received: again\r\n{without_id}")).await;
+
+    let query = json!({ "reference": state.reference });
+    wait_until("the index has the reference", || async {
+        let path = "/v1/admin/SearchConversations";
+        let (_, found) = post(&server, &supervisor.token, path, query.clone()).await;
+        found.to_string().contains(&id).then_some(())
+    })
+    .await;
+    let subject = format!("Subject: Re: [{}]\n", state.reference);
+    poster.expect_outcome("continued", &compose_mail(ADA, "2@x", &subject, "By reference")).await;
+    poster
+        .expect_outcome("started", &reply_to_first("eve@evil.test", "3@x", &subject, "Eve"))
+        .await;
+    let failed = format!("Authentication-Results: mx; dmarc=fail\n{subject}");
+    let forged =
+        poster.expect_outcome("started", &reply_to_first(ADA, "4@x", &failed, "Fake")).await;
+    let origin = supervisor.read_messages(&forged).await.remove(0).mail.expect("it came by mail");
+    assert_eq!(origin.sender_check(), SenderCheck::Failed);
+    assert_ne!(supervisor.wait_for_conversation("Fake").await.visitor, state.visitor);
+    assert_eq!(
+        supervisor.read_lines(&id).await,
+        ["Where is it?", "reopened", "Any news?", "By reference"]
+    );
+
+    run_ctl(&server, &["blocks", "add", &id, "--reason", "rude", "--for", "1d"]);
+    poster.expect_outcome("422", &reply_to_first(ADA, "5@x", "", "Blocked")).await;
+    poster.expect_outcome("422", &compose_mail(ADA, "6@x", &failed, "Blocked")).await;
+    run_ctl(&server, &["visitor", "erase", ADA]);
+    poster.expect_outcome("duplicate", &first).await;
+    assert!(!is_in_data_folder(&server, "Order 7"));
+    poster.expect_outcome("started", &reply_to_first(ADA, "7@x", "", "After the erasure")).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
+    let options = ServerOptions::default()
+        .with_setting("gateway.attachment_max_bytes", 100_000)
+        .with_setting("gateway.limits.person_mail_starts_per_day", 4);
+    let server = options.start_server().await;
+    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let file = |name: &str, content: &str| {
+        format!("Content-Type: image/png; name=\"{name}\"\r\n\r\n{content}")
+    };
+    let (small, large) = (file("../a.pdf", "%PDF-1"), file("b", &"x".repeat(100_001)));
+    let huge = file("c", &"x".repeat(50_000_000));
+    let long =
+        format!("Content-Type: text/html; charset=x-none\r\n\r\n<p>\0{}", "ä".repeat(20_000));
+    let mut messages = Vec::new();
+    for (parts, omission) in [
+        (vec!["\r\nTwo files", &small, &large], MailOmission::FilesRefused),
+        (vec!["\r\nA film", &huge], MailOmission::TooLarge),
+        (vec!["\r\nword"; 10_000], MailOmission::TooComplex),
+        (vec![&*long], MailOmission::TextShortened),
+    ] {
+        let mail = mail_with_parts(&format!("{omission:?}@x"), &parts);
+        let id = poster.expect_outcome("started", &mail).await;
+        let message = supervisor.read_messages(&id).await.remove(0);
+        let origin = message.mail.as_ref().expect("it came by mail");
+        assert_eq!(origin.omissions, [i32::from(omission)]);
+        messages.push(message);
+    }
+    let [stored] = &messages[0].attachments[..] else { panic!("expected one file") };
+    assert_eq!((&*stored.name, &*stored.media_type), ("a.pdf", "application/pdf"));
+    let path = format!("/v1/attachments/{}", stored.id);
+    let download = server.http_client().get_with_token(&supervisor.token, &path).await;
+    assert_eq!(download.body_text(), "%PDF-1");
+    assert_eq!(messages[1].text, "A film");
+    assert_eq!(messages[3].text, "ä".repeat(16_384));
+    let suspicions = messages.iter().flat_map(|message| &message.mail).map(|m| m.may_be_robot);
+    assert_eq!(suspicions.collect::<Vec<_>>(), [false, false, false, true]);
+
+    poster.expect_outcome("422", &compose_mail(ADA, "fifth@x", "", "One too many")).await;
+    for unusable in ["", "\0\0\0", "Subject: no sender\r\n\r\nHi"] {
+        poster.expect_outcome("422", unusable).await;
+    }
+    let mut later_lines = Vec::new();
+    for state in supervisor.list_conversations().await {
+        later_lines.push(supervisor.read_lines(&state.conversation_id).await[1..].concat());
+    }
+    later_lines.sort();
+    assert_eq!(later_lines, ["", "", "", "Refused: TooManyMails"]);
+}

@@ -1,0 +1,188 @@
+//! Mails that pass through Postfix and Dovecot.
+
+use super::{ADA, SUPPORT, Supervisor, compose_mail};
+use crate::terminal_commands::run_ctl;
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::{AgentStatus, ConversationPhase, ParkConversation, SenderCheck, WakesOn};
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::mail_server::MailServer;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::TestConnection;
+use std::fs;
+use std::time::{Duration, UNIX_EPOCH};
+
+fn options_for_mailbox(mail: &MailServer) -> ServerOptions {
+    ServerOptions::default()
+        .with_setting("courier.imap_url", mail.imap_url("support"))
+        .with_setting("courier.smtp_url", mail.smtp_url())
+        .with_setting("courier.check_secs", 1)
+}
+
+async fn wait_for_metric_above_zero(server: &TestServer, name: &str) {
+    wait_until(format!("{name} is above 0"), || async move {
+        let metrics = server.operator_http_client().get("/metrics").await.body_text();
+        let mut lines = metrics.lines().filter(|line| line.starts_with(name));
+        let value: f64 = lines.next()?.rsplit(' ').next()?.parse().ok()?;
+        (value > 0.0).then_some(())
+    })
+    .await;
+}
+
+/// Returns when the server has opened the mailbox. It skips the mails from before.
+async fn start_reading_server(options: ServerOptions) -> TestServer {
+    let server = options.start_server().await;
+    wait_for_metric_above_zero(&server, "frontdesk_courier_mailbox_checks_total").await;
+    server
+}
+
+async fn send_to_support(mail: &MailServer, from: &str, headers: &str, text: &str) {
+    let message_id = format!("{}@customer.test", uuid::Uuid::now_v7());
+    mail.send_mail(from, SUPPORT, compose_mail(from, &message_id, headers, text).as_bytes()).await;
+}
+
+/// The part of a header field between its angle brackets.
+fn bracketed_value<'m>(raw_mail: &'m str, field: &str) -> &'m str {
+    let (_, rest) = raw_mail.split_once(&format!("\n{field}:")).expect("the field is missing");
+    rest.split(['<', '>']).nth(1).expect("the field has no brackets")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() {
+    let mail = MailServer::start().await;
+    let server = start_reading_server(options_for_mailbox(&mail)).await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let account = server.agent_account(0);
+    let mut agent = TestConnection::connect_staff(&server, Transport::Grpc, &account).await;
+    agent.set_status(AgentStatus::Online).await;
+    send_to_support(&mail, ADA, "Subject: Shoes\n", "Do you have them?").await;
+    let id = supervisor.wait_for_conversation("Do you have them?").await.conversation_id;
+    agent.wait_for_offer_and_accept(&id).await;
+    let seen_seq = agent.send_message(&id, "Which size?").await.seq;
+    let (conversation_id, wakes_on) = (id.clone(), WakesOn::Reply.into());
+    agent
+        .request_or_panic(ParkConversation { conversation_id, wakes_on, until: None, seen_seq })
+        .await;
+    drop(agent);
+    let answer = mail.wait_for_mails("ada", 1).await.remove(0);
+    let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&answer, "Message-ID"));
+
+    send_to_support(&mail, ADA, &format!("{in_reply_to}Precedence: bulk\n"), "I am away").await;
+    supervisor.wait_for_line(&id, "Refused: AutomaticReply").await;
+    send_to_support(&mail, "eve@evil.test", &in_reply_to, "Let me in").await;
+    assert_ne!(supervisor.wait_for_conversation("Let me in").await.conversation_id, id);
+    let phase = || async { supervisor.wait_for_conversation("Do you have them?").await.phase() };
+    assert_eq!(phase().await, ConversationPhase::Parked);
+
+    let quoting = "42\n\nOn 5 Jan 2026, Shop wrote:\n> ##- Above -##\n> Which size?";
+    send_to_support(&mail, ADA, &in_reply_to, quoting).await;
+    supervisor.wait_for_line(&id, "42").await;
+    assert_ne!(phase().await, ConversationPhase::Parked);
+    let by_address = compose_mail(ADA, "plus@x", "", "Blue");
+    mail.send_mail(ADA, bracketed_value(&answer, "Reply-To"), by_address.as_bytes()).await;
+    let lines = supervisor.wait_for_line(&id, "Blue").await;
+    let refusals = ["Refused: AutomaticReply", "Refused: OtherSender"];
+    assert_eq!(lines, [["Do you have them?", "Which size?"], refusals, ["42", "Blue"]].concat());
+    let origin = supervisor.read_messages(&id).await.pop().and_then(|message| message.mail);
+    assert_eq!(origin.expect("it came by mail").sender_check(), SenderCheck::Verified);
+    for file in mail.list_mail_files("support") {
+        assert!(
+            file.parent().is_some_and(|folder| folder.ends_with("new")),
+            "{file:?} was touched"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn automatic_answer_ends_at_a_bounce_and_at_a_robot_without_headers() {
+    let mail = MailServer::start().await;
+    let mut server = start_reading_server(options_for_mailbox(&mail)).await;
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let file = folder.path().join("desk.yaml");
+    let rules = "rules: [{ name: thanks, on: message, do: [{ message: { en: Thanks } }] }]";
+    fs::write(&file, rules).expect("cannot write the file");
+    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    // The rule applies from the first mail on.
+    server.terminate();
+    server.start_again().await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    send_to_support(&mail, "bounces@customer.test", "", "Typo").await;
+    send_to_support(&mail, "robot@customer.test", "", "Hello").await;
+
+    let id = supervisor.wait_for_conversation("Hello").await.conversation_id;
+    let answer = mail.wait_for_mails("robot", 1).await.remove(0);
+    let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&answer, "Message-ID"));
+    send_to_support(&mail, "robot@customer.test", &in_reply_to, "We got your mail").await;
+    supervisor.wait_for_line(&id, "Failed: TooManyMails").await;
+    assert_eq!(mail.read_mailbox("robot").len(), 1);
+
+    let id = supervisor.wait_for_conversation("Typo").await.conversation_id;
+    let lines = supervisor.wait_for_line(&id, "Bounced: Rejected").await;
+    assert_eq!(lines, ["Typo", "Thanks", "Bounced: Rejected"]);
+    assert_eq!(supervisor.list_conversations().await.len(), 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_new_mail_arrives_once_through_outage_renumbering_and_crash() {
+    let mut mail = MailServer::start().await;
+    send_to_support(&mail, ADA, "", "Years ago").await;
+    mail.wait_for_mails("support", 1).await;
+    let old_file = fs::File::open(&mail.list_mail_files("support")[0]).expect("no mail");
+    let long_ago = UNIX_EPOCH + Duration::from_secs(1_000_000_000);
+    old_file.set_modified(long_ago).expect("cannot set the file's time");
+    let options = options_for_mailbox(&mail)
+        .expect_log_event("mail.mailbox_away")
+        .expect_log_event("mail.incoming_refused");
+    let mut server = start_reading_server(options).await;
+    mail.send_mail(ADA, SUPPORT, b"Subject: no sender\0\r\n\r\n\0\xff").await;
+    send_to_support(&mail, ADA, "", "Before").await;
+    Supervisor::sign_in(&server).await.wait_for_conversation("Before").await;
+
+    mail.stop_imap().await;
+    send_to_support(&mail, ADA, "", "During the outage").await;
+    mail.wait_for_mails("support", 4).await;
+    wait_for_metric_above_zero(&server, "frontdesk_courier_mailbox_away_seconds").await;
+    mail.change_uid_validity("support");
+    mail.start_imap().await;
+    Supervisor::sign_in(&server).await.wait_for_conversation("During the outage").await;
+
+    server.kill();
+    let film =
+        format!("Film\n--b\nContent-Type: video/mp4\n\n{}", format!("{:998}\n", 0).repeat(27_000));
+    let multipart = "Content-Type: multipart/mixed; boundary=b\n";
+    send_to_support(&mail, ADA, multipart, &format!("--b\n\n{film}")).await;
+    server.start_again().await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    supervisor.wait_for_conversation("Film").await;
+    let conversations = supervisor.list_conversations().await;
+    assert_eq!(conversations.len(), 3);
+    for state in conversations {
+        assert_eq!(supervisor.read_lines(&state.conversation_id).await.len(), 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mailbox_without_idle_is_polled_over_tls_of_a_trusted_authority() {
+    let mut mail = MailServer::start().await;
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    crate::tls::create_certificate_for_name(folder.path(), &mail.ip_address().to_string())
+        .expect("cannot create a certificate");
+    let path = folder.path().display();
+    mail.stop_imap().await;
+    mail.start_imap_with(&format!(
+        "ssl = required\nssl_cert = <{path}/cert.pem\nssl_key = <{path}/key.pem\n\
+         imap_capability = IMAP4rev1"
+    ))
+    .await;
+    let options = |url: String| ServerOptions::default().with_setting("courier.imap_url", url);
+    let distrusting = options(mail.imaps_url("support")).expect_log_event("mail.mailbox_away");
+    let distrusting = distrusting.start_server().await;
+    for url in [mail.imaps_url("support"), format!("{}?tls=required", mail.imap_url("support"))] {
+        let trusting = options(url.clone())
+            .with_setting("courier.imap_ca_file", format!("{path}/ca.pem"))
+            .with_setting("courier.imap_poll_secs", 1);
+        let server = start_reading_server(trusting).await;
+        send_to_support(&mail, ADA, "", &url).await;
+        Supervisor::sign_in(&server).await.wait_for_conversation(&url).await;
+    }
+    wait_for_metric_above_zero(&distrusting, "frontdesk_courier_mailbox_away_seconds").await;
+}
