@@ -123,6 +123,26 @@ impl MailServer {
         self.wait_until_closed(SMTP_PORT).await;
     }
 
+    /// Restarts both servers. SMTP then needs STARTTLS, and any name with the password `secret`.
+    /// `certificates` contains `cert.pem` and `key.pem`.
+    pub async fn require_smtp_tls_and_login(&mut self, certificates: &Path) {
+        self.stop_smtp().await;
+        self.stop_imap().await;
+        let login_service = "service auth {\n unix_listener @FOLDER@/login {\n mode = 0666\n }\n}";
+        self.start_imap_with(login_service).await;
+        let (base, certificates) = (include_str!("main.cf"), certificates.display());
+        let config = format!(
+            "{base}smtpd_tls_security_level = encrypt\n\
+             smtpd_tls_chain_files = {certificates}/key.pem, {certificates}/cert.pem\n\
+             smtpd_sasl_auth_enable = yes\n\
+             smtpd_sasl_type = dovecot\n\
+             smtpd_sasl_path = @FOLDER@/login\n\
+             smtpd_relay_restrictions = permit_sasl_authenticated, reject\n"
+        );
+        self.write_config("main.cf", &config);
+        self.start_smtp().await;
+    }
+
     pub async fn start_imap(&mut self) {
         self.start_imap_with("").await;
     }

@@ -18,6 +18,7 @@ mod loopholes;
 mod metrics_and_logs;
 mod open_conversation_limit;
 mod operator_questions;
+mod outgoing_mail;
 mod page_input;
 mod proof_of_work;
 mod reading_and_resuming;

@@ -19,6 +19,7 @@ const ALLOWED_TOP_LEVEL_FILES: &[&str] = &[
     "Dockerfile",
     "GUIDE.md",
     "LICENSE",
+    "MAIL.md",
     "Makefile",
     "OPERATIONS.md",
     "README.md",

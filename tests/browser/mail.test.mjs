@@ -1,0 +1,166 @@
+// A visitor writes at night and closes the browser. The agent answers, the visitor replies by mail,
+// and the agent sees one conversation. The staff gets its links by mail too.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openAdminPage, saveDraft, signInToAdmin } from "./support/admin.mjs";
+import {
+  expectAccessible,
+  findAccessibilityProblems,
+  retryUntilPassing,
+  saveScreenshot,
+} from "./support/browser.mjs";
+import { setUpFixture } from "./support/fixture.mjs";
+import {
+  acceptOffer,
+  openWidget,
+  sendAgentMessage,
+  setStatusOnline,
+  signIn,
+  submitStartForm,
+} from "./support/user-actions.mjs";
+
+const DAY_MS = 86_400_000;
+const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
+
+let frontdesk;
+let visitor;
+let reader;
+let agent;
+let owner;
+
+setUpFixture(async (fixture) => {
+  ({ frontdesk } = fixture);
+  [visitor, reader, agent, owner] = await fixture.openUsers(4, { reducedMotion: "reduce" });
+  const day = WEEKDAYS[new Date(Date.now() + 2 * DAY_MS).getUTCDay()];
+  await frontdesk.applyAndRestart(`
+calendars: [{ name: office, zone: UTC, week: { ${day}: ["12:00-13:00"] } }]
+queues: [{ name: general, hours: office }]
+mail:
+  sender_address: support@demo.example
+  unread_after: 1s
+  addresses: [{ address: support@demo.example }]
+`);
+});
+
+const click = ({ page }, name) => page.getByRole("button", { name, exact: true }).click();
+
+/** Opens the mailbox when its newest mail contains the text, and returns that mail. */
+async function openMail(text) {
+  const mail = reader.page.frameLocator("iframe");
+  await retryUntilPassing(async () => {
+    await reader.page.goto(frontdesk.mailbox);
+    await mail.getByText(text).first().waitFor({ timeout: 1_000 });
+  });
+  return mail;
+}
+
+test("the visitor leaves an address at night and closes the browser", async () => {
+  await openWidget(visitor, frontdesk.demo);
+  await visitor.page.getByRole("link", { name: /mailbox/ }).waitFor();
+  await submitStartForm(visitor, "Emmy", "My invoice is wrong");
+  const form = visitor.page.getByRole("form", { name: "Where can we reach you?" });
+  await form.getByLabel("E-mail address").fill("emmy@customer.example");
+  await form.getByRole("button", { name: "Send" }).click();
+  await visitor.page.getByText("emmy@customer.example").first().waitFor();
+  await visitor.context.close();
+});
+
+test("the agent's answer arrives as a mail", async () => {
+  await signIn(agent, frontdesk, "agent");
+  await setStatusOnline(agent);
+  await acceptOffer(agent, "My invoice is wrong");
+  await sendAgentMessage(agent, "Good morning, Emmy. Which order is it?");
+  await openMail("Which order is it?");
+  await saveScreenshot(reader.page, "mailbox-answer");
+  // The frame of a mail may run no script, so axe cannot look into it.
+  assert.deepEqual(await findAccessibilityProblems(reader.page, { iframes: false }), []);
+});
+
+test("the reply by mail continues the same conversation", async () => {
+  await reader.page.getByLabel("Reply as emmy@customer.example").fill("It is order 4711.");
+  await click(reader, "Reply");
+  await reader.page.getByRole("status").getByText("has received your mail").waitFor();
+  const log = agent.page.getByRole("log");
+  await log.getByText("It is order 4711.", { exact: true }).waitFor();
+  await log.getByText("My invoice is wrong").waitFor();
+  assert.equal(await agent.page.locator(".chat-row").count(), 1);
+  await sendAgentMessage(agent, "I have corrected it.");
+  await openMail("I have corrected it.");
+  await reader.page.getByRole("heading", { name: /^Re: Your conversation/ }).waitFor();
+  await saveScreenshot(agent.page, "console-conversation-by-mail");
+});
+
+test("the link in the mail opens the conversation", async () => {
+  const mail = await openMail("I have corrected it.");
+  const opening = reader.context.waitForEvent("page");
+  await mail.getByRole("link", { name: "Open the conversation" }).click();
+  const portal = await opening;
+  await portal.getByRole("log").getByText("It is order 4711.").waitFor();
+  await portal.close();
+});
+
+test("a new mail starts a conversation", async () => {
+  await reader.page.getByRole("link", { name: "New mail" }).click();
+  await reader.page.getByLabel("Subject").fill("Sizes");
+  await reader.page.getByLabel("Text").fill("Do you have the coat in M?");
+  await saveScreenshot(reader.page, "mailbox-new-mail");
+  await click(reader, "Send");
+  await agent.page.locator(".offer", { hasText: "Do you have the coat in M?" }).waitFor();
+});
+
+test("a forgotten password is replaced through a mail", async () => {
+  const { page } = owner;
+  await page.goto(frontdesk.console);
+  await page.getByLabel("E-mail").fill("agent@demo.example");
+  await click(owner, "Forgot password?");
+  await click(owner, "Send link");
+  await page.getByText("If an account has this address").waitFor();
+  await saveScreenshot(page, "forgot-password");
+  await expectAccessible(owner);
+  const link = (await openMail("valid for 24 hours")).getByRole("link");
+  await saveScreenshot(reader.page, "mailbox-password");
+  const url = await link.getAttribute("href");
+  await reader.page.goto(url);
+  await reader.page.getByLabel("New password").waitFor();
+});
+
+test("the owner changes the sender, adds a template and sends a test mail", async () => {
+  const { page } = owner;
+  await signInToAdmin(owner, frontdesk);
+  await openAdminPage(owner, "Mail");
+  await page.getByLabel("Sender name").fill("Harbour & Pine");
+  await page.getByLabel("Name of a new template").fill("Come back");
+  await click(owner, "Add a template");
+  await page.getByRole("textbox", { name: "Subject" }).fill("We miss you, {name}");
+  await page.getByRole("textbox", { name: "Text", exact: true }).fill("The new coats are here.");
+  await saveDraft(owner);
+  assert.match(await frontdesk.ctl("config", "get"), /come-back:/);
+  await page.getByLabel("Send a test mail to").fill("sam@shop.example");
+  await click(owner, "Send test mail");
+  await page.getByText("The mail to sam@shop.example is on its way.").waitFor();
+  await page.setViewportSize({ width: 1280, height: 1400 });
+  await saveScreenshot(page, "admin-mail");
+  await expectAccessible(owner);
+  await openMail("Your mail settings work");
+  await reader.page.getByText("From Harbour & Pine <support@demo.example>").waitFor();
+});
+
+test("the owner mails an invitation", async () => {
+  await openAdminPage(owner, "People");
+  await click(owner, "Invite a colleague");
+  await owner.page.getByLabel("E-mail").fill("kim@shop.example");
+  await owner.page.getByLabel("Name").fill("Kim");
+  await click(owner, "Create invitation");
+  await click(owner, "Send by e-mail");
+  await owner.page.getByText("The mail to kim@shop.example is on its way.").waitFor();
+  await saveScreenshot(owner.page, "people-link-mailed");
+  await openMail("You are invited");
+});
+
+test("no page had an error", () => {
+  // The browser reports that the test's own script may not run in the frame of a mail.
+  const isUnexpected = (problem) => !problem.startsWith("Blocked script execution");
+  for (const { problems } of [visitor, reader, agent, owner])
+    assert.deepEqual(problems.filter(isUnexpected), []);
+});

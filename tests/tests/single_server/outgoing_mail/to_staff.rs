@@ -1,0 +1,86 @@
+//! Tests invitations, new passwords and test mails, and TLS and the login at the SMTP server.
+
+use super::ReadMail;
+use crate::staff_accounts::post;
+use crate::tls::create_certificate_for_name;
+use frontdesk_tests::mail_server::MailServer;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use serde_json::{Value, json};
+
+async fn call_admin(server: &TestServer, method: &str, body: Value) -> (u16, Value) {
+    let token = server.sign_in(&server.supervisor_account()).await.token;
+    post(server, &token, &format!("/v1/admin/{method}"), body).await
+}
+
+async fn request_reset(server: &TestServer, email: &str) -> (u16, Value) {
+    post(server, "", "/v1/password-link/request", json!({ "email": email, "language": "fr" })).await
+}
+
+async fn describe_link(server: &TestServer, raw_mail: &str) -> (u16, Value) {
+    let token = ReadMail::parse(raw_mail).word_after("/console/#link=").to_owned();
+    post(server, "", "/v1/password-link", json!({ "token": token })).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn password_links_are_mailed_without_revealing_accounts() {
+    let mut mail = MailServer::start().await;
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
+    let server = options.start_server().await;
+    let (agent, supervisor) = (server.agent_account(0).email, server.supervisor_account().email);
+    let request = json!({ "account": agent, "purpose": "PASSWORD_LINK_PURPOSE_INVITATION" });
+    let (_, link) = call_admin(&server, "CreatePasswordLink", request).await;
+    let invite = json!({ "token": link["token"] });
+    assert_eq!(call_admin(&server, "MailPasswordLink", invite.clone()).await.0, 200);
+    let invitation = &mail.wait_for_mails("agent", 1).await[0];
+    assert_eq!(describe_link(&server, invitation).await.1["link"]["email"], *agent);
+
+    mail.stop_smtp().await;
+    assert_eq!(call_admin(&server, "MailPasswordLink", invite).await.0, 409);
+    let refusal = request_reset(&server, &agent).await;
+    assert_eq!((refusal.0, &refusal), (409, &request_reset(&server, "nobody@demo.example").await));
+
+    mail.start_smtp().await;
+    let (agent, supervisor) = (agent.as_str(), supervisor.as_str());
+    for email in ["nobody@demo.example", agent, agent, agent, agent, supervisor] {
+        assert_eq!(request_reset(&server, email).await, (200, json!({})));
+    }
+    // Requests are handled in their order, so the others are finished now.
+    let reset = ReadMail::parse(&mail.wait_for_mails("supervisor", 1).await[0]);
+    assert!(reset.subject.starts_with("Choisissez un nouveau mot de passe"), "{}", reset.subject);
+    let mut statuses = Vec::new();
+    for raw_mail in mail.wait_for_mails("agent", 4).await {
+        statuses.push(describe_link(&server, &raw_mail).await.0);
+    }
+    statuses.sort_unstable();
+    assert_eq!(statuses, [200, 404, 404, 404], "the request over the limit must keep the link");
+    assert!(mail.read_mailbox("nobody").is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn smtp_needs_a_trusted_certificate_and_the_right_password() {
+    let mut mail = MailServer::start().await;
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    create_certificate_for_name(folder.path(), &mail.ip_address().to_string())
+        .expect("cannot create a certificate");
+    mail.require_smtp_tls_and_login(folder.path()).await;
+    let authority = folder.path().join("ca.pem");
+    let send_test_mail = async |password: &str, is_trusted: bool| {
+        let url = mail.smtp_url().replace("//", &format!("//shop:{password}@")) + "?tls=required";
+        let mut options = ServerOptions::default().with_setting("courier.smtp_url", url);
+        if is_trusted {
+            options = options.with_setting("courier.smtp_ca_file", authority.display());
+        }
+        let server = options.start_server().await;
+        assert_eq!(server.http_client().get("/mailbox/").await.status.as_u16(), 404);
+        call_admin(&server, "SendTestMail", json!({ "email": "ada@customer.test" })).await
+    };
+    let (untrusted, wrong_password, accepted) = tokio::join!(
+        send_test_mail("secret", false),
+        send_test_mail("wrong", true),
+        send_test_mail("secret", true),
+    );
+    assert!(untrusted.1.to_string().contains("certificate"), "{untrusted:?}");
+    assert!(wrong_password.1.to_string().contains("535"), "{wrong_password:?}");
+    assert_eq!(accepted, (200, json!({})));
+    assert_eq!(mail.wait_for_mails("ada", 1).await.len(), 1);
+}

@@ -1,0 +1,123 @@
+//! Tests unread answers, transcripts and the mails of rules.
+
+use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document, wait_for_status};
+use crate::rules::connect_online_agent;
+use crate::staff_accounts::post;
+use frontdesk_proto::v1::{
+    AddNote, MailKind, MailProblem, MailState, MailTranscript, MarkRead, ReopenConversation,
+};
+use frontdesk_tests::mail_server::MailServer;
+use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use serde_json::json;
+
+fn options_for_server(mail: &MailServer) -> ServerOptions {
+    ServerOptions::default()
+        .with_setting("courier.smtp_url", mail.smtp_url())
+        .expect_log_event("mail.not_sent")
+}
+
+async fn add_secret_note(agent: &mut TestConnection, id: &str) {
+    let (conversation_id, text) = (id.to_owned(), "secret note".to_owned());
+    let note = AddNote { conversation_id, client_msg_id: new_uuid(), text, ..AddNote::default() };
+    agent.request_or_panic(note).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
+    let mut mail = MailServer::start().await;
+    let mut server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
+    let mut agent = connect_online_agent(&server).await;
+    let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "de-AT").await;
+    mail.stop_smtp().await;
+    let read_seq = agent.send_message(&id, "Einen Moment.").await.seq;
+    visitor.request_or_panic(MarkRead { conversation_id: id.clone(), seq: read_seq }).await;
+    add_secret_note(&mut agent, &id).await;
+    let seq = agent.send_message(&id, "Es kommt <i>übermorgen</i>.").await.seq;
+    while wait_for_status(&mut agent, MailKind::Answers, MailState::Delayed).await.seq != seq {}
+
+    server.kill();
+    mail.start_smtp().await;
+    server.start_again().await;
+    let first = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
+    assert!(first.subject.starts_with("Ihr Gespräch mit Demo shop ["), "{}", first.subject);
+    assert!(first.text.starts_with("##- ") && first.text.contains("<i>übermorgen</i>"));
+    assert!(first.html.contains("&lt;i&gt;übermorgen") && !first.html.contains("<i>"));
+    assert!(!first.text.contains("Moment") && !first.text.contains("secret"), "{}", first.text);
+    assert!(first.header("Reply-To").contains(&format!("<support+{}", id.replace('-', ""))));
+    assert_eq!(first.header("Auto-Submitted") + &first.header("List-Unsubscribe"), "");
+    let secret = first.word_after(&format!("{}/portal/#", server.base_url()));
+    let (_, opened) = post(&server, "", "/v1/conversation-link", json!({ "secret": secret })).await;
+    assert_eq!(opened["conversationId"], *id);
+
+    // A later mail proves that the first one was not repeated.
+    let mut agent = connect_online_agent(&server).await;
+    agent.subscribe_to_conversation(&id).await;
+    agent.request_or_panic(MailTranscript { conversation_id: id, email: String::new() }).await;
+    wait_for_status(&mut agent, MailKind::Transcript, MailState::Sent).await;
+    let mails = mail.wait_for_mails("ada", 2).await;
+    let transcript = ReadMail::parse(&mails[1]).text;
+    assert!(transcript.contains("parcel") && transcript.contains("Moment"), "{transcript}");
+    assert!(!transcript.contains("secret") && mails.len() == 2, "{transcript}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
+    let mail = MailServer::start().await;
+    let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
+    let mut agent = connect_online_agent(&server).await;
+    let (mut visitor, id) = start_chat(&server, &mut agent, "unknown@customer.test", "").await;
+    agent.send_message(&id, "Hello").await;
+    let failed = wait_for_status(&mut agent, MailKind::Answers, MailState::Failed).await;
+    assert_eq!(failed.problem(), MailProblem::Rejected);
+    assert!(failed.reason.contains("no such user"), "{}", failed.reason);
+
+    let request = |id: &str, tag: u32| MailTranscript {
+        conversation_id: id.to_owned(),
+        email: format!("eve+{tag}@customer.test"),
+    };
+    for tag in 0..5 {
+        visitor.request_or_panic(request(&id, tag)).await;
+        wait_for_status(&mut agent, MailKind::Transcript, MailState::Sent).await;
+    }
+    let (mut other_visitor, other_id) = start_chat(&server, &mut agent, "", "").await;
+    other_visitor.request_or_panic(request(&other_id, 5)).await;
+    let refused = wait_for_status(&mut agent, MailKind::Transcript, MailState::Failed).await;
+    assert_eq!(refused.problem(), MailProblem::TooManyMails);
+    let transcript = ReadMail::parse(&mail.wait_for_mails("eve", 5).await[0]);
+    assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
+    assert_eq!(transcript.header("Reply-To"), "");
+    assert_eq!(transcript.header("Auto-Submitted"), "auto-generated");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
+    let mail = MailServer::start().await;
+    let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
+    let mut agent = connect_online_agent(&server).await;
+    let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
+    visitor.close_conversation(&id).await;
+    let offer = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
+    assert!(offer.subject.starts_with("Come back") && offer.text.contains("new coats"));
+    assert_eq!(offer.header("List-Unsubscribe-Post"), "List-Unsubscribe=One-Click");
+
+    let mut close_again = async || {
+        visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
+        visitor.close_conversation(&id).await;
+        wait_for_status(&mut agent, MailKind::Rule, MailState::Failed).await.problem()
+    };
+    let link = offer.header("List-Unsubscribe");
+    let path = link.trim_matches(['<', '>']).strip_prefix(server.base_url()).expect("another host");
+    let http = server.http_client();
+    assert!(http.get(path).await.expect_ok().body_text().contains("<form"));
+    assert_eq!(close_again().await, MailProblem::TooManyMails, "opening the link changes nothing");
+
+    let forged = path.replacen("/demo/", "/demo/0", 1);
+    for (path, status) in [(forged.as_str(), 404), (path, 200)] {
+        let request = http.build_request(http::Method::POST, path);
+        let answer = http.send_request(request, "List-Unsubscribe=One-Click".into()).await;
+        assert_eq!(answer.status.as_u16(), status);
+    }
+    assert_eq!(close_again().await, MailProblem::Unsubscribed);
+    assert_eq!(mail.read_mailbox("ada").len(), 1);
+}
