@@ -13,7 +13,14 @@ import type { TicketView } from "./tickets.js";
 import type { ClientRequest } from "./wire/client-requests.js";
 import type { Participant } from "./wire/event-decoders.js";
 import type { AgentStatus, OfferPush, ServerFrame, Welcome } from "./wire/frame-decoders.js";
-import { type AgentState, type BoardPush, decodeServerBatch, type FieldDefinition, type NamedPriority, type TicketList } from "./wire/staff-decoders.js";
+import {
+  type AgentState,
+  type BoardPush,
+  decodeServerBatch,
+  type FieldDefinition,
+  type NamedPriority,
+  type TicketList,
+} from "./wire/staff-decoders.js";
 
 /** A bot's API key, or the password of a person. */
 export type AgentLogin = { key: string } | { site: string; email: string; password: string };
@@ -206,7 +213,8 @@ export class Agent extends Observable {
         (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
       );
       const takesPart = state.agent?.id === myId || asGuest?.guestJoined;
-      if (state.phase === "closed" || state.phase === "parked" || !takesPart) this.#set.drop(id, true);
+      if (state.phase === "closed" || state.phase === "parked" || !takesPart)
+        this.#set.drop(id, true);
     }
     this.#update({});
   }
