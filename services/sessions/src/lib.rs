@@ -18,6 +18,7 @@ mod load_turns;
 mod mailboxes;
 mod metrics;
 mod open_conversation_limit;
+mod role_calls;
 mod service;
 mod settings;
 mod shard;

@@ -1,10 +1,8 @@
 //! The public interface of the role. It puts requests into the mailbox of their shard.
 
 use crate::change_notifier::ChangeNotifier;
-use crate::conversation_lists::list_query_from_filter;
 use crate::courier_notifier::CourierNotifier;
 use crate::error::SessionsStartError;
-use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
@@ -18,20 +16,17 @@ use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::Bus;
-use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
-use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
-use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
+use frontdesk_core::principal::Principal;
 use frontdesk_core::shard::ShardId;
-use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
-    AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationFilter,
-    ConversationObserver, ConversationOwner, ConversationPageStart, ConversationSummaryPage,
-    Courier, Desk, EventPage, EventPageQuery, FollowedEventPage, GatewayAttachReply,
-    GatewayAttachRequest, ScannedEventPage, Sessions, ShardHost, StatisticsRecordPage, TicketPage,
+    AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationObserver,
+    ConversationOwner, Courier, Desk, EventPage, EventPageQuery, GatewayAttachReply,
+    GatewayAttachRequest, ShardHost,
 };
-use frontdesk_store::journal::{ConversationListQuery, Journal, JournalError};
+use frontdesk_store::journal::{Journal, JournalError};
 use frontdesk_telemetry::{tasks, traces};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -63,8 +58,8 @@ pub struct SessionsDeps {
 
 pub struct SessionsService {
     mailboxes: ShardMailboxes<ShardRequest>,
-    epochs: ShardEpochs,
-    open_conversation_limit: OpenConversationLimit,
+    pub(crate) epochs: ShardEpochs,
+    pub(crate) open_conversation_limit: OpenConversationLimit,
     pub(crate) journal: Arc<dyn Journal>,
     metrics: SessionsMetrics,
     shard_deps: Mutex<Option<ShardDeps>>,
@@ -389,136 +384,5 @@ impl ConversationOwner for SessionsService {
         encoded_frame: Bytes,
     ) {
         self.post_request(ShardRequest::Hint { conversation, staff_only, encoded_frame });
-    }
-}
-
-#[async_trait]
-impl Sessions for SessionsService {
-    async fn read_conversation_summary(
-        &self,
-        conversation: ConversationId,
-        principal: Option<Principal>,
-    ) -> Result<ConversationSummary, ApiError> {
-        self.read_summary(conversation, principal, false).await
-    }
-
-    async fn list_conversation_summaries(
-        &self,
-        site: Option<SiteId>,
-        filter: ConversationFilter,
-        limit: u32,
-    ) -> Result<Vec<ConversationSummary>, ApiError> {
-        self.read_summary_list(list_query_from_filter(site.as_ref(), filter)?, limit).await
-    }
-
-    async fn list_changed_conversation_summaries(
-        &self,
-        site: Option<SiteId>,
-        from: ConversationPageStart,
-        limit: u32,
-    ) -> Result<ConversationSummaryPage, ApiError> {
-        let ConversationPageStart { changed_since, after_id } = from;
-        let query = match site {
-            Some(site) => ConversationListQuery::ChangedSince { site, changed_since, after_id },
-            None => ConversationListQuery::OpenChangedSince { changed_since, after_id },
-        };
-        self.read_summary_page(query, limit).await
-    }
-
-    async fn list_visitor_conversation_summaries(
-        &self,
-        site: &SiteId,
-        visitor: VisitorId,
-        from: ConversationPageStart,
-        limit: u32,
-    ) -> Result<ConversationSummaryPage, ApiError> {
-        let (site, ConversationPageStart { changed_since, after_id }) = (site.clone(), from);
-        let query =
-            ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id };
-        self.read_summary_page(query, limit).await
-    }
-
-    async fn list_tickets(
-        &self,
-        filter: &TicketFilter,
-        after: Option<TicketPosition>,
-        limit: u32,
-    ) -> Result<TicketPage, ApiError> {
-        self.read_ticket_page(filter, after, limit).await
-    }
-
-    async fn begin_conversation_opening(
-        &self,
-        opening: &ConversationOpening,
-    ) -> Result<(), ApiError> {
-        let shard = ShardId::of_visitor(opening.visitor);
-        self.epochs.owned_epoch(shard).ok_or(ApiError::OwnedByOtherNode)?;
-        self.open_conversation_limit.admit_opening(&*self.journal, opening).await
-    }
-
-    async fn end_conversation_opening(
-        &self,
-        opening: &ConversationOpening,
-    ) -> Result<(), ApiError> {
-        self.open_conversation_limit.end_opening(opening);
-        Ok(())
-    }
-
-    async fn list_statistics_records(
-        &self,
-        site: &SiteId,
-        from: ConversationPageStart,
-        limit: u32,
-    ) -> Result<StatisticsRecordPage, ApiError> {
-        self.read_statistics_page(site, from, limit).await
-    }
-
-    async fn scan_event_page(
-        &self,
-        conversation: ConversationId,
-        audience: Audience,
-        after: Seq,
-    ) -> Result<ScannedEventPage, ApiError> {
-        self.read_scanned_page(conversation, audience, after).await
-    }
-
-    async fn follow_event_page(
-        &self,
-        conversation: ConversationId,
-        after: Seq,
-    ) -> Result<FollowedEventPage, ApiError> {
-        self.read_followed_page(conversation, after).await
-    }
-
-    async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {
-        with_journal_timeout(self.journal.scan_heads(&ids)).await
-    }
-
-    async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {
-        with_journal_timeout(self.journal.add_pending_erasures(erasures)).await
-    }
-
-    async fn list_pending_erasures(
-        &self,
-        after: Option<ConversationId>,
-        limit: u32,
-    ) -> Result<Vec<PendingErasure>, ApiError> {
-        with_journal_timeout(self.journal.list_pending_erasures(after, limit)).await
-    }
-
-    async fn erase_next_events(
-        &self,
-        conversation: ConversationId,
-        after: Seq,
-    ) -> Result<Option<Seq>, ApiError> {
-        self.run_erasure_step(conversation, after).await
-    }
-
-    async fn finish_erasures(
-        &self,
-        conversations: Vec<ConversationId>,
-    ) -> Result<ErasedDataRemnants, ApiError> {
-        // The journal has its own time limit, because it may have to wait for a backup.
-        self.journal.finish_erasures(conversations).await.map_err(journal_error_to_api_error)
     }
 }

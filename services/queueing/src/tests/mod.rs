@@ -4,5 +4,6 @@ mod alarms;
 mod fairness;
 mod fake_roles;
 mod fixture;
+mod parking;
 mod queues;
 mod unserved;

@@ -14,6 +14,7 @@ mod erasures;
 mod reads;
 mod reference_model;
 mod sample_data;
+mod ticket_lists;
 
 pub use appends::*;
 pub use claims::*;
@@ -22,6 +23,7 @@ pub use durability::*;
 pub use erasures::*;
 pub use reads::*;
 pub use reference_model::journal_agrees_with_model;
+pub use ticket_lists::*;
 
 #[cfg(test)]
 pub(crate) use sample_data::{all_records_query, sample_summary};
@@ -87,6 +89,8 @@ macro_rules! journal_conformance {
             queue_list_begins_with_longest_wait,
             site_lists_have_all_waiting_or_assigned,
             open_list_includes_all_sites,
+            ticket_lists_are_paged_in_the_order_of_their_filter,
+            parked_conversations_are_not_listed_as_open,
             open_conversations_are_paged_by_change_time,
             conversation_is_listed_for_its_latest_visitor,
             lists_contain_saved_read_cursors,

@@ -11,6 +11,7 @@ mod lifecycle;
 mod mail_log;
 mod mail_plan;
 mod park_action;
+mod parking;
 mod proptests;
 mod questions;
 mod random_commands;
@@ -20,6 +21,8 @@ mod rule_proptests;
 mod rules;
 mod start;
 mod supervisor_commands;
+mod targets;
+mod ticket_fields;
 mod unserved;
 
 use super::*;
@@ -161,6 +164,10 @@ fn transfer_command(target: TransferTarget) -> Command {
 
 fn warm_transfer_command(target: TransferTarget) -> Command {
     Command::Transfer { target, note: Arc::from("knows it all"), warm: true }
+}
+
+fn park_command(wakes_on: WakesOn, until_secs: Option<u64>) -> Command {
+    Command::Park(ParkRequest { wakes_on, until: until_secs.map(at_secs), seen_seq: None })
 }
 
 fn skills(all: &[(&str, u8)]) -> Skills {

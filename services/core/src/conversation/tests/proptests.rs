@@ -4,7 +4,7 @@ use super::random_commands::{RandomCommand, STRANGER, any_command_sequence};
 use super::*;
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::Audience;
-use crate::statistics::RecordBuilder;
+use crate::statistics::{AssignmentPeriod, RecordBuilder};
 use proptest::prelude::*;
 use std::collections::{HashMap, HashSet};
 
@@ -152,7 +152,9 @@ proptest! {
             );
             let is_supervisor_command = matches!(
                 command,
-                Command::Whisper { .. } | Command::ForceRelease { .. } | Command::SetPriority { .. }
+                Command::Whisper { .. }
+                    | Command::ForceRelease { .. }
+                    | Command::SetPriority { extra_priority_minutes: ..0 | 1.. }
             );
             let is_internal_command = is_routing_command
                 || is_supervisor_command
@@ -161,6 +163,10 @@ proptest! {
                     Command::Note { .. }
                         | Command::SetTags { .. }
                         | Command::Transfer { .. }
+                        | Command::SetPriority { .. }
+                        | Command::Park(_)
+                        | Command::Wake
+                        | Command::CheckTimers
                         | Command::Invite { .. }
                         | Command::Join
                         | Command::Leave { .. }
@@ -219,7 +225,7 @@ proptest! {
     }
 
     #[test]
-    fn wait_restarts_only_on_reopen_or_contact(commands in any_command_sequence()) {
+    fn wait_restarts_only_on_reopen_contact_or_wake(commands in any_command_sequence()) {
         run_commands(&commands, |before, (_, command, _), result, after| {
             let queued_after_contact = EventBody::Queued {
                 queue: after.summary().queue,
@@ -228,12 +234,32 @@ proptest! {
             let restarts_wait = |event: &Event| match command {
                 Command::Reopen => true,
                 Command::ProvideContact(_) => event.body == queued_after_contact,
-                _ => false,
+                _ => matches!(event.body, EventBody::Queued { reason: QueuedReason::Woken(_), .. }),
             };
             if result.as_ref().is_ok_and(|step| step.events.iter().any(restarts_wait)) {
                 assert_eq!(after.summary().waiting_since, after.summary().last_event_at);
             } else {
                 assert_eq!(after.summary().waiting_since, before.summary().waiting_since);
+            }
+        });
+    }
+
+    #[test]
+    fn parked_conversation_is_never_forgotten(commands in any_command_sequence()) {
+        run_commands(&commands, |_, (origin, _, _), result, after| {
+            let Some(parking) = after.phase().parking() else { return };
+            let summary = after.summary();
+            assert!(summary.assigned_or_offered_agent().is_none() && summary.guests.is_empty());
+            assert_eq!(parking.owner, summary.last_agent);
+            assert_eq!(summary.next_timer_at(), parking.until);
+            assert!(parking.until.is_some() || parking.wakes_on == WakesOn::Reply);
+            let mut events = result.iter().flat_map(|step| &step.events);
+            let has_message = events.any(|event| matches!(event.body, EventBody::Message { .. }));
+            assert!(!has_message || *origin != visitor_origin(), "a visitor's message wakes it");
+            if let Some(until) = parking.until {
+                let mut later = after.clone();
+                later.apply_command(&Origin::System, &Command::CheckTimers, until).unwrap();
+                assert_eq!(later.phase(), &ConversationPhase::Waiting);
             }
         });
     }
@@ -259,7 +285,13 @@ proptest! {
             }
             let agent_changes =
                 episode.transfers.len() + episode.agent_losses.len() + episode.forced_releases.len();
-            prop_assert_eq!(episode.repeated_waits.len(), agent_changes);
+            // A parking may end one wait without an agent, and begin another.
+            let parkings = episode.parkings.len() + usize::from(conversation.phase().parking().is_some());
+            prop_assert!(episode.repeated_waits.len().abs_diff(agent_changes) <= parkings);
+            for (from, to) in &episode.parkings {
+                let is_outside = |a: &AssignmentPeriod| a.from >= *to || a.to.is_some_and(|end| end <= *from);
+                prop_assert!(episode.assignments.iter().all(is_outside), "parked time is no handling time");
+            }
             let ended_at = episode.ended.map_or(conversation.summary().last_event_at, |(at, _)| at);
             prop_assert!(episode.began_at <= ended_at);
         }

@@ -57,6 +57,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         2 => (1..5u128, any_offer_outcome()).prop_map(|(id, outcome)| end_offer_command(id, outcome)),
         2 => any_colleague_id().prop_map(|id| Command::AgentLost { agent: agent_id(id) }),
         3 => any_unserved_command(),
+        6 => any_parking_command(),
         8 => any_guest_command(),
         6 => any_supervisor_command(),
         4 => alarm_proptests::any_alarm_command(),
@@ -76,6 +77,16 @@ fn any_guest_command() -> impl Strategy<Value = Command> {
         2 => prop::option::of(any_colleague_id()).prop_map(leave_command),
         2 => (0..60u8, prop::collection::vec(any_colleague_id(), 0..4))
             .prop_map(|(id, mentioned)| mention_command(&format!("m{id}"), &mentioned)),
+    ]
+}
+
+fn any_parking_command() -> impl Strategy<Value = Command> {
+    let wakes_on = prop_oneof![Just(WakesOn::Time), Just(WakesOn::Reply)];
+    prop_oneof![
+        3 => (wakes_on, prop::option::of(1_000..1_060u64))
+            .prop_map(|(wakes_on, until)| park_command(wakes_on, until)),
+        2 => Just(Command::Wake),
+        2 => Just(Command::CheckTimers),
     ]
 }
 

@@ -121,6 +121,10 @@ impl ChatWithRules {
 
     pub(super) fn start_with_request(rules: Vec<Rule>, start: StartRequest) -> Self {
         let engine = RuleEngine::new(rules_with_questions(rules), BTreeMap::new());
+        Self::start_with_engine(engine, start)
+    }
+
+    pub(super) fn start_with_engine(engine: RuleEngine, start: StartRequest) -> Self {
         let (id, start) = (ConversationId::from_uuid(Uuid::from_u128(100)), Command::Start(start));
         let (conversation, applied) = Conversation::start_with_rules(
             id,

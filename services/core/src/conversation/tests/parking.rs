@@ -1,0 +1,176 @@
+//! Parking a conversation, and waking it.
+
+use super::rule_fixture::*;
+use super::*;
+use crate::ids::Seq;
+use crate::queue::{AlarmRule, DueAction, ObservedConversation, QueueAlarmSettings};
+use crate::rules::RuleTrigger;
+use crate::time::Millis;
+
+/// Ann has had it since 100 s.
+fn chat_with_ann() -> ChatWithRules {
+    let mut chat = ChatWithRules::start(vec![], Some("Where is my order?"));
+    chat.assign_to_agent(ANN);
+    chat
+}
+
+fn parked_chat(wakes_on: WakesOn, until_secs: Option<u64>) -> ChatWithRules {
+    let mut chat = chat_with_ann();
+    chat.now_secs = 200;
+    assert_eq!(
+        chat.run_command(&agent_origin(ANN), &park_command(wakes_on, until_secs)),
+        ["Parked"]
+    );
+    chat
+}
+
+#[test]
+fn time_wakes_the_conversation_for_its_owner() {
+    let mut chat = parked_chat(WakesOn::Time, Some(500));
+    assert_eq!(chat.conversation.phase().customer_state(), CustomerState::InProgress);
+    chat.now_secs = 499;
+    assert!(chat.run_command(&Origin::System, &Command::CheckTimers).is_empty());
+    chat.now_secs = 500;
+    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), ["sales: Woken(Time)"]);
+    let summary = chat.conversation.summary();
+    assert_eq!(summary.waiting_since, at_secs(500));
+    assert_eq!(summary.reserved_for, Some((agent_participant(ANN), at_secs(560))));
+}
+
+#[test]
+fn visitor_message_wakes_both_kinds() {
+    let your_turn = parked_chat(WakesOn::Reply, None);
+    assert_eq!(your_turn.conversation.phase().customer_state(), CustomerState::YourTurn);
+    for mut chat in [your_turn, parked_chat(WakesOn::Time, Some(500))] {
+        assert_eq!(chat.send_as_visitor("Here"), ["Here", "sales: Woken(VisitorReplied)"]);
+        assert_eq!(chat.conversation.phase().customer_state(), CustomerState::InProgress);
+    }
+}
+
+#[test]
+fn stars_wake_nothing() {
+    let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Hand, "stars")], None);
+    chat.assign_to_agent(ANN);
+    chat.run_command(&agent_origin(ANN), &macro_command("m", "stars"));
+    chat.run_command(&agent_origin(ANN), &park_command(WakesOn::Reply, None));
+    chat.answer_question("5");
+    assert!(chat.conversation.phase().parking().is_some());
+}
+
+#[test]
+fn owner_works_on_a_parked_conversation_without_waking_it() {
+    let mut chat = parked_chat(WakesOn::Reply, None);
+    let tags = Command::SetTags { tags: vec!["late".into()] };
+    let park_again = park_command(WakesOn::Time, Some(900));
+    for command in [send_command("a", "Any news?"), note_command("b"), tags, park_again] {
+        assert_eq!(chat.run_command(&agent_origin(ANN), &command).len(), 1, "{command:?}");
+    }
+    let lost = Command::AgentLost { agent: agent_id(ANN) };
+    assert!(chat.run_command(&Origin::System, &lost).is_empty());
+    assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(900)));
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Close), ["closed ByAgent"]);
+    assert_eq!(chat.conversation.phase().customer_state(), CustomerState::Solved);
+    assert_eq!(chat.conversation.summary().next_timer_at(), None);
+}
+
+#[test]
+fn only_owner_and_supervisors_park_and_wake() {
+    let mut chat = parked_chat(WakesOn::Reply, None);
+    chat.run_command(&agent_origin(ANN), &mention_command("n", &[BOB]));
+    for origin in [agent_origin(BOB), visitor_origin()] {
+        for command in [Command::Wake, park_command(WakesOn::Time, Some(900))] {
+            let result = chat.try_command(&origin, &command);
+            assert!(matches!(result, Err(CommandError::Forbidden(_))), "{result:?}");
+        }
+    }
+    assert_eq!(chat.run_command(&supervisor_origin(), &Command::Wake), ["sales: Woken(Staff)"]);
+}
+
+#[test]
+fn wake_time_must_be_within_a_year() {
+    let mut chat = chat_with_ann();
+    for until in [None, Some(100), Some(101 + 365 * 86_400)] {
+        let result = chat.try_command(&agent_origin(ANN), &park_command(WakesOn::Time, until));
+        assert!(matches!(result, Err(CommandError::Invalid(_))), "{until:?}: {result:?}");
+    }
+}
+
+#[test]
+fn unseen_message_prevents_parking() {
+    let mut chat = chat_with_ann();
+    let park_after = |seq: Seq| {
+        Command::Park(ParkRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: Some(seq) })
+    };
+    let too_early = park_after(chat.conversation.head_seq());
+    chat.send_as_visitor("One more thing");
+    let result = chat.try_command(&agent_origin(ANN), &too_early);
+    assert!(matches!(result, Err(CommandError::InvalidState(_))), "{result:?}");
+    let informed = park_after(chat.conversation.head_seq());
+    assert_eq!(chat.run_command(&agent_origin(ANN), &informed), ["Parked"]);
+}
+
+#[test]
+fn parked_time_is_no_handling_time_and_no_waiting_time() {
+    let mut chat = parked_chat(WakesOn::Reply, None);
+    chat.now_secs = 5_000;
+    chat.send_as_visitor("Here");
+    chat.now_secs = 5_007;
+    chat.assign_to_agent(ANN);
+    let episode = chat.episodes().remove(0);
+    assert_eq!(episode.assignments[0].to, Some(at_secs(200)));
+    assert_eq!(episode.parkings, [(at_secs(200), at_secs(5_000))]);
+    assert_eq!(episode.repeated_waits[0].from, at_secs(5_000));
+    assert_eq!(episode.requeues, []);
+}
+
+/// The due actions at `now_secs` in a queue that closes chats 300 s after their visitor has left.
+/// The visitor has been away since 100 s.
+fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) -> Vec<DueAction> {
+    let (after, actions) = (Some(Millis::from_secs(300)), vec![RuleAction::Close]);
+    let rules = &[AlarmRule { kind: AlarmKind::VisitorLost, after, actions }];
+    let (answer_within, return_transfer_after, hours) = (None, None, None);
+    let settings =
+        QueueAlarmSettings { rules, answer_within, return_transfer_after, hours, sends_mail };
+    let mut summary = chat.conversation.summary();
+    summary.alarm_tracker.visitor_connection =
+        Some(VisitorConnection::Disconnected { since: at_secs(100) });
+    let mut observed = ObservedConversation::new(&summary, at_secs(100));
+    observed.connection_checked_at = Some(at_secs(now_secs));
+    observed.assess_alarms(&settings, |_| true, at_secs(now_secs)).due_actions
+}
+
+#[test]
+fn absent_visitor_with_an_address_is_parked_after_the_answer() {
+    let Command::Start(mut start) = start_command() else { unreachable!() };
+    start.attributes.insert("email".into(), "ada@customer.test".into());
+    start.first_message = Some(("first".parse().unwrap(), "Hello?".into()));
+    let mut chat = ChatWithRules::start_with_request(vec![], start);
+    assert_eq!(actions_for_absence(&chat, true, 9_000), [], "it keeps its place");
+    let without_mail = actions_for_absence(&chat, false, 9_000);
+    assert!(matches!(without_mail[..], [DueAction::RaiseAlarm(_)]), "{without_mail:?}");
+    chat.now_secs = 9_000;
+    chat.assign_to_agent(ANN);
+    assert_eq!(actions_for_absence(&chat, true, 10_000), [], "it keeps its agent");
+    chat.now_secs = 10_000;
+    chat.run_command(&agent_origin(ANN), &send_command("a", "Good morning"));
+    assert_eq!(actions_for_absence(&chat, true, 10_299), []);
+    let answered_at = at_secs(10_000);
+    let due = actions_for_absence(&chat, true, 10_300);
+    assert_eq!(due, [DueAction::ParkForAbsentVisitor { answered_at }]);
+
+    let park = Command::ParkForAbsentVisitor { answered_at };
+    let mut continued = chat.conversation.clone();
+    events_of_command(&mut continued, &visitor_origin(), &send_command("b", "Thanks"), 10_300);
+    assert_eq!(events_of_command(&mut continued, &Origin::System, &park, 10_300), []);
+    assert_eq!(chat.run_command(&Origin::System, &park), ["Parked"]);
+    assert_eq!(chat.conversation.phase().customer_state(), CustomerState::YourTurn);
+}
+
+#[test]
+fn woken_conversation_is_not_closed_as_lost() {
+    let mut chat = parked_chat(WakesOn::Time, Some(500));
+    assert_eq!(actions_for_absence(&chat, false, 450), []);
+    chat.now_secs = 500;
+    chat.run_command(&Origin::System, &Command::CheckTimers);
+    assert_eq!(actions_for_absence(&chat, false, 9_000), []);
+}

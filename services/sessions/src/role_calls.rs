@@ -1,0 +1,148 @@
+//! Answers the calls of other roles that are not commands: lists, scans and erasures.
+
+use crate::conversation_lists::list_query_from_filter;
+use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
+use crate::service::SessionsService;
+use async_trait::async_trait;
+use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::shard::ShardId;
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
+use frontdesk_rpc::{
+    ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
+    FollowedEventPage, ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,
+};
+use frontdesk_store::journal::ConversationListQuery;
+
+#[async_trait]
+impl Sessions for SessionsService {
+    async fn read_conversation_summary(
+        &self,
+        conversation: ConversationId,
+        principal: Option<Principal>,
+    ) -> Result<ConversationSummary, ApiError> {
+        self.read_summary(conversation, principal, false).await
+    }
+
+    async fn list_conversation_summaries(
+        &self,
+        site: Option<SiteId>,
+        filter: ConversationFilter,
+        limit: u32,
+    ) -> Result<Vec<ConversationSummary>, ApiError> {
+        self.read_summary_list(list_query_from_filter(site.as_ref(), filter)?, limit).await
+    }
+
+    async fn list_changed_conversation_summaries(
+        &self,
+        site: Option<SiteId>,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<ConversationSummaryPage, ApiError> {
+        let ConversationPageStart { changed_since, after_id } = from;
+        let query = match site {
+            Some(site) => ConversationListQuery::ChangedSince { site, changed_since, after_id },
+            None => ConversationListQuery::OpenChangedSince { changed_since, after_id },
+        };
+        self.read_summary_page(query, limit).await
+    }
+
+    async fn list_visitor_conversation_summaries(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<ConversationSummaryPage, ApiError> {
+        let (site, ConversationPageStart { changed_since, after_id }) = (site.clone(), from);
+        let query =
+            ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id };
+        self.read_summary_page(query, limit).await
+    }
+
+    async fn list_tickets(
+        &self,
+        filter: &TicketFilter,
+        after: Option<TicketPosition>,
+        limit: u32,
+    ) -> Result<TicketPage, ApiError> {
+        self.read_ticket_page(filter, after, limit).await
+    }
+
+    async fn begin_conversation_opening(
+        &self,
+        opening: &ConversationOpening,
+    ) -> Result<(), ApiError> {
+        let shard = ShardId::of_visitor(opening.visitor);
+        self.epochs.owned_epoch(shard).ok_or(ApiError::OwnedByOtherNode)?;
+        self.open_conversation_limit.admit_opening(&*self.journal, opening).await
+    }
+
+    async fn end_conversation_opening(
+        &self,
+        opening: &ConversationOpening,
+    ) -> Result<(), ApiError> {
+        self.open_conversation_limit.end_opening(opening);
+        Ok(())
+    }
+
+    async fn list_statistics_records(
+        &self,
+        site: &SiteId,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<StatisticsRecordPage, ApiError> {
+        self.read_statistics_page(site, from, limit).await
+    }
+
+    async fn scan_event_page(
+        &self,
+        conversation: ConversationId,
+        audience: Audience,
+        after: Seq,
+    ) -> Result<ScannedEventPage, ApiError> {
+        self.read_scanned_page(conversation, audience, after).await
+    }
+
+    async fn follow_event_page(
+        &self,
+        conversation: ConversationId,
+        after: Seq,
+    ) -> Result<FollowedEventPage, ApiError> {
+        self.read_followed_page(conversation, after).await
+    }
+
+    async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {
+        with_journal_timeout(self.journal.scan_heads(&ids)).await
+    }
+
+    async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError> {
+        with_journal_timeout(self.journal.add_pending_erasures(erasures)).await
+    }
+
+    async fn list_pending_erasures(
+        &self,
+        after: Option<ConversationId>,
+        limit: u32,
+    ) -> Result<Vec<PendingErasure>, ApiError> {
+        with_journal_timeout(self.journal.list_pending_erasures(after, limit)).await
+    }
+
+    async fn erase_next_events(
+        &self,
+        conversation: ConversationId,
+        after: Seq,
+    ) -> Result<Option<Seq>, ApiError> {
+        self.run_erasure_step(conversation, after).await
+    }
+
+    async fn finish_erasures(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, ApiError> {
+        // The journal has its own time limit, because it may have to wait for a backup.
+        self.journal.finish_erasures(conversations).await.map_err(journal_error_to_api_error)
+    }
+}

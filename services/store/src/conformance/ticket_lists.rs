@@ -1,0 +1,110 @@
+//! The lists of parked, waiting and due conversations.
+
+use super::JournalSubject;
+use super::sample_data::*;
+use crate::journal::{ConversationListQuery, Journal};
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Parking, WakesOn};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::tickets::{DueTime, Target, TicketFilter, TicketPosition};
+use frontdesk_core::time::Timestamp;
+
+fn first_site() -> SiteId {
+    "one".parse().expect("a site")
+}
+
+fn parked_phase(until_ms: Option<u64>) -> ConversationPhase {
+    let (since, until) = (Timestamp::ZERO, until_ms.map(Timestamp::from_millis));
+    ConversationPhase::Parked(Box::new(Parking {
+        owner: None,
+        since,
+        until,
+        wakes_on: WakesOn::Reply,
+    }))
+}
+
+/// The remainders of `n` mix sites, queues, agents, phases and equal times.
+fn mixed_summary(n: u64) -> ConversationSummary {
+    let agent = sample_agent(u128::from(n % 2));
+    let mut summary = waiting_summary(new_conversation_id(), visitor_id(1), n % 4);
+    summary.phase = match n % 5 {
+        0 => ConversationPhase::Waiting,
+        1 => offered_phase(&sample_agent(0)),
+        2 => assigned_phase(&agent),
+        3 => parked_phase(None),
+        _ => parked_phase(Some(n % 4 * 10)),
+    };
+    if n % 7 == 1 {
+        summary.site = "two".parse().expect("a site");
+    }
+    if n % 6 == 1 {
+        summary.queue = "sales".parse().expect("a queue");
+    }
+    let due = DueTime { at: Timestamp::from_millis(15 + n % 9), target: Target::Solve };
+    summary.ticket.due_times.extend((n % 3 > 0).then_some(due));
+    ConversationSummary { last_agent: Some(agent), ..summary }
+}
+
+async fn read_in_pages(journal: &dyn Journal, filter: &TicketFilter) -> Vec<TicketPosition> {
+    let mut listed: Vec<TicketPosition> = Vec::new();
+    loop {
+        let query = ConversationListQuery::Tickets(filter.clone(), listed.last().copied());
+        let page = journal.list_conversation_summaries(query, 2).await.expect("readable");
+        assert!(page.len() <= 2 && listed.len() < 100, "{filter:?}");
+        if page.is_empty() {
+            return listed;
+        }
+        listed.extend(page.iter().map(|row| filter.position_of(row).expect("a row of the list")));
+    }
+}
+
+pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut dyn JournalSubject) {
+    let journal = subject.journal();
+    let summaries: Vec<_> = (0..30).map(mixed_summary).collect();
+    for summary in &summaries {
+        // The second append must replace the columns of the first.
+        let first = waiting_summary(summary.id, visitor_id(1), 0);
+        append_with_summary(
+            &*journal,
+            0,
+            ConversationSummary { site: summary.site.clone(), ..first },
+        )
+        .await;
+        append_with_summary(&*journal, 1, summary.clone()).await;
+    }
+    let (general, agent) = ("general".parse().expect("a queue"), sample_agent(1).agent_id());
+    for filter in [
+        TicketFilter::Parked { site: first_site(), owner: None },
+        TicketFilter::Parked { site: first_site(), owner: agent },
+        TicketFilter::Due { site: first_site(), agent: None },
+        TicketFilter::Due { site: first_site(), agent },
+        TicketFilter::Waiting { site: first_site(), queues: vec![general] },
+        TicketFilter::TimerBefore(Timestamp::from_millis(20)),
+    ] {
+        let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
+        expected.sort_unstable();
+        assert!(expected.len() > 2, "{filter:?}");
+        assert_eq!(read_in_pages(&*journal, &filter).await, expected, "{filter:?}");
+    }
+}
+
+/// Otherwise they would count for the visitor's limit, and every reconciler would read them.
+pub async fn parked_conversations_are_not_listed_as_open(subject: &mut dyn JournalSubject) {
+    let journal = subject.journal();
+    let waiting = waiting_summary(new_conversation_id(), visitor_id(1), 1);
+    append_with_summary(&*journal, 0, ConversationSummary { phase: parked_phase(None), ..waiting })
+        .await;
+    for (query, expected_rows) in [
+        (ConversationListQuery::OfVisitor(first_site(), visitor_id(1)), 1),
+        (ConversationListQuery::OpenOfVisitor(first_site(), visitor_id(1)), 0),
+        (
+            ConversationListQuery::OpenChangedSince {
+                changed_since: Timestamp::ZERO,
+                after_id: None,
+            },
+            0,
+        ),
+    ] {
+        let rows = journal.list_conversation_summaries(query, 10).await.expect("readable");
+        assert_eq!(rows.len(), expected_rows);
+    }
+}
