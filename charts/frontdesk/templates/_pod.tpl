@@ -39,6 +39,10 @@ annotations:
   {{- if and $root.Values.postgres.url (include "frontdesk.usesEngine" (list $role "postgres")) }}
   checksum/postgres: {{ sha256sum $root.Values.postgres.url }}
   {{- end }}
+  {{- if eq $role "courier" }}
+  # Limits for mail are among the settings of the gateways.
+  checksum/limits: {{ pick $root.Values.settings.gateway "limits" "attachment_max_bytes" | toJson | sha256sum }}
+  {{- end }}
   {{- with $values.podAnnotations }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
