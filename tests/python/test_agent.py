@@ -6,7 +6,7 @@ import pytest
 from servers import CuttingProxy, read_texts_until, wait_for_event
 
 from frontdesk import Agent, ConnectionEnded, Refused
-from frontdesk.schema import AgentStatus
+from frontdesk.schema import AgentStatus, ConversationPhase, CustomerState, TicketView
 
 TWO_QUEUES = """
 queues: [{ name: general }, { name: sales }]
@@ -36,6 +36,24 @@ async def test_agent_serves_a_chat_although_each_kind_of_answer_is_lost(frontdes
         assert visitor_chat.state.queue == "sales"
         next_id = (await visitor.start("another")).id
         assert (await anext(chats)).id == next_id
+
+
+async def test_parked_chat_comes_again_when_the_visitor_writes(frontdesk):
+    async with frontdesk.agent() as alex, frontdesk.visitor() as visitor:
+        visitor_chat = await visitor.start("Hello")
+        chats = alex.chats()
+        chat = await anext(chats)
+        await chat.park()
+        assert [event async for event in chat.events()][-1].parked
+        await wait_for_event(visitor_chat, "parked")
+        state = visitor_chat.state
+        assert state.phase == ConversationPhase.PARKED
+        assert state.customer_state == CustomerState.YOUR_TURN
+        parked = await alex.list_tickets(TicketView.PARKED)
+        assert [listed.reference for listed in parked.conversations] == [state.reference]
+        await visitor_chat.send("Here I am")
+        again = await anext(chats)
+        assert (again.id, again.state.parked) == (chat.id, None)
 
 
 async def test_messages_leaves_out_what_is_answered(frontdesk):

@@ -94,6 +94,26 @@ async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn parked_chat_ends_for_the_bot_and_comes_again_with_the_answer() {
+    let site = ConformanceSite::start().await;
+    let created = site.run_ctl(&["-o", "json", "bots", "create", "refunds"]);
+    let created: Value = serde_json::from_str(&created).expect("ctl printed no JSON");
+    let login = Login::key(created["apiKey"].as_str().expect("ctl printed no key"));
+    with_timeout(TEST_TIMEOUT, "the bot's work", async {
+        let visitor = open_client(&site, Login::visitor(site.site_key())).await;
+        let question = visitor.start().send("Lost").await.unwrap();
+        let mut chats = open_client(&site, login).await.assigned_chats();
+        let mut parked = chats.next().await.unwrap();
+        parked.park(frontdesk_client::v1::WakesOn::Reply, None).await.unwrap();
+        question.send("Found").await.unwrap();
+        assert_eq!(chats.next().await.unwrap().id(), question.id());
+        let events = read_to_end(&mut parked).await;
+        assert_eq!(Vec::from_iter(events.iter().filter_map(message_text)), ["Lost"]);
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn customer_stays_signed_in_with_new_jwts() {
     let site = ConformanceSite::start().await;
     let secret = site.run_ctl(&["identity", "create-secret"]);

@@ -34,6 +34,7 @@ mod supervision;
 mod supervisor_board;
 mod terminal_commands;
 mod terminal_consent;
+mod tickets;
 mod tls;
 mod traces;
 mod unanswered_offers;

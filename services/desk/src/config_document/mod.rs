@@ -31,6 +31,8 @@ mod rules;
 #[cfg(test)]
 pub(crate) mod tests;
 mod tickets;
+#[cfg(test)]
+mod tickets_tests;
 mod waiting_limits;
 mod webhooks;
 mod widget;

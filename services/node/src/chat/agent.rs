@@ -22,7 +22,8 @@ pub(super) struct AgentChatHandler {
 }
 
 const AGENT_COMMANDS_HELP: &str = "/accept, /decline [reason], /chats, /chat N, /note TEXT, /tags a,b, \
-                    /transfer QUEUE [note], /warm QUEUE [note], /close, /team, \
+                    /transfer QUEUE [note], /warm QUEUE [note], /close, /park [2h], /wake, \
+                    /field NAME [value], /team, \
                     /invite NAME [note], /join, /leave [NAME], /online, /away, /quit; \
                     supervisors: /watch ID, /whisper TEXT, /takeover, /release [reason], \
                     /priority MINUTES; all other lines are sent as messages";

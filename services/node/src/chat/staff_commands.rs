@@ -1,20 +1,25 @@
 //! Converts the staff's commands, such as `/join`, into requests.
 
 use super::{generate_uuid, terminal};
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
     AddNote, AgentState, CloseConversation, ForceRelease, InviteAgent, JoinConversation,
-    LeaveConversation, SendWhisper, SetPriority, SetTags, TakeOver, TransferConversation,
+    LeaveConversation, ParkConversation, SendWhisper, SetFields, SetPriority, SetTags, TakeOver,
+    TransferConversation, WakeConversation, WakesOn,
 };
 
 /// The commands that `parse_staff_command` knows.
-pub(super) const STAFF_COMMANDS: [&str; 12] = [
+pub(super) const STAFF_COMMANDS: [&str; 15] = [
     "/note",
     "/tags",
     "/transfer",
     "/warm",
     "/close",
+    "/park",
+    "/wake",
+    "/field",
     "/invite",
     "/join",
     "/leave",
@@ -51,6 +56,12 @@ pub(super) fn parse_staff_command(
             warm: command == "/warm",
         }),
         "/close" => Request::Close(CloseConversation { conversation_id }),
+        "/park" => Request::Park(parse_park_command(conversation_id, arguments.trim())?),
+        "/wake" => Request::Wake(WakeConversation { conversation_id }),
+        "/field" => {
+            let values = [(first_argument.to_owned(), rest.trim().to_owned())].into();
+            Request::SetFields(SetFields { conversation_id, values })
+        }
         "/invite" => {
             let (agent_id, note) = (find_agent_id(first_argument, team)?, rest.to_owned());
             Request::Invite(InviteAgent { conversation_id, agent_id, note })
@@ -83,6 +94,20 @@ pub(super) fn parse_staff_command(
         }
         _ => return Err(format!("unknown command {command}")),
     })
+}
+
+/// Without a duration, the conversation is parked until the visitor answers.
+fn parse_park_command(conversation_id: String, duration: &str) -> Result<ParkConversation, String> {
+    let (wakes_on, until) = if duration.is_empty() {
+        (WakesOn::Reply, None)
+    } else {
+        let duration = humantime::parse_duration(duration).ok();
+        let until = duration.and_then(|duration| jiff::Timestamp::now().checked_add(duration).ok());
+        let until = until.ok_or("usage: /park [DURATION], for example /park 2h")?;
+        let (seconds, nanos) = (until.as_second(), until.subsec_nanosecond());
+        (WakesOn::Time, Some(ProtoTimestamp { seconds, nanos }))
+    };
+    Ok(ParkConversation { conversation_id, wakes_on: wakes_on.into(), until, seen_seq: 0 })
 }
 
 /// Describes a colleague in one line.
@@ -148,11 +173,13 @@ mod tests {
             let arguments = match command {
                 "/invite" => "alex please",
                 "/priority" => "-15",
+                "/park" => "2h",
                 _ => "",
             };
             parse_staff_command(command, arguments, "c", &sample_team())
                 .unwrap_or_else(|e| panic!("{command}: {e}"));
         }
         assert!(parse_staff_command("/priority", "soon", "c", &sample_team()).is_err());
+        assert!(parse_staff_command("/park", "soon", "c", &sample_team()).is_err());
     }
 }

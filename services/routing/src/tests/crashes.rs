@@ -3,7 +3,7 @@
 
 use super::fixture::*;
 use frontdesk_core::conversation::{
-    Command, ConversationPhase, ConversationSummary, TransferTarget,
+    Command, ConversationPhase, ConversationSummary, ParkRequest, TransferTarget, WakesOn,
 };
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::UserRole;
@@ -26,6 +26,8 @@ enum CrashTestEvent {
     VisitorCloses(u128),
     AgentCloses(u128),
     AgentTransfers(u128),
+    AgentParks(u128),
+    Wake(u128),
     /// The agent takes a conversation over as a supervisor.
     TakeOver(u128, usize),
     ReturnToQueue(u128),
@@ -46,6 +48,8 @@ fn any_event() -> impl Strategy<Value = CrashTestEvent> {
         1 => any_conversation().prop_map(CrashTestEvent::VisitorCloses),
         1 => any_conversation().prop_map(CrashTestEvent::AgentCloses),
         1 => any_conversation().prop_map(CrashTestEvent::AgentTransfers),
+        2 => any_conversation().prop_map(CrashTestEvent::AgentParks),
+        2 => any_conversation().prop_map(CrashTestEvent::Wake),
         2 => (any_conversation(), 0..2usize).prop_map(|(id, by)| CrashTestEvent::TakeOver(id, by)),
         1 => any_conversation().prop_map(CrashTestEvent::ReturnToQueue),
         1 => (0..2usize).prop_map(CrashTestEvent::AgentDisconnects),
@@ -92,6 +96,13 @@ async fn return_to_queue(fixture: &RoutingFixture, id: u128) {
     }
 }
 
+async fn wake_if_parked(fixture: &RoutingFixture, id: u128) {
+    let summaries = fixture.all_summaries();
+    if summaries.iter().any(|s| s.id == conversation_id(id) && s.phase.parking().is_some()) {
+        fixture.send_client_command(UserRole::Supervisor, 12, id, Command::Wake).await;
+    }
+}
+
 async fn close_as_visitor(fixture: &RoutingFixture, id: u128) {
     if fixture.all_summaries().iter().any(|s| s.id == conversation_id(id)) {
         fixture.send_client_command(UserRole::Visitor, id, id, Command::Close).await;
@@ -129,6 +140,11 @@ async fn run_events_and_check(events: &[CrashTestEvent]) {
                 let transfer = Command::Transfer { target, note: "".into(), warm: false };
                 send_as_assigned_agent(&fixture, *id, transfer).await;
             }
+            CrashTestEvent::AgentParks(id) => {
+                let request = ParkRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: None };
+                send_as_assigned_agent(&fixture, *id, Command::Park(request)).await;
+            }
+            CrashTestEvent::Wake(id) => wake_if_parked(&fixture, *id).await,
             CrashTestEvent::TakeOver(id, by) => take_over(&fixture, *id, AGENTS[*by]).await,
             CrashTestEvent::ReturnToQueue(id) => return_to_queue(&fixture, *id).await,
             CrashTestEvent::AgentDisconnects(agent) => fixture.disconnect_agent(AGENTS[*agent]),
@@ -228,6 +244,8 @@ fn crash_after_any_step_is_repaired() {
         for remaining_events in [
             vec![CrashTestEvent::Accept(1), CrashTestEvent::AgentCloses(1)],
             vec![CrashTestEvent::Accept(1), CrashTestEvent::VisitorCloses(1)],
+            vec![CrashTestEvent::Accept(1), CrashTestEvent::AgentParks(1)],
+            vec![CrashTestEvent::Accept(1), CrashTestEvent::AgentParks(1), CrashTestEvent::Wake(1)],
             vec![CrashTestEvent::Decline(1), CrashTestEvent::Accept(1)],
             vec![CrashTestEvent::AdvanceSeconds(25), CrashTestEvent::Accept(1)],
             vec![

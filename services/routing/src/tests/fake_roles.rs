@@ -4,7 +4,7 @@ use super::fixture::{RoutingFixture, site_id};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::{Bus, PublishOutcome, Subscription};
-use frontdesk_core::conversation::{Conversation, ConversationPhase, ConversationSummary};
+use frontdesk_core::conversation::{Conversation, ConversationSummary};
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, NodeId, QueueId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply};
 use frontdesk_core::principal::Principal;
@@ -80,8 +80,7 @@ impl Sessions for RoutingFixture {
         _: ConversationPageStart,
         _: u32,
     ) -> Result<ConversationSummaryPage, ApiError> {
-        let is_open =
-            |s: &ConversationSummary| !matches!(s.phase, ConversationPhase::Closed { .. });
+        let is_open = |s: &ConversationSummary| s.phase.is_live();
         let summaries = self.all_summaries().into_iter().filter(is_open).collect();
         Ok(ConversationSummaryPage { summaries, next_page: None })
     }

@@ -4,6 +4,7 @@ mod assignment;
 mod crashes;
 mod fake_roles;
 mod fixture;
+mod parking;
 mod queue_rules;
 mod setbacks;
 mod takeover;

@@ -154,7 +154,7 @@ fn sample_supervisor_requests(id: &str) -> Vec<Request> {
         }),
         Request::SetPriority(SetPriority {
             conversation_id: conversation_id.clone(),
-            extra_priority_minutes: 60,
+            extra_priority_minutes: 0,
         }),
         Request::TakeOver(TakeOver { conversation_id: conversation_id.clone() }),
         Request::ForceRelease(ForceRelease { conversation_id, ..ForceRelease::default() }),

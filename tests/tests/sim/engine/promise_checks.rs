@@ -4,7 +4,7 @@
 use super::client_records::{ClientRecords, ReceivedEvent};
 use super::simulated_journal::{AppliedAppend, MAX_PENDING_APPENDS, SimulatedJournalData};
 use super::simulation_run::ClusterSimulationResult;
-use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_core::conversation::{Event, EventBody, QueuedReason, WakeReason};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::shard::ShardId;
@@ -199,6 +199,7 @@ fn check_agents_and_capacity(appends: &[AppliedAppend], capacity: u32) -> Vec<St
                 }
                 EventBody::Released { .. }
                 | EventBody::Transferred { .. }
+                | EventBody::Parked { .. }
                 | EventBody::Closed { .. } => {
                     assigned_agents.remove(&append.conversation);
                 }
@@ -220,7 +221,9 @@ fn check_every_visitor_is_assigned(
             records_of_conversation(journal, conversation).iter().rev().find_map(|r| {
                 match decode_recorded_event(r).body {
                     EventBody::Assigned { .. } => Some(true),
-                    EventBody::Queued { .. } | EventBody::Released { .. } => Some(false),
+                    EventBody::Queued { .. }
+                    | EventBody::Released { .. }
+                    | EventBody::Parked { .. } => Some(false),
                     _ => None,
                 }
             });
@@ -249,6 +252,13 @@ fn check_no_visitor_sees_errors(client_records: &ClientRecords) -> Vec<String> {
 }
 
 impl ClusterSimulationResult {
+    pub(crate) fn has_woken_a_chat_by_time(&self) -> bool {
+        let journal = self.journal.lock_data();
+        let mut bodies = journal.records.values().flatten().map(|r| decode_recorded_event(r).body);
+        let by_time = QueuedReason::Woken(WakeReason::Time);
+        bodies.any(|body| matches!(body, EventBody::Queued { reason, .. } if reason == by_time))
+    }
+
     /// The longest wait for an acknowledgement, in milliseconds, among messages sent from `from_ms`
     /// to before `to_ms`.
     pub(crate) fn slowest_acknowledgement_ms(&self, from_ms: u64, to_ms: u64) -> u64 {

@@ -330,6 +330,7 @@ fn start_clients(
         );
     }
     for n in 0..plan.agents {
-        sim.client(format!("agent{n}"), simulated_clients::run_agent(client_records.clone(), n));
+        let agent = simulated_clients::run_agent(client_records.clone(), n, plan.agents_park);
+        sim.client(format!("agent{n}"), agent);
     }
 }

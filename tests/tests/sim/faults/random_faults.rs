@@ -33,6 +33,21 @@ fn overlapping_random_faults_break_no_promise() {
     );
 }
 
+/// A forgotten chat or a leaked slot leaves a visitor without an agent in the end.
+#[test]
+fn parked_chats_return_to_agents() {
+    let faults = all_possible_faults();
+    let plan = |seed| SimulationPlan {
+        agents_park: true,
+        message_interval_ms: 2_000,
+        ..SimulationPlan::with_random_faults(4_000 + seed, &faults)
+    };
+    assert_all_seeds_pass("faults::random_faults::parked_chats_return_to_agents", plan, |result| {
+        let has_woken = result.has_woken_a_chat_by_time();
+        Vec::from_iter((!has_woken).then(|| "no chat has woken by time".to_owned()))
+    });
+}
+
 #[test]
 fn same_seed_repeats_the_whole_run() {
     let test = "faults::random_faults::random_faults_break_no_promise";

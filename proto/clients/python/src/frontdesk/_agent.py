@@ -4,13 +4,14 @@ import asyncio
 import logging
 import uuid
 from collections import deque
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Mapping
+from datetime import datetime
 from typing import Unpack
 
 from . import schema
 from ._chat import Chat, IncomingMessage
 from ._client import Client, ClientOptions
-from ._errors import ConnectionEnded, Refused
+from ._errors import ConnectionEnded, Refused, require_field
 from ._http import Gateway
 from ._session import Signal
 from ._sign_in import AgentCredentials
@@ -46,6 +47,31 @@ class AgentChat(Chat):
         """Replaces all tags: at most 20, with 1 to 64 bytes each."""
         request = schema.SetTags(conversation_id=self.id, tags=list(tags))
         return self._enqueue(ClientFrame(set_tags=request))
+
+    def park(
+        self, wakes_on: schema.WakesOn = schema.WakesOn.REPLY, *, until: datetime | None = None
+    ) -> asyncio.Future[None]:
+        """Frees the slot. The chat returns to its queue when the visitor writes, or at `until`.
+
+        `WakesOn.TIME` requires `until`, which must be within 365 days. `Agent.chats` yields the
+        chat again when it comes back.
+        """
+        request = schema.ParkConversation(conversation_id=self.id, wakes_on=wakes_on, until=until)
+        return self._enqueue(ClientFrame(park=request))
+
+    def wake(self) -> asyncio.Future[None]:
+        """Returns a parked chat to its queue now. For its owner and for supervisors."""
+        return self._enqueue(ClientFrame(wake=schema.WakeConversation(conversation_id=self.id)))
+
+    def set_fields(self, values: Mapping[str, str]) -> asyncio.Future[None]:
+        """Sets fields by their names, and leaves the others. An empty value clears its field."""
+        request = schema.SetFields(conversation_id=self.id, values=dict(values))
+        return self._enqueue(ClientFrame(set_fields=request))
+
+    def set_priority(self, minutes: int) -> asyncio.Future[None]:
+        """Agents may only pass 0 or the `minutes` of one of the site's named priorities."""
+        request = schema.SetPriority(conversation_id=self.id, extra_priority_minutes=minutes)
+        return self._enqueue(ClientFrame(set_priority=request))
 
     def _is_from_other_side(self, sender: schema.Participant) -> bool:
         return sender.kind == ParticipantKind.VISITOR
@@ -118,6 +144,15 @@ class Agent(Client[AgentChat]):
         """Sets the status, and again after each reconnect. Only `ONLINE` gets new chats."""
         self._status = status
         await self.request(ClientFrame(set_status=schema.SetStatus(status=status)))
+
+    async def list_tickets(
+        self, view: schema.TicketView, *, only_mine: bool = False, page_token: str = ""
+    ) -> schema.TicketList:
+        """Returns up to 100 parked, waiting or due chats, and the token of the next page."""
+        request = schema.ListTickets(
+            view=view, only_mine=only_mine, limit=100, page_token=page_token
+        )
+        return require_field((await self.request(ClientFrame(list_tickets=request))).ticket_list)
 
     def _create_chat(self, conversation_id: str) -> AgentChat:
         return AgentChat(conversation_id, self._session, self._stored)

@@ -59,8 +59,9 @@ class Chat:
         self.id: str = conversation_id
         """The UUID of the conversation."""
         self.state: ConversationState = ConversationState(conversation_id=conversation_id)
-        """The state at the last subscription. Later events update its phase, queue, agent, tags
-        and queue position. The phase is `UNSPECIFIED` until the server has answered."""
+        """The state at the last subscription. Later events update its phase, queue, agent, tags,
+        queue position, parking, customer state, fields and due times. The phase is `UNSPECIFIED`
+        until the server has answered."""
         self._session = session
         self._log = EventLog(conversation_id)
         self._own_message_ids: set[str] = set()
@@ -332,7 +333,9 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
     """Leaves a state alone that the server has not sent yet."""
     if state.phase == ConversationPhase.UNSPECIFIED:
         return state
-    state = replace(state, head_seq=event.seq, last_event_at=event.at)
+    state = apply_ticket_event(replace(state, head_seq=event.seq, last_event_at=event.at), event)
+    if event.parked:
+        return replace(state, phase=ConversationPhase.PARKED, agent=None, queue_position=None)
     if event.assigned:
         agent = event.assigned.agent
         return replace(state, phase=ConversationPhase.ASSIGNED, agent=agent, queue_position=None)
@@ -346,4 +349,22 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
         return replace(state, phase=ConversationPhase.CLOSED, agent=None, queue_position=None)
     if event.tags_changed:
         return replace(state, tags=event.tags_changed.tags)
+    return state
+
+
+def apply_ticket_event(state: ConversationState, event: schema.Event) -> ConversationState:
+    turn = schema.CustomerState
+    if event.parked:
+        awaits_reply = event.parked.wakes_on == schema.WakesOn.REPLY
+        customer_state = turn.YOUR_TURN if awaits_reply else turn.IN_PROGRESS
+        return replace(state, parked=event.parked, customer_state=customer_state)
+    if event.queued or event.assigned or event.reopened:
+        return replace(state, parked=None, customer_state=turn.IN_PROGRESS)
+    if event.closed:
+        return replace(state, parked=None, customer_state=turn.SOLVED, due_times=())
+    if event.due_times_changed:
+        return replace(state, due_times=event.due_times_changed.due_times)
+    if event.fields_changed:
+        fields = {**state.fields, **event.fields_changed.values}
+        return replace(state, fields={name: value for name, value in fields.items() if value})
     return state

@@ -3,15 +3,18 @@
 use super::chat_readers::{ChatEventReceiver, ChatReader};
 use super::task::{AnswerReceiver, ClientCommand};
 use super::{Client, ClientError, MessageBuilder};
+use crate::protobuf_time::ProtoTimestamp;
 use crate::upload_attachment;
 use crate::v1::client_frame::Request;
 use crate::v1::event::Body;
 use crate::v1::transfer_conversation::Target;
 use crate::v1::{
     Answer, Attachment, CloseConversation, ConversationPhase, ConversationState, Event,
-    MailTranscript, MarkRead, RateConversation, Subscribe, TransferConversation, Typing,
+    MailTranscript, MarkRead, ParkConversation, RateConversation, SetFields, SetPriority,
+    Subscribe, TransferConversation, Typing, WakeConversation, WakesOn,
 };
 use std::sync::{Arc, Weak};
+use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::oneshot;
 
 /// A conversation that the client follows. Dropping it does not close the conversation.
@@ -63,7 +66,8 @@ impl Chat {
     /// Waits for the next event. Each comes once and in order, also across reconnects, and includes
     /// the client's own messages. An event of a kind that this version does not know has no `body`.
     ///
-    /// Returns `None` after the chat was closed, or was taken from this agent. Safe to cancel.
+    /// Returns `None` after the chat was closed, or was taken from this agent, or was parked
+    /// while this agent had it. Safe to cancel.
     ///
     /// # Errors
     ///
@@ -96,6 +100,7 @@ impl Chat {
             Some(Body::Released(released)) => {
                 self.client.is_own_participant(released.agent.as_ref())
             }
+            Some(Body::Parked(parked)) => self.client.is_own_participant(parked.owner.as_ref()),
             _ => false,
         };
         if is_end && event.seq > self.history_end_seq {
@@ -148,6 +153,49 @@ impl Chat {
             note: note.to_owned(),
             warm: false,
         };
+        self.client.request(request).await.map(drop)
+    }
+
+    /// For bots and agents: parks the chat, which frees the slot. It returns to its queue when the
+    /// visitor writes, or at `until`, which [`WakesOn::Time`] requires and which must be within 365
+    /// days. [`Client::assigned_chats`] then hands it out again.
+    pub async fn park(
+        &mut self,
+        wakes_on: WakesOn,
+        until: Option<SystemTime>,
+    ) -> Result<(), ClientError> {
+        let until = until.map(|time| {
+            let since_epoch = time.duration_since(UNIX_EPOCH).unwrap_or_default();
+            let seconds = i64::try_from(since_epoch.as_secs()).unwrap_or(i64::MAX);
+            ProtoTimestamp { seconds, nanos: since_epoch.subsec_nanos().cast_signed() }
+        });
+        let (conversation_id, wakes_on) = (self.id().to_owned(), wakes_on.into());
+        let request = ParkConversation { conversation_id, wakes_on, until, seen_seq: 0 };
+        self.client.request(request).await?;
+        // The chat may come back before the program has read this one to its end.
+        self.usage_marker = None;
+        Ok(())
+    }
+
+    /// For the owner of a parked chat, and for supervisors: returns it to its queue now.
+    pub async fn wake(&self) -> Result<(), ClientError> {
+        let request = WakeConversation { conversation_id: self.id().to_owned() };
+        self.client.request(request).await.map(drop)
+    }
+
+    /// For staff: sets fields by their names. An empty value clears its field. The server refuses
+    /// an unknown field, and a value of another kind.
+    pub async fn set_fields(&self, values: &[(&str, &str)]) -> Result<(), ClientError> {
+        let values = values.iter().map(|&(name, value)| (name.into(), value.into())).collect();
+        let request = SetFields { conversation_id: self.id().to_owned(), values };
+        self.client.request(request).await.map(drop)
+    }
+
+    /// For staff: counts the chat as having waited `minutes` longer. Agents may only pass 0 or the
+    /// minutes of one of the welcome's `priorities`.
+    pub async fn set_priority(&self, minutes: i32) -> Result<(), ClientError> {
+        let conversation_id = self.id().to_owned();
+        let request = SetPriority { conversation_id, extra_priority_minutes: minutes };
         self.client.request(request).await.map(drop)
     }
 

@@ -1,0 +1,224 @@
+//! Tests conversations that take long: parking and waking, fields, priorities and targets.
+
+use crate::terminal_commands::run_ctl;
+use frontdesk_client::{Transport, TypedRequest};
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
+use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::{
+    AgentStatus, CloseConversation, ConversationPhase, ConversationState, CustomerState, ErrorCode,
+    Event, ListTickets, ParkConversation, ProvideContact, QueuedReason, SetFields, SetPriority,
+    Target, TicketView, WakeConversation, WakesOn,
+};
+use frontdesk_tests::ready_message::StaffAccount;
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::TestConnection;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+const TICKET_CONFIGURATION: &str = "
+priorities: [{ name: urgent, minutes: 240 }, { name: low, minutes: -60 }]
+fields:
+  - { name: order, kind: number, required: true }
+queues:
+  - name: general
+    wrap_up: 0s
+    reply_within: 1h
+    solve_within: 3d
+agents:
+  - { email: agent@demo.example, name: Alex, capacity: 1 }
+";
+
+/// Timers are read from the store every ten seconds. An absence may be detected some seconds late.
+const TIMER_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The restart makes every role use the document from the first request on.
+async fn start_server_with(document: &str) -> TestServer {
+    let mut server = TestServer::start().await;
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let file = folder.path().join("desk.yaml");
+    std::fs::write(&file, document).expect("cannot write the file");
+    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    server.kill();
+    server.start_again().await;
+    server
+}
+
+async fn connect(server: &TestServer, account: &StaffAccount) -> TestConnection {
+    let mut staff = TestConnection::connect_staff(server, Transport::WebSocketJson, account).await;
+    staff.set_timeout(TIMER_TIMEOUT);
+    staff
+}
+
+async fn connect_online_agent(server: &TestServer) -> TestConnection {
+    let mut agent = connect(server, &server.agent_account(0)).await;
+    agent.set_status(AgentStatus::Online).await;
+    agent
+}
+
+async fn start_as_new_visitor(server: &TestServer) -> (TestConnection, String) {
+    let mut visitor = TestConnection::connect_visitor(server, Transport::WebSocketProtobuf).await;
+    let id = visitor.start_conversation("Where is my parcel?").await.conversation_id;
+    (visitor, id)
+}
+
+fn park_request(id: &str, wakes_on: WakesOn, until: Option<ProtoTimestamp>) -> ParkConversation {
+    ParkConversation { conversation_id: id.into(), wakes_on: wakes_on.into(), until, seen_seq: 0 }
+}
+
+async fn list_view(staff: &mut TestConnection, view: TicketView) -> Vec<ConversationState> {
+    let request = ListTickets { view: view.into(), ..ListTickets::default() };
+    staff.request_or_panic(request).await.conversations
+}
+
+async fn refusal_of(client: &mut TestConnection, request: impl TypedRequest) -> ErrorCode {
+    client.request_reply(request.into_request()).await.expect_err("the request succeeded").code()
+}
+
+async fn read_bodies(reader: &mut TestConnection, id: &str) -> Vec<Body> {
+    reader.read_history(id).await.into_iter().filter_map(|push| push.event?.body).collect()
+}
+
+fn is_queued_for(body: &Body, reason: QueuedReason) -> bool {
+    matches!(body, Body::Queued(queued) if queued.reason() == reason)
+}
+
+fn is_parked_event(event: &Event) -> bool {
+    matches!(event.body, Some(Body::Parked(_)))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn parked_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
+    let server = start_server_with(TICKET_CONFIGURATION).await;
+    let mut agent = connect_online_agent(&server).await;
+    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let reference = agent.wait_for_offer_and_accept(&id).await.reference;
+    let (mut next_visitor, next_id) = start_as_new_visitor(&server).await;
+    assert_eq!(list_view(&mut agent, TicketView::Queue).await[0].conversation_id, next_id);
+
+    agent.send_message(&id, "Which order is it?").await;
+    let park = park_request(&id, WakesOn::Reply, None);
+    assert_eq!(refusal_of(&mut visitor, park.clone()).await, ErrorCode::PermissionDenied);
+    agent.request_or_panic(park).await;
+    agent.wait_for_offer_and_accept(&next_id).await;
+    visitor.wait_for_event("the chat is parked", is_parked_event).await;
+    let parked = list_view(&mut agent, TicketView::Parked).await;
+    let [parked] = &parked[..] else { panic!("{parked:?}") };
+    assert_eq!((&parked.reference, parked.customer_state()), (&reference, CustomerState::YourTurn));
+    assert_eq!(parked.due_times, [], "the targets stand still");
+    next_visitor.close_conversation(&next_id).await;
+
+    visitor.send_message(&id, "It is 4711.").await;
+    let woken = agent.wait_for_offer_and_accept(&id).await;
+    let targets: Vec<_> = woken.due_times.iter().map(|due| due.target()).collect();
+    assert_eq!(targets, [Target::Reply, Target::Solve]);
+    assert_eq!(list_view(&mut agent, TicketView::Parked).await, []);
+    assert_eq!(list_view(&mut agent, TicketView::Due).await[0].conversation_id, id);
+
+    agent.request_or_panic(park_request(&id, WakesOn::Reply, None)).await;
+    agent.request_or_panic(WakeConversation { conversation_id: id.clone() }).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    let bodies = read_bodies(&mut visitor, &id).await;
+    for reason in [QueuedReason::VisitorReplied, QueuedReason::WokenByStaff] {
+        assert!(bodies.iter().any(|body| is_queued_for(body, reason)), "{bodies:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn wake_time_survives_a_kill_of_the_server() {
+    let mut server = TestServer::start().await;
+    let mut agent = connect_online_agent(&server).await;
+    let (_visitor, id) = start_as_new_visitor(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+    let until = ProtoTimestamp { seconds: now.as_secs().cast_signed() + 6, nanos: 0 };
+    agent.request_or_panic(park_request(&id, WakesOn::Time, Some(until))).await;
+    server.kill();
+    server.start_again().await;
+
+    let mut agent = connect_online_agent(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    let is_woken = |event: &Event| {
+        event.body.as_ref().is_some_and(|body| is_queued_for(body, QueuedReason::WakeTime))
+    };
+    let woken = agent.wait_for_event("the chat has woken", is_woken).await.event.unwrap();
+    assert!(woken.at.unwrap().seconds >= until.seconds, "{woken:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn owner_fills_in_the_required_field_before_closing_a_parked_chat() {
+    let server = start_server_with(TICKET_CONFIGURATION).await;
+    let token = server.sign_in(&server.agent_account(0)).await.token;
+    let (mut agent, welcome) =
+        TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    assert_eq!((&*welcome.priorities[0].name, &*welcome.fields[0].name), ("urgent", "order"));
+    agent.set_status(AgentStatus::Online).await;
+    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    agent.request_or_panic(park_request(&id, WakesOn::Reply, None)).await;
+
+    let priority =
+        |minutes| SetPriority { conversation_id: id.clone(), extra_priority_minutes: minutes };
+    assert_eq!(refusal_of(&mut agent, priority(241)).await, ErrorCode::PermissionDenied);
+    agent.request_or_panic(priority(240)).await;
+    let close = CloseConversation { conversation_id: id.clone() };
+    assert_eq!(refusal_of(&mut agent, close).await, ErrorCode::FailedPrecondition);
+    let order = |value: &str| SetFields {
+        conversation_id: id.clone(),
+        values: [("order".to_owned(), value.to_owned())].into(),
+    };
+    assert_eq!(refusal_of(&mut agent, order("soon")).await, ErrorCode::InvalidArgument);
+    agent.request_or_panic(order("4711")).await;
+    agent.close_conversation(&id).await;
+
+    let closed = agent.subscribe_to_conversation(&id).await;
+    assert_eq!((&*closed.fields["order"], closed.extra_priority_minutes), ("4711", 240));
+    let public = visitor.subscribe_to_conversation(&id).await;
+    assert_eq!(public.customer_state(), CustomerState::Solved);
+    assert!(public.fields.is_empty() && public.reference == closed.reference, "{public:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn missed_target_escalates_once() {
+    let server = start_server_with(
+        "
+priorities: [{ name: urgent, minutes: 240 }]
+queues: [{ name: general, answer_within: 1s, solve_within: 3d }]
+rules: [{ name: escalate, on: due, when: { target: [answer] }, do: [{ priority: urgent }] }]
+",
+    )
+    .await;
+    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let mut supervisor = connect(&server, &server.supervisor_account()).await;
+    supervisor.subscribe_to_conversation(&id).await;
+    let is_escalated = |event: &Event| matches!(event.body, Some(Body::PriorityChanged(_)));
+    supervisor.wait_for_event("the rule raises the priority", is_escalated).await;
+    visitor.send_message(&id, "Anybody?").await;
+
+    let due = &list_view(&mut supervisor, TicketView::Due).await[0];
+    assert_eq!((due.due_times[0].target(), due.extra_priority_minutes), (Target::Answer, 240));
+    let bodies = read_bodies(&mut supervisor, &id).await;
+    assert_eq!(bodies.iter().filter(|body| matches!(body, Body::TargetMissed(_))).count(), 1);
+    assert_eq!(visitor.subscribe_to_conversation(&id).await.due_times, []);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
+    let server = start_server_with(
+        "queues: [{ name: general, alarms: [{ on: visitor-lost, after: 5s, do: [close] }] }]",
+    )
+    .await;
+    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let (conversation_id, email) = (id.clone(), "kim@example.com".to_owned());
+    let contact = ProvideContact { conversation_id, email, ..ProvideContact::default() };
+    visitor.request_or_panic(contact).await;
+    drop(visitor);
+
+    let mut agent = connect_online_agent(&server).await;
+    agent.wait_for_offer_and_accept(&id).await;
+    agent.send_message(&id, "It is on its way.").await;
+    agent.wait_for_event("the chat is parked", is_parked_event).await;
+    let parked = &list_view(&mut agent, TicketView::Parked).await[0];
+    assert_eq!(
+        (parked.phase(), parked.customer_state()),
+        (ConversationPhase::Parked, CustomerState::YourTurn)
+    );
+}
