@@ -25,6 +25,7 @@ const ALLOWED_TOP_LEVEL_FILES: &[&str] = &[
     "README.md",
     "RULES.md",
     "SECURITY.md",
+    "TICKETS.md",
     "WEBHOOKS.md",
     "clippy.toml",
     "compose.yaml",

@@ -64,3 +64,15 @@ fn wrong_ticket_settings_are_refused_at_their_field() {
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
+
+#[test]
+fn examples_of_the_guide_are_valid() {
+    let guide = concat!(env!("CARGO_MANIFEST_DIR"), "/../../TICKETS.md");
+    let guide = std::fs::read_to_string(guide).unwrap();
+    let examples: Vec<_> = guide.split("```yaml").skip(1).collect();
+    assert!(!examples.is_empty());
+    for example in examples {
+        let (text, _) = example.split_once("```").unwrap();
+        assert_eq!(preview_config(text, &demo_site_id(), &[]).err(), None, "{text}");
+    }
+}
