@@ -1,6 +1,7 @@
 //! Tests outgoing mail with a real mail server, and the mailbox of `frontdesk dev`.
 
 mod dev_mailbox;
+mod portal;
 mod to_staff;
 mod to_visitors;
 

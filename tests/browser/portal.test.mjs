@@ -1,0 +1,97 @@
+// The link in a mail opens the conversation as a full page, in a browser that has never seen it.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { setUpFixture } from "./support/fixture.mjs";
+import {
+  sendAgentMessage,
+  sendVisitorMessage,
+  setStatusOnline,
+  signIn,
+  startAcceptedChat,
+} from "./support/user-actions.mjs";
+
+let frontdesk;
+let visitor;
+let customer;
+let agent;
+let link;
+
+setUpFixture(async (fixture) => {
+  ({ frontdesk } = fixture);
+  [visitor, customer, agent] = await fixture.openUsers(3, { reducedMotion: "reduce" });
+  await frontdesk.applyAndRestart(`
+queues: [{ name: general }]
+questions: [{ name: address, kind: email, text: { en: "What is your address?" } }]
+rules: [{ name: ask first, on: started, do: [{ ask: address }] }]
+mail: { sender_address: support@demo.example, unread_after: 1s }
+`);
+  await signIn(agent, frontdesk, "agent");
+  await setStatusOnline(agent);
+  await startAcceptedChat(visitor, agent, frontdesk, "Emmy", "My invoice is wrong");
+  await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
+  await click(visitor, "Send answer");
+  await agent.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
+});
+
+const click = ({ page }, name) => page.getByRole("button", { name, exact: true }).click();
+const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
+
+/** The newest mail, once it contains the text. */
+async function openMail(text) {
+  const mail = visitor.page.frameLocator("iframe");
+  await retryUntilPassing(async () => {
+    await visitor.page.goto(frontdesk.mailbox);
+    await mail.getByText(text).first().waitFor({ timeout: 1_000 });
+  });
+  return mail;
+}
+
+test("the visitor asks for the transcript by mail", async () => {
+  await click(visitor, "Options");
+  await click(visitor, "Send transcript by e-mail");
+  const form = visitor.page.getByRole("form", { name: "Send transcript by e-mail" });
+  assert.equal(await form.getByLabel("E-mail address").inputValue(), "emmy@customer.example");
+  await saveScreenshot(visitor.page, "widget-mail-transcript");
+  await form.getByRole("button", { name: "Send" }).click();
+  await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();
+  await click(visitor, "Done");
+  await openMail("My invoice is wrong");
+});
+
+test("the link opens the conversation, also after a reload", async () => {
+  await sendAgentMessage(agent, "Which order is it?");
+  const mail = await openMail("Which order is it?");
+  link = await mail.getByRole("link", { name: "Open the conversation" }).getAttribute("href");
+  await customer.page.goto(link);
+  await waitForState("We are on it");
+  await waitForState(/^Reference \w{5}-\w{5}$/);
+  await customer.page.reload();
+  await customer.page.getByRole("log").getByText("Which order is it?").waitFor();
+  await sendVisitorMessage(customer, "It is order 4711.");
+  await agent.page.getByRole("log").getByText("It is order 4711.").waitFor();
+  await saveScreenshot(customer.page, "portal");
+  await expectAccessible(customer);
+});
+
+test("the customer sees when the conversation is solved, and can continue it", async () => {
+  await click(customer, "Options");
+  await click(customer, "End chat");
+  await customer.page.getByRole("alertdialog").getByRole("button", { name: "End chat" }).click();
+  await waitForState("Solved");
+  assert.equal(await customer.page.getByRole("button", { name: "New chat" }).count(), 0);
+  await customer.page.setViewportSize({ width: 390, height: 760 });
+  await customer.page.emulateMedia({ colorScheme: "dark" });
+  await saveScreenshot(customer.page, "portal-phone");
+  await click(customer, "Continue chat");
+  await waitForState("We are on it");
+  assert.deepEqual(customer.problems, []);
+});
+
+test("an unknown link explains what to do", async () => {
+  await customer.page.goto(link.slice(0, -1));
+  await customer.page.getByRole("heading", { name: "This link no longer works" }).waitFor();
+  await saveScreenshot(customer.page, "portal-unknown-link");
+  await expectAccessible(customer);
+});

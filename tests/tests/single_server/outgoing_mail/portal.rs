@@ -1,0 +1,100 @@
+//! Tests what the link in a mail allows.
+
+use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document};
+use crate::rules::connect_online_agent;
+use crate::staff_accounts::post;
+use crate::terminal_commands::run_ctl;
+use frontdesk_client::{Transport, upload_attachment};
+use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::{
+    Cursor, ErrorCode, GetHistory, IssueVisitorTokenRequest, ListConversations, RefreshToken,
+    StartConversation, Subscribe, Token,
+};
+use frontdesk_tests::mail_server::MailServer;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
+use serde_json::{Value, json};
+
+const WEB_SOCKET: Transport = Transport::WebSocketJson;
+
+async fn open_link(server: &TestServer, secret: &str) -> (u16, Value) {
+    post(server, "", "/v1/conversation-link", json!({ "secret": secret })).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
+    let mail = MailServer::start().await;
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
+    let server = start_server_with_document(options, DOCUMENT).await;
+    let mut agent = connect_online_agent(&server).await;
+    let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
+    let other_id = visitor.start_conversation("a private matter").await.conversation_id;
+    agent.send_message(&id, "It arrives tomorrow.").await;
+    let received = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
+    let secret = received.word_after("/portal/#");
+    assert_eq!(open_link(&server, &secret[1..]).await.0, 404);
+    let (_, opened) = open_link(&server, secret).await;
+    let token = opened["token"]["token"].as_str().expect("the answer has no token");
+
+    let cursor = |id: &str| Cursor { conversation_id: id.into(), ..Cursor::default() };
+    let cursors = vec![cursor(&id), cursor(&other_id)];
+    let (mut portal, welcome) =
+        TestConnection::connect_and_resume(&server, WEB_SOCKET, token, cursors).await;
+    let resumed: Vec<_> =
+        welcome.resumed_conversations.iter().map(|c| &c.conversation_id).collect();
+    assert_eq!(resumed, [&id]);
+    portal.send_message(&id, "Thank you!").await;
+    agent.wait_for_message("Thank you!").await;
+    for request in [
+        Request::ListConversations(ListConversations::default()),
+        Request::Start(StartConversation { conversation_id: new_uuid(), ..Default::default() }),
+        Request::Send(new_message(&other_id, "hello")),
+        Request::Subscribe(Subscribe { cursor: Some(cursor(&other_id)) }),
+        Request::GetHistory(GetHistory { conversation_id: other_id.clone(), ..Default::default() }),
+    ] {
+        let error = portal.request_reply(request).await.expect_err("the request succeeded");
+        assert_eq!(error.code(), ErrorCode::PermissionDenied, "{error:?}");
+    }
+    expect_no_wider_token(&server, &mut portal, token, &opened["token"]["subject"]["id"]).await;
+    let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
+    expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
+
+    run_ctl(&server, &["visitor", "erase", "ada@customer.test"]);
+    assert_eq!(open_link(&server, secret).await.0, 404);
+}
+
+async fn expect_no_wider_token(
+    server: &TestServer,
+    portal: &mut TestConnection,
+    token: &str,
+    visitor_id: &Value,
+) {
+    let extended = portal.request_reply(Request::RefreshToken(RefreshToken::default())).await;
+    assert_eq!(extended.expect_err("the token was extended").code(), ErrorCode::Unauthenticated);
+    let renewal = IssueVisitorTokenRequest {
+        site_key: server.ready_message().site_key.clone(),
+        previous_token: token.into(),
+        ..Default::default()
+    };
+    let renewed = server.http_client().post_json("/v1/visitor/token", &renewal).await;
+    let renewed: Token = renewed.expect_ok().parse_json_body();
+    assert_ne!(*visitor_id, renewed.subject.expect("the token has no subject").id);
+}
+
+async fn expect_files_of_one_conversation(
+    server: &TestServer,
+    [link_token, own_token]: [&str; 2],
+    [linked_id, other_id]: [&str; 2],
+) {
+    let (gateway, http) = (server.gateway_address(), server.http_client());
+    for (id, is_linked) in [(linked_id, true), (other_id, false)] {
+        let upload = upload_attachment(&gateway, link_token, id, "a.txt", b"by link").await;
+        assert_eq!(upload.is_ok(), is_linked, "{upload:?}");
+        let file = upload_attachment(&gateway, own_token, id, "b.txt", b"by widget").await;
+        let file_path = format!("/v1/attachments/{}", file.expect("cannot upload").id);
+        for path in [file_path, format!("/v1/conversations/{id}/transcript")] {
+            let status = http.get_with_token(link_token, &path).await.status;
+            assert_eq!(status.is_success(), is_linked, "{path}: {status}");
+        }
+    }
+}
