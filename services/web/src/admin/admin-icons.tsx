@@ -10,12 +10,6 @@ export const MenuIcon = createIcon(<path d="M4 7h16M4 12h16M4 17h16" />);
 export const TrashIcon = createIcon(
   <path d="M4.5 7h15M9.5 7V4.5h5V7M6.5 7l.8 12.5h9.4L17.5 7M10.2 11v5M13.8 11v5" />,
 );
-export const CopyIcon = createIcon(
-  <>
-    <rect x="8.5" y="8.5" width="11.5" height="11.5" rx="2" />
-    <path d="M15.5 5.5V5a1 1 0 00-1-1H6a2 2 0 00-2 2v8.5a1 1 0 001 1h.5" />
-  </>,
-);
 export const EnvelopeIcon = createIcon(
   <>
     <rect x="3.5" y="5.5" width="17" height="13" rx="2" />

@@ -15,6 +15,7 @@ import { SitesPage } from "./sites/sites-page";
 import { StartPage } from "./start/start-page";
 import { t } from "./texts";
 import { WEBHOOKS_PAGE } from "./webhooks/webhooks-page";
+import { TICKETS_PAGE } from "./tickets/tickets-page";
 import { WidgetPage } from "./widget/widget-page";
 
 export interface AdminPage {
@@ -49,6 +50,7 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
     View: QueuesPage,
     sections: ["queues", "calendars", "default_queue"],
   },
+  TICKETS_PAGE,
 
   ...RULE_PAGES,
 

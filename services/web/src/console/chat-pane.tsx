@@ -8,14 +8,16 @@ import { shortcutLabel } from "../staff/shortcut-keys";
 import type { StaffChat } from "../staff/staff-chat";
 import { StaffComposer } from "../staff/staff-composer";
 import { languageName } from "../staff/staff-notices";
+import { ParkedNotice } from "../staff/tickets/parked-notice";
+import { ParkIcon } from "../staff/tickets/ticket-icons";
 import { Avatar } from "../ui/avatar";
-import { BackIcon, InviteIcon, JoinIcon, LeaveIcon, TransferIcon } from "../ui/icons";
+import { BackIcon, InviteIcon, JoinIcon, LeaveIcon, TakeOverIcon, TransferIcon } from "../ui/icons";
 import type { ConsoleStore } from "./console-store";
 import { EarlierChats } from "./history/earlier-chats";
 import { t } from "./texts";
 
 /** Actions that open a dialog first. */
-export type ChatDialogName = "transfer" | "invite" | "end";
+export type ChatDialogName = "transfer" | "invite" | "park" | "end";
 
 interface ChatPaneProps {
   store: ConsoleStore;
@@ -54,8 +56,9 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
           <EarlierChats store={store} chat={chat} />
         </ChatDetailsButton>
       </header>
+      <ParkedNotice store={store} chat={chat} />
       <MessageLog store={store} chat={chat} />
-      {chat.isOpen ? (
+      {chat.isOpen && !chat.isReadOnly ? (
         <StaffComposer store={store} chat={chat} />
       ) : (
         <FinishedChatFooter store={store} chat={chat} />
@@ -64,37 +67,47 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
   );
 }
 
+const DIALOG_BUTTONS = [
+  { dialog: "invite", Icon: InviteIcon, key: "I", needsAssignment: true },
+  { dialog: "transfer", Icon: TransferIcon, key: "T", needsAssignment: true },
+  { dialog: "park", Icon: ParkIcon, key: "P", needsAssignment: false },
+  { dialog: "end", Icon: LeaveIcon, key: "E", needsAssignment: false },
+] as const;
+
+function OwnChatButtons({ chat, openDialog }: ChatPaneProps) {
+  const isParked = chat.role === "owner";
+  return (
+    <>
+      {DIALOG_BUTTONS.filter(({ needsAssignment }) => !(isParked && needsAssignment)).map(
+        ({ dialog, Icon, key }) => {
+          const label = t(isParked && dialog === "park" ? "changeParking" : dialog);
+          return (
+            <button
+              key={dialog}
+              type="button"
+              class="secondary"
+              data-dialog={dialog}
+              title={`${label} (${shortcutLabel(key)})`}
+              onClick={() => openDialog(dialog)}
+            >
+              <Icon /> {label}
+            </button>
+          );
+        },
+      )}
+    </>
+  );
+}
+
 function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   if (!chat.isOpen) return null;
-  if (chat.role === "assignee") {
-    return (
-      <>
-        <button
-          type="button"
-          class="secondary"
-          title={shortcutLabel("I")}
-          onClick={() => openDialog("invite")}
-        >
-          <InviteIcon /> {t("invite")}
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          title={shortcutLabel("T")}
-          onClick={() => openDialog("transfer")}
-        >
-          <TransferIcon /> {t("transfer")}
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          title={shortcutLabel("E")}
-          onClick={() => openDialog("end")}
-        >
-          <LeaveIcon /> {t("end")}
-        </button>
-      </>
-    );
+  if (chat.isOwn) return <OwnChatButtons store={store} chat={chat} openDialog={openDialog} />;
+  if (chat.isUnlisted) {
+    return store.isSupervisor && chat.phase ? (
+      <button type="button" class="secondary" onClick={() => void store.takeOverChat(chat)}>
+        <TakeOverIcon /> {t("takeOver")}
+      </button>
+    ) : null;
   }
   if (chat.role === "guest") {
     return (
@@ -105,7 +118,7 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   }
   return (
     <>
-      {!chat.isTransferring && (
+      {!chat.isTransferring && !chat.ticket.parking && (
         <button type="button" class="primary" onClick={() => void store.joinChat(chat.id)}>
           <JoinIcon /> {t("join")}
         </button>
@@ -120,10 +133,14 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
 function FinishedChatFooter({ store, chat }: Omit<ChatPaneProps, "openDialog">) {
   return (
     <footer class="finished-chat">
-      <p>{chat.isClosed ? t("chatHasEnded") : t("chatIsNotYours")}</p>
-      <button type="button" class="secondary" onClick={() => store.removeChatFromList(chat)}>
-        {t("removeFromList")}
-      </button>
+      <p>
+        {t(chat.isClosed ? "chatHasEnded" : chat.isReadOnly ? "chatIsReadOnly" : "chatIsNotYours")}
+      </p>
+      {!chat.isUnlisted && (
+        <button type="button" class="secondary" onClick={() => store.removeChatFromList(chat)}>
+          {t("removeFromList")}
+        </button>
+      )}
     </footer>
   );
 }
@@ -132,7 +149,8 @@ function FinishedChatFooter({ store, chat }: Omit<ChatPaneProps, "openDialog">) 
 function participantsText(store: ConsoleStore, chat: StaffChat): string {
   if (chat.isClosed) return t("stateEnded");
   if (chat.isTransferring) return t("stateTransferring");
-  const names = [...(chat.agent ? [chat.agent] : []), ...chat.guests]
+  const agent = chat.ticket.parking?.owner ?? chat.agent;
+  const names = [...(agent ? [agent] : []), ...chat.guests]
     .filter((participant) => participant.id !== store.me.id)
     .map((participant) => agentName(participant));
   const others = names.length > 0 ? t("stateWith", { names: names.join(", ") }) : "";

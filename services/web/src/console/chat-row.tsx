@@ -5,6 +5,7 @@ import { formatElapsedTime, shortWaitText } from "../staff/durations";
 import type { MissedChat } from "../staff/offer-list";
 import { shortcutLabel } from "../staff/shortcut-keys";
 import { isVisitorMessage, type StaffChat } from "../staff/staff-chat";
+import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import { Avatar } from "../ui/avatar";
 import { CloseIcon } from "../ui/icons";
 import { useCurrentTime } from "../ui/observable-store";
@@ -67,6 +68,12 @@ export function ChatRow({
             <kbd title={shortcutLabel(shortcutNumber)}>{shortcutNumber}</kbd>
           )}
         </span>
+        {chat.isOpen && (
+          <span class="ticket-badges">
+            <DueBadge store={store} dueTime={chat.ticket.dueTimes[0]} />
+            <PriorityBadge store={store} minutes={chat.extraPriorityMinutes} />
+          </span>
+        )}
       </button>
       {!chat.isOpen && (
         <RemoveButton name={chat.visitorName} remove={() => store.removeChatFromList(chat)} />

@@ -1,18 +1,33 @@
 // The state of the agent console: the chats assigned to the agent and those that the agent has
-// joined.
+// joined. Parked chats and those that the agent only looks at are followed but not listed.
 
 import { decodeDouble, decodeId, listDecoder, messageDecoder } from "@frontdesk/client/decode";
-import { createRandomId, type TransferTarget } from "@frontdesk/client/staff";
+import { createRandomId, type OfferPush, type TransferTarget } from "@frontdesk/client/staff";
 import type { StaffChat } from "../staff/staff-chat";
 import { fetchAsStaff } from "../staff/staff-http";
+import type { StaffRequest } from "../staff/staff-requests";
 import type { StaffSession } from "../staff/staff-session";
 import { StaffStore } from "../staff/staff-store";
-import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
+import { sortByDueTime } from "../staff/tickets/ticket-texts";
+import {
+  getBrowserStorage,
+  readStoredJson,
+  readStoredText,
+  writeStoredJson,
+  writeStoredText,
+} from "../ui/browser-storage";
 
 const CLIENT_VERSION = "frontdesk-console/0.1.0";
 const STORAGE_PREFIX = "frontdesk:console:";
 /** The server lists only an agent's own chats. The page remembers those that the agent joined. */
 const OBSERVED_CHATS_KEY = "frontdesk:console:observed-chats";
+const SORT_ORDER_KEY = "frontdesk:console:sort-order";
+/**
+ * The page follows an unlisted chat for a while longer. An event that is still on its way would
+ * otherwise bring the chat back as a new one.
+ */
+const MAX_UNLISTED_CHATS = 10;
+const SETTLING_TIME_MS = 10_000;
 
 const decodeWaitingCount = messageDecoder({ waiting: decodeDouble });
 
@@ -26,10 +41,8 @@ export class ConsoleStore extends StaffStore {
       listDecoder(decodeId),
     ) ?? [];
 
-  /** A chat that the agent only looks at. It is dropped when the agent selects another one. */
-  #previewedChatId: string | undefined;
-
   view: ConsoleViewName = "mine";
+  sortsByDueTime = readStoredText(getBrowserStorage("localStorage"), SORT_ORDER_KEY) === "due";
 
   /** Visitors who wait in the agent's queues. Only current while the agent is not online. */
   waitingCount = 0;
@@ -50,9 +63,10 @@ export class ConsoleStore extends StaffStore {
     return this.agentState.status === "AGENT_STATUS_ONLINE";
   }
 
-  /** Open chats in order of arrival, so that their numbers do not change. */
+  /** Open chats by due time, or else in order of arrival, so that their numbers do not change. */
   get openChats(): StaffChat[] {
-    return this.#listedChats.filter((chat) => chat.isOpen);
+    const chats = this.#listedChats.filter((chat) => chat.isOpen);
+    return this.sortsByDueTime ? sortByDueTime(chats, (chat) => chat.ticket.dueTimes) : chats;
   }
 
   /** Closed chats, until they are removed from the list. */
@@ -66,37 +80,66 @@ export class ConsoleStore extends StaffStore {
   }
 
   get #listedChats(): StaffChat[] {
-    return [...this.chats.values()].filter((chat) => !this.isPreviewed(chat));
+    return [...this.chats.values()].filter((chat) => !chat.isUnlisted);
   }
 
-  isPreviewed(chat: StaffChat): boolean {
-    return chat.id === this.#previewedChatId;
+  /** Changes whenever this page learns that a chat was parked or has woken. */
+  get parkingChangeKey(): string {
+    const parkings = [...this.chats.values()].map(
+      ({ id, ticket }) => ticket.parking && id + ticket.parking.until,
+    );
+    return [
+      ...parkings.filter(Boolean).sort(),
+      ...this.offers.map((offer) => offer.offerId),
+    ].join();
   }
 
   // ---- Actions of the agent -----------------------------------------------
 
   showView(view: ConsoleViewName): void {
     this.view = view;
-    this.selectChat(view === "mine" ? this.openChats[0]?.id : undefined);
+    // A telephone shows either the list or a chat, so the agent chooses the chat.
+    this.selectChat(undefined);
+  }
+
+  toggleSortOrder(): void {
+    this.sortsByDueTime = !this.sortsByDueTime;
+    const order = this.sortsByDueTime ? "due" : "";
+    writeStoredText(getBrowserStorage("localStorage"), SORT_ORDER_KEY, order);
+    this.notifyChange();
   }
 
   /** Shows any conversation without adding it to the agent's list. */
   openConversation(id: string, headSeq: number): void {
-    const isNew = !this.chats.has(id);
+    const known = this.chats.get(id);
+    if (!known || (known.isUnlisted && id !== this.selectedChatId)) {
+      // The server may have ended an earlier subscription.
+      if (known) this.#forgetChat(id);
+      this.getOrCreateChat(id).isUnlisted = true;
+      this.observeChat(id, headSeq);
+    }
     this.selectChat(id);
-    if (!isNew) return;
-    this.#previewedChatId = id;
-    this.observeChat(id, headSeq);
   }
 
-  override selectChat(id: string | undefined): void {
-    const previewedId = this.#previewedChatId;
-    if (previewedId !== undefined && previewedId !== id) {
-      this.#previewedChatId = undefined;
-      this.chats.delete(previewedId);
-      this.client.unfollowConversation(previewedId);
-    }
-    super.selectChat(id);
+  override openStaffRequest(request: StaffRequest): void {
+    if (this.chats.get(request.conversationId)?.isUnlisted)
+      this.#forgetChat(request.conversationId);
+    super.openStaffRequest(request);
+  }
+
+  override async acceptOffer(offer: OfferPush): Promise<void> {
+    await super.acceptOffer(offer);
+    if (this.selectedChatId === offer.conversationId) this.view = "mine";
+    this.notifyChange();
+  }
+
+  /** Parks a chat and goes on to the next one; false when it failed. */
+  async parkChat(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
+    const wasAssigned = chat.role === "assignee";
+    const succeeded = await this.actions.parkConversation(chat, untilMs);
+    if (succeeded && wasAssigned && this.selectedChatId === chat.id)
+      this.selectChat(this.openChats.find((other) => other !== chat)?.id);
+    return succeeded;
   }
 
   closeChat(chat: StaffChat): void {
@@ -105,10 +148,14 @@ export class ConsoleStore extends StaffStore {
 
   /** Removes a finished or read-only chat from the list. */
   removeChatFromList(chat: StaffChat): void {
-    this.chats.delete(chat.id);
-    this.client.unfollowConversation(chat.id);
+    this.#forgetChat(chat.id);
     if (this.selectedChatId === chat.id) this.selectChat(this.openChats[0]?.id);
     this.notifyChange();
+  }
+
+  #forgetChat(id: string): void {
+    this.chats.delete(id);
+    this.client.unfollowConversation(id);
   }
 
   /** Transfers a chat; false when it failed. */
@@ -157,16 +204,32 @@ export class ConsoleStore extends StaffStore {
     }
     for (const id of this.#observedChatIds) if (!this.chats.has(id)) this.observeChat(id, 0);
     this.isLoaded = true;
-    this.selectedChatId ??= this.openChats[0]?.id;
+    if (this.view === "mine") this.selectedChatId ??= this.openChats[0]?.id;
     this.markSelectedChatRead();
     this.notifyChange();
   }
 
   protected override notifyChange(): void {
-    // An agent who takes or joins a previewed chat keeps it.
-    if (this.chats.get(this.#previewedChatId ?? "")?.canReply) this.#previewedChatId = undefined;
+    this.#updateUnlistedChats();
     if (this.isLoaded) this.#storeObservedChats();
     super.notifyChange();
+  }
+
+  /** A chat leaves the agent's list when it is parked, and enters it when the agent takes or joins it. */
+  #updateUnlistedChats(): void {
+    const unlisted: StaffChat[] = [];
+    for (const chat of this.chats.values()) {
+      const { role } = chat;
+      if (role === "owner") chat.isUnlisted = chat.isObserving = true;
+      else if (chat.isUnlisted && (role === "assignee" || role === "guest"))
+        chat.isUnlisted = chat.isObserving = false;
+      if (chat.isUnlisted && chat.id !== this.selectedChatId) unlisted.push(chat);
+    }
+    // A chat that was parked just now may still get events, although it arrived long ago.
+    const isSettled = (chat: StaffChat) =>
+      this.serverTimeMs() - chat.lastEventAt > SETTLING_TIME_MS;
+    for (const chat of unlisted.slice(0, -MAX_UNLISTED_CHATS).filter(isSettled))
+      this.#forgetChat(chat.id);
   }
 
   #storeObservedChats(): void {

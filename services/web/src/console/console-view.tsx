@@ -9,9 +9,11 @@ import { Toast } from "../staff/toast";
 import { useStore } from "../ui/observable-store";
 import { type ChatDialogName, ChatPane } from "./chat-pane";
 import type { ConsoleStore } from "./console-store";
+import { EndDialog } from "./end-dialog";
 import { AllChatsView } from "./history/all-chats-view";
 import { EarlierChats } from "./history/earlier-chats";
 import { InviteDialog } from "./invite-dialog";
+import { ParkDialog } from "./park-dialog";
 import { findShortcutCommand, SHORTCUT_DESCRIPTIONS } from "./shortcuts";
 import { Sidebar } from "./sidebar";
 import { t } from "./texts";
@@ -44,7 +46,9 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       event.preventDefault();
       if (command === "search") focusSearchField();
       else if (command === "help") setDialog("help");
-      else if (command === "transfer" || command === "end" || command === "invite") {
+      else if (command === "park" || command === "end") {
+        if (store.selectedChat?.isOwn) setDialog(command);
+      } else if (command === "transfer" || command === "invite") {
         if (store.selectedChat?.role === "assignee") setDialog(command);
       } else runShortcutCommand(store, command);
     };
@@ -83,24 +87,10 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
         <InviteDialog store={store} chat={selectedChat} close={close} />
       )}
       {dialog === "end" && selectedChat && (
-        <Dialog title={t("endQuestion", { name: selectedChat.visitorName })} close={close}>
-          <p class="muted">{t("endHint")}</p>
-          <div class="actions">
-            <button type="button" class="secondary" onClick={close}>
-              {t("keepOpen")}
-            </button>
-            <button
-              type="button"
-              class="primary"
-              onClick={() => {
-                store.closeChat(selectedChat);
-                setDialog(undefined);
-              }}
-            >
-              {t("endChat")}
-            </button>
-          </div>
-        </Dialog>
+        <EndDialog store={store} chat={selectedChat} close={close} />
+      )}
+      {dialog === "park" && selectedChat && (
+        <ParkDialog store={store} chat={selectedChat} close={close} />
       )}
       <Toast store={store} />
     </div>
@@ -113,7 +103,7 @@ function focusSearchField(): void {
 }
 
 function isTextField(target: EventTarget | null): boolean {
-  return target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
+  return target instanceof HTMLElement && target.matches("input, textarea, select");
 }
 
 type StoreShortcutCommand = Exclude<

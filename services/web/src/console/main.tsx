@@ -11,6 +11,7 @@ import "../ui/emoji-picker.css";
 import "../staff/messages.css";
 import "../staff/chat-details.css";
 import "../staff/chat-pane.css";
+import "../staff/tickets/tickets.css";
 import "./sidebar.css";
 import "./console.css";
 import { renderStaffPage } from "../staff/staff-page";

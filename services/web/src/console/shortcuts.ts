@@ -9,6 +9,7 @@ export type ShortcutCommand =
   | "note"
   | "transfer"
   | "invite"
+  | "park"
   | "end"
   | "previous"
   | "next"
@@ -22,6 +23,7 @@ const COMMANDS_BY_KEY: Record<string, ShortcutCommand> = {
   n: "note",
   t: "transfer",
   i: "invite",
+  p: "park",
   e: "end",
   arrowup: "previous",
   arrowdown: "next",
@@ -36,6 +38,7 @@ export const SHORTCUT_DESCRIPTIONS: readonly (readonly [string, string])[] = [
   [`${SHORTCUT_MODIFIER} + N`, t("switchMode")],
   [`${SHORTCUT_MODIFIER} + T`, t("transferChat")],
   [`${SHORTCUT_MODIFIER} + I`, t("inviteColleague")],
+  [`${SHORTCUT_MODIFIER} + P`, t("parkChat")],
   [`${SHORTCUT_MODIFIER} + E`, t("endTheChat")],
   ["Enter", t("send")],
   ["Shift + Enter", t("newLine")],

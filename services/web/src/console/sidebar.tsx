@@ -1,4 +1,4 @@
-// The left column: the agent's name and status, the offers, and the agent's chats.
+// The left column: the agent's name and status, the offers, and the chats of the chosen view.
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
@@ -10,12 +10,17 @@ import { MissedOffersNotice } from "../staff/missed-offers-notice";
 import { OfferCards } from "../staff/offer-cards";
 import { SoundHint } from "../staff/sound-hint";
 import type { StaffChat } from "../staff/staff-chat";
+import { SortIcon } from "../staff/tickets/ticket-icons";
+import { useTicketList } from "../staff/tickets/ticket-list";
 import { BellIcon, BoardIcon, HelpIcon, SearchIcon, SettingsIcon } from "../ui/icons";
 import { ChatRow, MissedChatRow } from "./chat-row";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
+import { QueueRows, TicketRows, VISIBLE_LIST_INTERVAL_MS } from "./ticket-rows";
 import { ViewTabs } from "./view-tabs";
 import { WaitingNotice } from "./waiting-notice";
+
+const PARKED_COUNT_INTERVAL_MS = 60_000;
 
 interface SidebarProps {
   showShortcuts(): void;
@@ -23,7 +28,6 @@ interface SidebarProps {
 }
 
 export function Sidebar({ store, showShortcuts }: SidebarProps) {
-  const [query, setQuery] = useState("");
   return (
     <aside class="sidebar">
       <AgentProfile store={store} />
@@ -35,29 +39,66 @@ export function Sidebar({ store, showShortcuts }: SidebarProps) {
       <MissedOffersNotice store={store} />
       <WaitingNotice store={store} />
       <OfferCards store={store} />
-      <ViewTabs store={store} />
-      {store.view !== "all" && (
-        <div class="search-field">
-          <SearchIcon />
-          <input
-            type="search"
-            aria-label={t("search")}
-            placeholder={t("search")}
-            value={query}
-            onInput={(event) => setQuery(event.currentTarget.value)}
-            onKeyDown={(event) => {
-              if (event.key !== "Escape") return;
-              setQuery("");
-              event.currentTarget.blur();
-            }}
-          />
-          <kbd>/</kbd>
-        </div>
-      )}
-      <ChatList store={store} query={store.view === "all" ? "" : query} />
+      <SidebarViews store={store} />
       <SoundHint store={store} />
       <SidebarFooter store={store} showShortcuts={showShortcuts} />
     </aside>
+  );
+}
+
+function SidebarViews({ store }: { store: ConsoleStore }) {
+  const { view } = store;
+  const [query, setQuery] = useState("");
+  const intervalMs = view === "parked" ? VISIBLE_LIST_INTERVAL_MS : PARKED_COUNT_INTERVAL_MS;
+  const parked = useTicketList(store, "TICKET_VIEW_PARKED", intervalMs, store.parkingChangeKey);
+  return (
+    <>
+      <ViewTabs store={store} parked={parked.list} />
+      {view !== "all" && <ListTools store={store} query={query} setQuery={setQuery} />}
+      {view === "parked" && <TicketRows store={store} view={view} tickets={parked} query={query} />}
+      {view === "queue" && <QueueRows store={store} query={query} />}
+      {view === "mine" && <ChatList store={store} query={query} />}
+      {view === "all" && <ChatList store={store} query="" />}
+    </>
+  );
+}
+
+interface ListToolsProps {
+  store: ConsoleStore;
+  query: string;
+  setQuery(query: string): void;
+}
+
+function ListTools({ store, query, setQuery }: ListToolsProps) {
+  return (
+    <div class="list-tools">
+      <div class="search-field">
+        <SearchIcon />
+        <input
+          type="search"
+          aria-label={t("search")}
+          placeholder={t("search")}
+          value={query}
+          onInput={(event) => setQuery(event.currentTarget.value)}
+          onKeyDown={(event) => {
+            if (event.key !== "Escape") return;
+            setQuery("");
+            event.currentTarget.blur();
+          }}
+        />
+        <kbd>/</kbd>
+      </div>
+      <button
+        type="button"
+        class="icon-button"
+        aria-pressed={store.sortsByDueTime}
+        aria-label={t("sortByDueTime")}
+        title={t("sortByDueTime")}
+        onClick={() => store.toggleSortOrder()}
+      >
+        <SortIcon />
+      </button>
+    </div>
   );
 }
 
@@ -136,8 +177,8 @@ function chatMatchesSearch(chat: StaffChat, query: string): boolean {
   const messageTexts = chat.events.map(
     ({ message, note, whisper }) => (message ?? note ?? whisper)?.text ?? "",
   );
-  return [chat.visitorName, chat.queue, ...chat.tags, ...messageTexts].some((text) =>
-    text.toLocaleLowerCase().includes(lowerCaseQuery),
+  return [chat.visitorName, chat.ticket.reference, chat.queue, ...chat.tags, ...messageTexts].some(
+    (text) => text.toLocaleLowerCase().includes(lowerCaseQuery),
   );
 }
 

@@ -1,11 +1,23 @@
 // Switches between the console's views.
 
+import { type TicketPages, ticketCountText } from "../staff/tickets/ticket-list";
 import type { ConsoleStore, ConsoleViewName } from "./console-store";
 import { t } from "./texts";
 
 const VIEW_NAMES: readonly ConsoleViewName[] = ["mine", "parked", "queue", "all"];
 
-export function ViewTabs({ store }: { store: ConsoleStore }) {
+interface ViewTabsProps {
+  store: ConsoleStore;
+  parked: TicketPages | undefined;
+}
+
+export function ViewTabs({ store, parked }: ViewTabsProps) {
+  const { openChats } = store;
+  const counts: Partial<Record<ConsoleViewName, string>> = {
+    mine: `${openChats.length}`,
+    parked: parked && ticketCountText(parked.conversations.length, parked.hasMore),
+  };
+  const hasUnread = openChats.some((chat) => chat.canReply && chat.unreadCount > 0);
   return (
     <nav class="view-tabs" aria-label={t("views")}>
       {VIEW_NAMES.map((view) => (
@@ -16,6 +28,11 @@ export function ViewTabs({ store }: { store: ConsoleStore }) {
           onClick={() => store.showView(view)}
         >
           {t(`view.${view}`)}
+          {(counts[view] ?? "0") !== "0" && (
+            <span class="view-count" data-unread={view === "mine" && hasUnread}>
+              {counts[view]}
+            </span>
+          )}
         </button>
       ))}
     </nav>

@@ -1,4 +1,4 @@
-// The right column: the visitor's details, the tags and the transcript.
+// The right column: the ticket, the visitor's details, the tags and the transcript.
 
 import {
   type Consent,
@@ -17,9 +17,10 @@ import { AgentAvatar } from "./agent-avatar";
 import { Dialog } from "./dialog";
 import { PAGE_LANGUAGE } from "./page-language";
 import type { StaffChat } from "./staff-chat";
-import { alarmText, languageName, signedMinutesText } from "./staff-notices";
+import { alarmText, languageName } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+import { TicketDetails } from "./tickets/ticket-details";
 import { TranscriptDownload } from "./transcript-download";
 
 interface ChatDetailsProps {
@@ -76,6 +77,7 @@ export function ChatDetails({ store, chat, children }: ChatDetailsProps) {
           ))}
         </ul>
       )}
+      <TicketDetails store={store} chat={chat} />
       {chat.customer && <VerifiedCustomer customer={chat.customer} />}
       <section aria-label={t("visitor")}>
         <h2>{chat.customer ? t("notVerified") : t("visitor")}</h2>
@@ -91,12 +93,6 @@ export function ChatDetails({ store, chat, children }: ChatDetailsProps) {
           <VisitorDetailRow name={t("page")} value={chat.startPageUrl} />
           <VisitorDetailRow name={t("consent")} value={consentText(chat.consent, now)} />
           <VisitorDetailRow name={t("started")} value={dayAndTimeText(chat.startedAt, now)} />
-          <VisitorDetailRow
-            name={t("priority")}
-            value={
-              chat.extraPriorityMinutes === 0 ? "" : signedMinutesText(chat.extraPriorityMinutes)
-            }
-          />
           {unverifiedAttributes(chat).map(([name, value]) => (
             <VisitorDetailRow key={name} name={name} value={value} />
           ))}
@@ -223,6 +219,7 @@ function ChatStaffList({ store, chat }: ChatDetailsProps) {
 
 function TagEditor({ store, chat }: ChatDetailsProps) {
   const [text, setText] = useState("");
+  const canEdit = chat.isOpen && !chat.isReadOnly;
   const addTag = (event: SubmitEvent) => {
     event.preventDefault();
     const tag = text.trim();
@@ -237,7 +234,7 @@ function TagEditor({ store, chat }: ChatDetailsProps) {
         {chat.tags.map((tag) => (
           <li key={tag}>
             {tag}
-            {chat.isOpen && (
+            {canEdit && (
               <button
                 type="button"
                 aria-label={t("removeTag", { tag })}
@@ -254,7 +251,7 @@ function TagEditor({ store, chat }: ChatDetailsProps) {
           </li>
         ))}
       </ul>
-      {chat.isOpen && (
+      {canEdit && (
         <form class="add-tag" onSubmit={addTag}>
           <TagIcon />
           <input

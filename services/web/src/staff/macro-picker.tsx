@@ -33,9 +33,7 @@ export function useMacroPicker(
   const query = findMacroQuery(chat.draft, caret);
   const loaded = useMacros(store, chat, query !== undefined);
   const [macroToConfirm, setMacroToConfirm] = useState<Macro>();
-  const allowed = (loaded?.macros ?? []).filter(
-    (macro) => chat.role === "assignee" || isCannedReply(macro),
-  );
+  const allowed = (loaded?.macros ?? []).filter((macro) => chat.isOwn || isCannedReply(macro));
   const suggestions = useSuggestions({
     items: loaded && query !== undefined ? searchMacros(allowed, loaded.uses, query) : [],
     query,

@@ -9,6 +9,7 @@ import { isShownAsNotice } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
 import { StaffThreadLine } from "./staff-thread-line";
 import { t } from "./texts";
+import { listAnswerMails } from "./tickets/mail-status";
 
 export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat }) {
   const { scrollContainer, onScroll, stopFollowingEnd } = useScrollToEnd();
@@ -26,6 +27,7 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
     isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
     isShownAsNotice: (event) => isShownAsNotice(event, chat.findEvent(event.seq - 1)),
   });
+  const answerMails = listAnswerMails(chat.events);
   const { typingParticipant } = chat;
   const writerName =
     typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR"
@@ -48,7 +50,7 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
       )}
       <div class="message-log" role="log" aria-live="polite" aria-label={t("messages")}>
         {lines.map((line) => (
-          <StaffThreadLine key={line.key} line={line} store={store} />
+          <StaffThreadLine key={line.key} line={line} store={store} answerMails={answerMails} />
         ))}
       </div>
       {chat.typingIndicator.visible && (

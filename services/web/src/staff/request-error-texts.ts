@@ -21,7 +21,18 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
     ERROR_CODE_FAILED_PRECONDITION: t("takeOverFailed"),
   },
   forceRelease: { ERROR_CODE_FAILED_PRECONDITION: t("releaseFailed") },
-  setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("noLongerWaiting") },
+  setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("priorityFailed") },
+  close: { ERROR_CODE_FAILED_PRECONDITION: t("requiredFieldsMissing") },
+  runMacro: { ERROR_CODE_FAILED_PRECONDITION: t("macroFailed") },
+  park: {
+    ERROR_CODE_FAILED_PRECONDITION: t("parkFailed"),
+    ERROR_CODE_INVALID_ARGUMENT: t("parkTimeRefused"),
+  },
+  setFields: { ERROR_CODE_INVALID_ARGUMENT: t("fieldRefused") },
+  mailTranscript: {
+    ERROR_CODE_FAILED_PRECONDITION: t("noMoreTranscripts"),
+    ERROR_CODE_INVALID_ARGUMENT: t("addressRefused"),
+  },
   transfer: {
     ERROR_CODE_FAILED_PRECONDITION: t("transferFailed"),
     ERROR_CODE_INVALID_ARGUMENT: t("transferRefused"),

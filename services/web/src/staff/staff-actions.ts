@@ -148,6 +148,29 @@ export class StaffActions {
     return this.#sendSuccessfully({ setPriority: { conversationId, extraPriorityMinutes } });
   }
 
+  /** Without a time the conversation waits for the visitor. An unseen message prevents parking. */
+  parkConversation(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
+    const waking =
+      untilMs === undefined
+        ? ({ wakesOn: "WAKES_ON_REPLY" } as const)
+        : ({ wakesOn: "WAKES_ON_TIME", until: new Date(untilMs).toISOString() } as const);
+    const seenSeq = chat.events.at(-1)?.seq ?? 0;
+    return this.#sendSuccessfully({ park: { conversationId: chat.id, seenSeq, ...waking } });
+  }
+
+  wakeConversation(conversationId: string): Promise<boolean> {
+    return this.#sendSuccessfully({ wake: { conversationId } });
+  }
+
+  /** Changes only the named fields. An empty value clears its field. */
+  setFields(conversationId: string, values: Record<string, string>): Promise<boolean> {
+    return this.#sendSuccessfully({ setFields: { conversationId, values } });
+  }
+
+  mailTranscript(conversationId: string, email: string): Promise<boolean> {
+    return this.#sendSuccessfully({ mailTranscript: { conversationId, email } });
+  }
+
   async #sendSuccessfully(request: ClientRequest): Promise<boolean> {
     return (await this.sendOrShowError(request)) !== undefined;
   }

@@ -22,6 +22,7 @@ import { TypingIndicator, TypingSender } from "../ui/typing";
 import { type FileRules, UploadList } from "../ui/uploads";
 import type { Colleague } from "./mentions";
 import { t } from "./texts";
+import { TicketState } from "./tickets/ticket-state";
 
 /** The parts of the store that a chat uses. */
 export interface StaffChatCallbacks {
@@ -33,10 +34,10 @@ export interface StaffChatCallbacks {
 }
 
 /**
- * The reader's role in a conversation: its assigned agent, a guest, an observer (invited,
- * mentioned, watching or transferring it), or none.
+ * The reader's role in a conversation: its assigned agent, its owner while it is parked, a guest, an
+ * observer (invited, mentioned, watching or transferring it), or none.
  */
-export type ChatRole = "assignee" | "guest" | "observer" | "none";
+export type ChatRole = "assignee" | "owner" | "guest" | "observer" | "none";
 
 /** Who receives the text: everybody, only the staff, or the staff as a supervisor's whisper. */
 export type ComposerMode = "reply" | "note" | "whisper";
@@ -49,6 +50,7 @@ export class StaffChat {
   readonly typingIndicator: TypingIndicator;
   readonly typingSender: TypingSender;
   readonly uploads: UploadList;
+  readonly ticket = new TicketState();
   readonly #me: () => Participant;
   events: ConversationEvent[] = [];
   phase: ConversationPhase | undefined;
@@ -80,6 +82,8 @@ export class StaffChat {
   ownReadSeq = 0;
   /** The reader follows the conversation without being assigned to it. */
   isObserving = false;
+  /** The console shows the conversation without listing it among the agent's chats. */
+  isUnlisted = false;
   /** A supervisor is watching, in addition to any other role. */
   isWatching = false;
   /** The reader transfers the conversation and stays until somebody has accepted it. */
@@ -135,8 +139,22 @@ export class StaffChat {
     const { id } = this.#me();
     if (this.isInaccessible || id === undefined) return "none";
     if (this.phase === "CONVERSATION_PHASE_ASSIGNED" && this.agent?.id === id) return "assignee";
+    if (this.ticket.parking?.owner?.id === id) return "owner";
     if (this.guests.some((guest) => guest.id === id)) return "guest";
     return this.isObserving || this.isWatching ? "observer" : "none";
+  }
+
+  /** Whether the reader is responsible for the conversation. */
+  get isOwn(): boolean {
+    return this.role === "assignee" || this.role === "owner";
+  }
+
+  /** Agents may read a closed or parked chat of a colleague, but change nothing in it. */
+  get isReadOnly(): boolean {
+    const { id, kind } = this.#me();
+    if (!this.isUnlisted || this.isOwn || kind === "PARTICIPANT_KIND_SUPERVISOR") return false;
+    const lastAgent = this.events.findLast((event) => event.assigned)?.assigned?.agent;
+    return (lastAgent ?? this.agent)?.id !== id;
   }
 
   /** Whether the conversation is still open for the reader. */
@@ -152,8 +170,7 @@ export class StaffChat {
   /** The modes that the reader may use. The most likely one comes first. */
   get allowedModes(): ComposerMode[] {
     if (!this.isOpen) return [];
-    const canWhisper =
-      this.#me().kind === "PARTICIPANT_KIND_SUPERVISOR" && this.role !== "assignee";
+    const canWhisper = this.#me().kind === "PARTICIPANT_KIND_SUPERVISOR" && !this.isOwn;
     const modes: ComposerMode[] = this.canReply ? ["reply", "note"] : ["note"];
     if (!canWhisper) return modes;
     return this.canReply ? [...modes, "whisper"] : ["whisper", ...modes];
@@ -221,6 +238,7 @@ export class StaffChat {
     this.language = state.language ?? "";
     this.channel = state.channel ?? "";
     this.consent = state.consent;
+    this.ticket.applyConversationState(state);
     this.startedAt = parseTimestampMs(state.startedAt, this.startedAt);
     this.visitorReadSeq = Math.max(this.visitorReadSeq, state.visitorReadSeq ?? 0);
     this.ownReadSeq = Math.max(this.ownReadSeq, state.agentReadSeq ?? 0);
@@ -288,7 +306,13 @@ export class StaffChat {
 
   /** Applies information that the server's state also contains. */
   #applyStateChange(event: ConversationEvent): void {
-    if (event.queued) {
+    this.ticket.applyEvent(event);
+    if (event.parked) {
+      this.phase = "CONVERSATION_PHASE_PARKED";
+      this.agent = undefined;
+      this.guests = [];
+      this.alarms = [];
+    } else if (event.queued) {
       this.phase = "CONVERSATION_PHASE_WAITING";
       this.queue = event.queued.queue ?? this.queue;
     } else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";

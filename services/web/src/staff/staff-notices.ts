@@ -52,13 +52,14 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     // The timer of a rule.
     (alarmRaised && !alarmRaised.actions?.length) ||
     offered ||
+    event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||
     queued?.reason === "QUEUED_REASON_TRANSFERRED" ||
     queued?.reason === "QUEUED_REASON_TRANSFER_RETURNED"
   );
 }
 
-/** Describes an event that is not a message. */
+/** Describes an event that is not a message. The folder `tickets` describes its own events. */
 export function staffNoticeText(
   event: ConversationEvent,
   queueTitle: QueueTitles = (queue) => queue,
@@ -141,18 +142,12 @@ function transferredEventText(event: TransferredEvent, queueTitle: QueueTitles):
 
 /** Guests, invitations and supervision. */
 function collaborationEventText(event: ConversationEvent): string | undefined {
-  const { agentInvited, guestJoined, guestLeft, priorityChanged } = event;
+  const { agentInvited, guestJoined, guestLeft } = event;
   const by = event.by?.name || t("aColleague");
   const name = (agentInvited ?? guestJoined ?? guestLeft)?.agent?.name || t("aColleague");
   if (agentInvited) return withNote(t("askedToJoin", { by, name }), agentInvited.note);
   if (guestJoined) return t("joined", { name });
   if (guestLeft) return t(guestLeft.dismissed ? "removedGuest" : "left", { by, name });
-  if (priorityChanged) {
-    const minutes = priorityChanged.extraPriorityMinutes;
-    return minutes
-      ? t("priorityChanged", { minutes: signedMinutesText(minutes) })
-      : t("normalPriority");
-  }
   if (event.alarmRaised?.kind) return alarmText(event.alarmRaised.kind);
   return undefined;
 }
@@ -160,8 +155,22 @@ function collaborationEventText(event: ConversationEvent): string | undefined {
 function ruleEventText({ ruleFired, by }: ConversationEvent): string | undefined {
   if (!ruleFired) return undefined;
   const { rule = "", trigger } = ruleFired;
-  if (trigger === "hand") return t("macroRan", { rule, name: by?.name || t("anAgent") });
-  return t(trigger === "visit" || trigger === "event" ? "invitedByRule" : "ruleFired", { rule });
+  if (trigger === "visit" || trigger === "event") return t("invitedByRule", { rule });
+  const name = by?.name || t("anAgent");
+  const text = trigger === "hand" ? t("macroRan", { rule, name }) : t("ruleFired", { rule });
+  return withNote(text, outsideActionsText(ruleFired));
+}
+
+/** These actions leave no event of their own, so the rule's line names them. */
+function outsideActionsText(ruleFired: NonNullable<ConversationEvent["ruleFired"]>): string {
+  const { mailTemplate, webhook, actions = [] } = ruleFired;
+  return [
+    mailTemplate && t("namedAction", { action: t("action.mail"), name: mailTemplate }),
+    actions.includes("transcript") && t("action.transcript"),
+    webhook && t("namedAction", { action: t("action.webhook"), name: webhook }),
+  ]
+    .filter(Boolean)
+    .join(", ");
 }
 
 /** Tags and contact details. */

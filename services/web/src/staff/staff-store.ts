@@ -59,7 +59,7 @@ export abstract class StaffStore extends ObservableStore {
   });
   readonly session: StaffSession;
   readonly fileTransfer: FileTransfer;
-  #welcome: Welcome | undefined;
+  welcome: Welcome | undefined;
   #drafts: StoredDrafts | undefined;
   readonly actions: StaffActions;
   protected readonly client: ChatClient;
@@ -160,7 +160,7 @@ export abstract class StaffStore extends ObservableStore {
 
   /** The name that people gave to a queue, or else its id. */
   readonly queueTitle = (queue = ""): string => {
-    const titles = this.#welcome?.queueTitles ?? {};
+    const titles = this.welcome?.queueTitles ?? {};
     return (Object.hasOwn(titles, queue) && titles[queue]) || queue;
   };
 
@@ -367,7 +367,7 @@ export abstract class StaffStore extends ObservableStore {
   #handleWelcome(welcome: Welcome): void {
     this.me = welcome.participant ?? this.me;
     this.site = welcome.site ?? this.site;
-    this.#welcome = welcome;
+    this.welcome = welcome;
     this.#drafts = new StoredDrafts(this.site, this.me.id ?? "");
     this.#staffRequestList.setAgent(this.me.id ?? "");
     this.actions.handleConnect();
@@ -399,7 +399,7 @@ export abstract class StaffStore extends ObservableStore {
         onChange: () => this.notifyChange(),
         sendTyping: (typing) => this.client.sendTyping(id, typing),
         uploadFile: (file, options) => this.fileTransfer.upload(id, file, options),
-        fileRules: () => this.#welcome,
+        fileRules: () => this.welcome,
       });
       this.#drafts?.restoreDraft(chat);
       this.chats.set(id, chat);

@@ -1,6 +1,6 @@
 // The lines of a conversation: messages, private notes and notices.
 
-import type { Answer } from "@frontdesk/client";
+import type { Answer, ConversationEvent } from "@frontdesk/client";
 import { emptyStars, filledStars, formatDay, formatTimeOfDay } from "../ui/format";
 import {
   AlertIcon,
@@ -20,8 +20,27 @@ import { isStaffMember } from "./staff-chat";
 import { staffNoticeText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+import {
+  IncomingMailHeading,
+  IncomingMailWarnings,
+  OutgoingMailLabel,
+} from "./tickets/mail-labels";
+import {
+  findMailOfMessage,
+  getMailOutcome,
+  type MailStatus,
+  mailNoticeText,
+} from "./tickets/mail-status";
+import { ticketNoticeText } from "./tickets/ticket-texts";
 
-export function StaffThreadLine({ line, store }: { line: ThreadLine; store: StaffStore }) {
+interface StaffThreadLineProps<Line = ThreadLine> {
+  line: Line;
+  store: StaffStore;
+  /** The mails that carry answers of the staff. */
+  answerMails?: readonly MailStatus[];
+}
+
+export function StaffThreadLine({ line, store, answerMails }: StaffThreadLineProps) {
   if (line.kind === "day") {
     return (
       <p class="day-line">
@@ -30,17 +49,27 @@ export function StaffThreadLine({ line, store }: { line: ThreadLine; store: Staf
     );
   }
   if (line.kind === "notice") {
+    const mailDetails = line.event.mailStatusChanged?.reason;
     return (
-      <p class="notice-line" data-alarm={line.event.alarmRaised !== undefined}>
-        {staffNoticeText(line.event, store.queueTitle)} ·{" "}
-        {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
+      <p class="notice-line" data-alarm={isAlarming(line.event)}>
+        {ticketNoticeText(line.event, store.welcome, store.serverTimeMs()) ??
+          mailNoticeText(line.event) ??
+          staffNoticeText(line.event, store.queueTitle)}{" "}
+        · {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
+        {mailDetails && <small class="mail-details">{mailDetails}</small>}
       </p>
     );
   }
-  return <StaffMessageBubble line={line} store={store} />;
+  return <StaffMessageBubble line={line} store={store} answerMails={answerMails} />;
 }
 
-function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffStore }) {
+function isAlarming({ alarmRaised, targetMissed, mailStatusChanged }: ConversationEvent): boolean {
+  return Boolean(alarmRaised ?? targetMissed) || getMailOutcome(mailStatusChanged) === "failed";
+}
+
+function StaffMessageBubble({ line, store, answerMails = [] }: StaffThreadLineProps<MessageLine>) {
+  const { message, seq = 0 } = line.event ?? {};
+  const mailOutcome = message && line.ours && getMailOutcome(findMailOfMessage(answerMails, seq));
   const isOwn = line.by.id === store.me.id;
   const name = isOwn ? t("you") : messageWriterName(line);
   return (
@@ -63,11 +92,13 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
           </span>
         )}
         <span class="visually-hidden">{name}: </span>
+        {message?.mail && <IncomingMailHeading mail={message.mail} />}
         <MessageContent line={line} />
         {line.erased && <em>{t("erased")}</em>}
         {line.attachments.map((attachment) => (
           <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
         ))}
+        {message?.mail && <IncomingMailWarnings mail={message.mail} />}
       </div>
       {(line.lastInGroup ||
         line.deliveryStatus === "failed" ||
@@ -84,7 +115,9 @@ function StaffMessageBubble({ line, store }: { line: MessageLine; store: StaffSt
               </time>
             </>
           )}
+          {mailOutcome && <OutgoingMailLabel outcome={mailOutcome} />}
           {line.deliveryStatus &&
+            !(mailOutcome && line.deliveryStatus === "sent") &&
             !(line.messageKind !== "message" && line.deliveryStatus === "read") && (
               <StaffDeliveryStatusIcon status={line.deliveryStatus} />
             )}

@@ -6,6 +6,7 @@ import { saveBlob } from "../ui/save-blob";
 import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+import { MailTranscriptButton } from "./tickets/mail-transcript";
 
 const OWN_TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -45,6 +46,7 @@ export function TranscriptDownload({ store, chat }: { store: StaffStore; chat: S
           <DownloadIcon /> JSON
         </button>
       </div>
+      <MailTranscriptButton store={store} chat={chat} />
     </section>
   );
 }

@@ -1,13 +1,25 @@
-// Warns that nobody reads a reply now, and offers the visitor's address.
+// Warns that nobody reads a reply now. Says where the reply goes by mail, or else offers the
+// visitor's address.
 
 import { AlertIcon } from "../ui/icons";
 import { useCurrentTime } from "../ui/observable-store";
 import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+import { replyByMailText } from "./tickets/mail-labels";
+import { EnvelopeIcon } from "./tickets/ticket-icons";
 
 export function VisitorLeftNotice({ store, chat }: { store: StaffStore; chat: StaffChat }) {
   useCurrentTime(1_000, chat.visitorLeftAt !== undefined);
+  const mailText = replyByMailText(store, chat);
+  if (mailText) {
+    return (
+      <p class="visitor-left-notice" role="status">
+        <EnvelopeIcon />
+        <span>{mailText}</span>
+      </p>
+    );
+  }
   if (!chat.hasVisitorLeft(store.serverTimeMs())) return null;
   return (
     <p class="visitor-left-notice" role="status">

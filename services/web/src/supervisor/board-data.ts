@@ -9,6 +9,8 @@ import {
   parseTimestampMs,
 } from "@frontdesk/client/staff";
 import { visitorDisplayName } from "../staff/staff-chat";
+import { type TicketPages, ticketCountText } from "../staff/tickets/ticket-list";
+import { getDueMs } from "../staff/tickets/ticket-texts";
 
 /** Selects the listed conversations. */
 export interface ConversationFilter {
@@ -122,6 +124,21 @@ function getSearchableTexts(conversation: ConversationState): string[] {
     language,
     ...tags,
   ];
+}
+
+/** The number of parked conversations, in one queue or in all. The list may be only a beginning. */
+export function parkedCountText(parked: TicketPages | undefined, queue?: string): string {
+  if (!parked) return "–";
+  const states = parked.conversations.filter(
+    (state) => queue === undefined || state.queue === queue,
+  );
+  return ticketCountText(states.length, parked.hasMore);
+}
+
+export function overdueCountText(due: TicketPages | undefined, now: number): string {
+  if (!due) return "–";
+  const { length } = due.conversations.filter((state) => getDueMs(state.dueTimes?.[0]) <= now);
+  return ticketCountText(length, due.hasMore && length === due.conversations.length);
 }
 
 /** A share in per cent: "93 %". */

@@ -1,6 +1,7 @@
 // The supervisor's page: the header, the tables on the left, and the watched conversation on the
 // right.
 
+import type { BoardPush } from "@frontdesk/client/staff";
 import { useEffect } from "preact/hooks";
 import { AgentStatusMenu } from "../staff/agent-status-menu";
 import { FrontdeskLogo } from "../staff/frontdesk-logo";
@@ -9,6 +10,7 @@ import { MissedOffersNotice } from "../staff/missed-offers-notice";
 import { OfferCards } from "../staff/offer-cards";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { SoundHint } from "../staff/sound-hint";
+import { useTicketList } from "../staff/tickets/ticket-list";
 import { Toast } from "../staff/toast";
 import { formatTimeOfDay } from "../ui/format";
 import { useStore } from "../ui/observable-store";
@@ -16,11 +18,14 @@ import { AgentTable } from "./agent-table";
 import { calculateSiteTotals } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { ConversationTable } from "./conversation-table";
+import { DueTable } from "./due-table";
 import { QueueTable } from "./queue-table";
 import { StuckWebhooksNotice } from "./stuck-webhooks-notice";
 import { SummaryTiles } from "./summary-tiles";
 import { t } from "./texts";
 import { WatchedChat } from "./watched-chat";
+
+const TICKET_LIST_INTERVAL_MS = 5_000;
 
 export function BoardView({ store }: { store: BoardStore }) {
   useStore(store);
@@ -56,12 +61,7 @@ export function BoardView({ store }: { store: BoardStore }) {
           {isAccessDenied ? (
             <AccessDeniedNotice store={store} />
           ) : latestBoard ? (
-            <>
-              <SummaryTiles store={store} board={latestBoard} />
-              <QueueTable store={store} board={latestBoard} />
-              <ConversationTable store={store} board={latestBoard} />
-              <AgentTable store={store} board={latestBoard} />
-            </>
+            <BoardTables store={store} board={latestBoard} />
           ) : (
             <p class="muted empty-message">{t("connecting")}</p>
           )}
@@ -75,6 +75,20 @@ export function BoardView({ store }: { store: BoardStore }) {
       )}
       <Toast store={store} />
     </div>
+  );
+}
+
+function BoardTables({ store, board }: { store: BoardStore; board: BoardPush }) {
+  const due = useTicketList(store, "TICKET_VIEW_DUE", TICKET_LIST_INTERVAL_MS);
+  const parked = useTicketList(store, "TICKET_VIEW_PARKED", TICKET_LIST_INTERVAL_MS).list;
+  return (
+    <>
+      <SummaryTiles store={store} board={board} due={due.list} parked={parked} />
+      <QueueTable store={store} board={board} parked={parked} />
+      <ConversationTable store={store} board={board} />
+      <DueTable store={store} due={due} />
+      <AgentTable store={store} board={board} />
+    </>
   );
 }
 

@@ -8,7 +8,8 @@ import { AlarmBadges, RuleFlagBadge } from "../staff/alarm-badges";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { visitorDisplayName } from "../staff/staff-chat";
-import { languageName, signedMinutesText } from "../staff/staff-notices";
+import { languageName } from "../staff/staff-notices";
+import { PriorityBadge } from "../staff/tickets/ticket-badges";
 import { formatTimeOfDay } from "../ui/format";
 import { SearchIcon } from "../ui/icons";
 import { useCurrentTime } from "../ui/observable-store";
@@ -133,11 +134,7 @@ function ConversationRow({ store, state }: { store: BoardStore; state: Conversat
       <td class="badge-cell">
         <AlarmBadges alarms={alarms} />
         <RuleFlagBadge rule={state.flaggedByRule} />
-        {extraPriorityMinutes !== 0 && (
-          <span class="badge" title={t("extraPriority")}>
-            {signedMinutesText(extraPriorityMinutes)}
-          </span>
-        )}
+        <PriorityBadge store={store} minutes={extraPriorityMinutes} />
         {tags.map((tag) => (
           <span key={tag} class="badge">
             {tag}

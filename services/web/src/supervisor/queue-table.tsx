@@ -4,8 +4,9 @@ import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
 import { agentStatusName } from "../staff/agent-status-menu";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
+import type { TicketPages } from "../staff/tickets/ticket-list";
 import { useCurrentTime } from "../ui/observable-store";
-import { formatPercent, getLongestWaitStartMs } from "./board-data";
+import { formatPercent, getLongestWaitStartMs, parkedCountText } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { BoardTable, FilterRow } from "./board-table";
 import { t } from "./texts";
@@ -13,6 +14,7 @@ import { t } from "./texts";
 interface QueueTableProps {
   store: BoardStore;
   board: BoardPush;
+  parked: TicketPages | undefined;
 }
 
 const QUEUE_COLUMNS = [
@@ -20,6 +22,7 @@ const QUEUE_COLUMNS = [
   t("waiting"),
   t("offered"),
   t("withAgents"),
+  t("parked"),
   t("longestWait"),
   t("agents"),
   t("freeSlots"),
@@ -29,7 +32,7 @@ const QUEUE_COLUMNS = [
   t("abandoned"),
 ];
 
-export function QueueTable({ store, board }: QueueTableProps) {
+export function QueueTable({ store, board, parked }: QueueTableProps) {
   useCurrentTime(1_000);
   return (
     <BoardTable
@@ -38,13 +41,17 @@ export function QueueTable({ store, board }: QueueTableProps) {
       columns={QUEUE_COLUMNS}
       emptyText={t("noQueues")}
       rows={(board.queues ?? []).map((queue) => (
-        <QueueRow key={queue.state?.queue} store={store} queue={queue} />
+        <QueueRow key={queue.state?.queue} store={store} queue={queue} parked={parked} />
       ))}
     />
   );
 }
 
-function QueueRow({ store, queue }: { store: BoardStore; queue: BoardQueue }) {
+function QueueRow({
+  store,
+  queue,
+  parked,
+}: Omit<QueueTableProps, "board"> & { queue: BoardQueue }) {
   const name = queue.state?.queue ?? "";
   const { waiting = 0, offered = 0 } = queue.state ?? {};
   const longestWaitStartMs = getLongestWaitStartMs(queue);
@@ -60,6 +67,7 @@ function QueueRow({ store, queue }: { store: BoardStore; queue: BoardQueue }) {
       <td data-emphasized={waiting > 0}>{waiting}</td>
       <td>{offered}</td>
       <td>{queue.assigned ?? 0}</td>
+      <td>{parkedCountText(parked, name)}</td>
       <td>
         {longestWaitStartMs === undefined
           ? "–"

@@ -3,14 +3,22 @@
 import type { BoardPush } from "@frontdesk/client/staff";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
+import type { TicketPages } from "../staff/tickets/ticket-list";
 import { useCurrentTime } from "../ui/observable-store";
-import { calculateSiteTotals } from "./board-data";
+import { calculateSiteTotals, overdueCountText, parkedCountText } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { t } from "./texts";
 
 const formatCount = new Intl.NumberFormat(PAGE_LANGUAGE).format;
 
-export function SummaryTiles({ store, board }: { store: BoardStore; board: BoardPush }) {
+interface SummaryTilesProps {
+  store: BoardStore;
+  board: BoardPush;
+  due: TicketPages | undefined;
+  parked: TicketPages | undefined;
+}
+
+export function SummaryTiles({ store, board, due, parked }: SummaryTilesProps) {
   useCurrentTime(1_000);
   const { waiting, assigned, longestWaitStartMs, agentsOnline, arrivals, abandoned } =
     calculateSiteTotals(board);
@@ -18,11 +26,14 @@ export function SummaryTiles({ store, board }: { store: BoardStore; board: Board
     longestWaitStartMs === undefined
       ? "–"
       : formatWaitingTime(store.serverTimeMs() - longestWaitStartMs);
+  const overdue = overdueCountText(due, store.serverTimeMs());
   return (
     <dl class="summary-tiles" aria-label={t("siteNow")}>
       <SummaryTile name={t("waiting")} value={formatCount(waiting)} />
       <SummaryTile name={t("longestWait")} value={longest} />
       <SummaryTile name={t("withAgents")} value={formatCount(assigned)} />
+      <SummaryTile name={t("parked")} value={parkedCountText(parked)} />
+      <SummaryTile name={t("overdue")} value={overdue} isAlarming={/^[1-9]/.test(overdue)} />
       <SummaryTile name={t("agentsOnline")} value={formatCount(agentsOnline)} />
       <SummaryTile name={t("chatsToday")} value={formatCount(arrivals)} />
       <SummaryTile name={t("abandonedToday")} value={formatCount(abandoned)} />
@@ -30,11 +41,19 @@ export function SummaryTiles({ store, board }: { store: BoardStore; board: Board
   );
 }
 
-function SummaryTile({ name, value }: { name: string; value: string }) {
+function SummaryTile({
+  name,
+  value,
+  isAlarming,
+}: {
+  name: string;
+  value: string;
+  isAlarming?: boolean;
+}) {
   return (
     <div>
       <dt>{name}</dt>
-      <dd>{value}</dd>
+      <dd data-alarm={isAlarming}>{value}</dd>
     </div>
   );
 }

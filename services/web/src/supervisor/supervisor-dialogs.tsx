@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { agentName } from "../staff/agent-name";
 import { FormDialog } from "../staff/dialog";
 import type { StaffChat } from "../staff/staff-chat";
-import { signedMinutesText } from "../staff/staff-notices";
+import { priorityText } from "../staff/tickets/ticket-texts";
 import type { BoardStore } from "./board-store";
 import { t } from "./texts";
 
@@ -21,6 +21,8 @@ const PRIORITY_PRESET_MINUTES = [-10, 5, 10, 30, 60];
 
 export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
   const [minutes, setMinutes] = useState(chat.extraPriorityMinutes);
+  const named = (store.welcome?.priorities ?? []).flatMap((priority) => priority.minutes || []);
+  const presets = named.length > 0 ? named : PRIORITY_PRESET_MINUTES;
   const isAllowed = Number.isInteger(minutes) && Math.abs(minutes) <= MAX_EXTRA_PRIORITY_MINUTES;
   return (
     <FormDialog
@@ -43,7 +45,7 @@ export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
         />
       </label>
       <div class="priority-presets">
-        {PRIORITY_PRESET_MINUTES.map((preset) => (
+        {presets.map((preset) => (
           <button
             key={preset}
             type="button"
@@ -51,7 +53,7 @@ export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
             aria-pressed={preset === minutes}
             onClick={() => setMinutes(preset)}
           >
-            {signedMinutesText(preset)}
+            {priorityText(store.welcome, preset)}
           </button>
         ))}
         <button type="button" class="secondary" onClick={() => setMinutes(0)}>

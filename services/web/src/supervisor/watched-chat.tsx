@@ -7,7 +7,9 @@ import { ChatDetailsButton } from "../staff/chat-details";
 import { MessageLog } from "../staff/message-log";
 import type { StaffChat } from "../staff/staff-chat";
 import { StaffComposer } from "../staff/staff-composer";
-import { languageName, signedMinutesText } from "../staff/staff-notices";
+import { languageName } from "../staff/staff-notices";
+import { ParkedNotice } from "../staff/tickets/parked-notice";
+import { priorityText } from "../staff/tickets/ticket-texts";
 import {
   CloseIcon,
   EyeIcon,
@@ -57,6 +59,7 @@ export function WatchedChat({ store, chat }: WatchedChatProps) {
           <EyeIcon /> {t("watchingNotice")}
         </p>
       )}
+      <ParkedNotice store={store} chat={chat} />
       <MessageLog store={store} chat={chat} />
       {chat.isOpen ? (
         <StaffComposer store={store} chat={chat} />
@@ -104,7 +107,7 @@ function SupervisorActionButtons({
           <PriorityIcon /> {t("priority")}
         </button>
       )}
-      {role === "assignee" && (
+      {chat.isOwn && (
         <a class="secondary" href="../console/">
           {t("continueInConsole")}
         </a>
@@ -137,11 +140,13 @@ function watchedChatStateText(store: BoardStore, chat: StaffChat): string {
     ? t("stateEnded")
     : chat.phase === "CONVERSATION_PHASE_ASSIGNED"
       ? assignedText
-      : waitingOrOfferedText;
+      : chat.ticket.parking
+        ? t("stateParked")
+        : waitingOrOfferedText;
   const priority =
     chat.extraPriorityMinutes === 0
       ? ""
-      : t("statePriority", { minutes: signedMinutesText(chat.extraPriorityMinutes) });
+      : t("statePriority", { minutes: priorityText(store.welcome, chat.extraPriorityMinutes) });
   return [store.queueTitle(chat.queue), languageName(chat.language), state, priority]
     .filter(Boolean)
     .join(" · ");

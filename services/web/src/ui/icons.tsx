@@ -44,6 +44,12 @@ export const ClockIcon = createIcon(
     <path d="M12 7.5V12l3 2" />
   </>,
 );
+export const CopyIcon = createIcon(
+  <>
+    <rect x="8.5" y="8.5" width="11.5" height="11.5" rx="2" />
+    <path d="M15.5 5.5V5a1 1 0 00-1-1H6a2 2 0 00-2 2v8.5a1 1 0 001 1h.5" />
+  </>,
+);
 export const CheckIcon = createIcon(<path d="M5 12.5l4.5 4.5L19 7.5" />);
 export const DoubleCheckIcon = createIcon(<path d="M2 12.5l4.5 4.5L16 7.5M11.5 16l1 1L22 7.5" />);
 export const AlertIcon = createIcon(

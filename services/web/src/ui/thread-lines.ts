@@ -23,6 +23,8 @@ export interface MessageLine {
   attachments: Attachment[];
   ask?: Ask | undefined;
   answer?: Answer | undefined;
+  /** The stored message; absent while it is in the outbox. */
+  event?: ConversationEvent;
   /** The text was erased. This differs from an empty text. */
   erased: boolean;
   /** Only present on own messages. */
@@ -112,6 +114,7 @@ function createEventLine(event: ConversationEvent, content: ThreadContent): Thre
     attachments: event.message?.attachments ?? [],
     ask: event.message?.ask,
     answer: event.message?.answer,
+    event,
     erased: !body.text && !event.message?.attachments?.length,
     deliveryStatus: isOwn ? (event.seq <= content.peerReadSeq ? "read" : "sent") : undefined,
     firstInGroup: true,

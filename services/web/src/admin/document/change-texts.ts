@@ -7,7 +7,7 @@ import { calendarTitle } from "../queues/calendar-title";
 import { describeDate, isDate, isWeekday, weekdayName } from "../queues/opening-hours";
 import { t as ruleText } from "../rules/texts";
 import { t } from "../texts";
-import { itemName, type NamedPath, type NamedStep } from "./document-changes";
+import { itemName, type NamedPath, type NamedStep, namedItems } from "./document-changes";
 import { type DocumentPath, getAtPath, isJsonObject } from "./document-path";
 import { queueTitle, type SiteDocument } from "./site-document";
 
@@ -28,12 +28,20 @@ function describeQueue(name: string, document: SiteDocument): string {
   return queueTitle(document.queues?.find((queue) => queue.name === name) ?? { name });
 }
 
+function describeTitledItem(list: unknown, name: string): string {
+  const title = getAtPath(namedItems(list)?.get(name), ["title"]);
+  return typeof title === "string" ? title : name;
+}
+
 /** Such as "Queues › Sales › Longest wait". The document supplies the titles. */
 export function describePlace(path: NamedPath, document: SiteDocument): string {
   const describeStep = (step: NamedStep) => {
+    if (step === "kind" && path[0] === "fields") return t("fieldKind");
     if (typeof step === "string") return describeMember(step);
     if ("order" in step) return t("order");
     if (path[0] === "queues") return describeQueue(step.item, document);
+    if (path[0] === "fields" || path[0] === "priorities")
+      return describeTitledItem(document[path[0]], step.item);
     if (path[0] === "calendars") return calendarTitle(step.item);
     return document.agents?.find(({ email }) => email === step.item)?.name ?? step.item;
   };
@@ -79,7 +87,8 @@ export function describeValue(
   if (CALENDAR_MEMBERS.includes(member)) return calendarTitle(text);
   if (member === "on")
     return ruleText.optional(`trigger.${text}`) ?? t.optional(`value.${text}`) ?? text;
-  if (member === "kind") return ruleText.optional(`kind.${text}`) ?? text;
+  if (member === "kind")
+    return t.optional(`fieldKind.${text}`) ?? ruleText.optional(`kind.${text}`) ?? text;
   if (QUEUE_MEMBERS.includes(member)) return describeQueue(text, document);
   if (typeof member === "string" && WORD_MEMBERS.test(member))
     return t.optional(`value.${text}`) ?? text;

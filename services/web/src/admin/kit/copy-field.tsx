@@ -2,8 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { CheckIcon } from "../../ui/icons";
-import { CopyIcon } from "../admin-icons";
+import { CheckIcon, CopyIcon } from "../../ui/icons";
 import { t } from "../texts";
 import { Field } from "./field";
 

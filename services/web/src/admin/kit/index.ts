@@ -9,4 +9,5 @@ export { Field, type FieldProps, ProblemText } from "./field";
 export { Badge, Card, EmptyState, FieldRow, LoadFailure, Page } from "./layout";
 export { ListEditor, StringListField } from "./list-fields";
 export { LocalizedTextField } from "./localized-text-field";
+export { NameDialog } from "./name-dialog";
 export { NumberField, TextField } from "./text-fields";

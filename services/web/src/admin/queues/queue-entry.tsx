@@ -91,6 +91,10 @@ function QueueFields({ queue, index }: QueueProps) {
       </FieldRow>
       <FieldRow>
         <DurationField {...setting<string>("answer_within")} />
+        <DurationField {...setting<string>("reply_within")} />
+      </FieldRow>
+      <FieldRow>
+        <DurationField {...setting<string>("solve_within")} units={["h", "d"]} />
         <DurationField {...setting<string>("ask_for_contact_after")} placeholder="3" />
       </FieldRow>
       <FieldRow>

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { ClockIcon } from "../../ui/icons";
 import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
-import { Card, EmptyState, FormDialog, Page, TextField } from "../kit";
+import { Card, EmptyState, NameDialog, Page } from "../kit";
 import { t as common } from "../texts";
 import { CalendarCard } from "./calendar-card";
 import { addCalendar, MAIN_CALENDAR, toUniqueName } from "./queue-edits";
@@ -56,7 +56,14 @@ export function QueuesPage() {
           actions={addButton("calendar")}
         />
       )}
-      {adding && <NameDialog kind={adding} add={add} close={() => setAdding(undefined)} />}
+      {adding && (
+        <NameDialog
+          title={t(`add.${adding}`)}
+          example={t(`example.${adding}`)}
+          add={add}
+          close={() => setAdding(undefined)}
+        />
+      )}
     </Page>
   );
 }
@@ -73,36 +80,5 @@ function AlwaysOpenCard({ setHours }: { setHours(): void }) {
         {t("alwaysOpenText")}
       </EmptyState>
     </Card>
-  );
-}
-
-interface NameDialogProps {
-  kind: "queue" | "calendar";
-  add(title: string): void;
-  close(): void;
-}
-
-function NameDialog({ kind, add, close }: NameDialogProps) {
-  const [typed, setTyped] = useState<string>();
-  const title = typed?.trim() ?? "";
-  const submit = async () => {
-    add(title);
-    return true;
-  };
-  return (
-    <FormDialog
-      title={t(`add.${kind}`)}
-      submitLabel={common("add")}
-      canSubmit={title !== ""}
-      {...{ submit, close }}
-    >
-      <TextField
-        label={common("field.title")}
-        placeholder={t(`example.${kind}`)}
-        maxLength={80}
-        value={typed}
-        onChange={setTyped}
-      />
-    </FormDialog>
   );
 }

@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
-import { CloseIcon } from "../../ui/icons";
-import { CopyIcon, PlusIcon } from "../admin-icons";
+import { CloseIcon, CopyIcon } from "../../ui/icons";
+import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
 import type { ShiftsByDay } from "../document/site-document";

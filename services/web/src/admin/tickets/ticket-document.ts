@@ -1,0 +1,45 @@
+// The sections `priorities` and `fields` of the document, and changes that keep them valid. Pure.
+
+import { toUniqueName } from "../queues/queue-edits";
+
+export const FIELD_KINDS = ["text", "number", "date", "choice"] as const;
+export type FieldKind = (typeof FIELD_KINDS)[number];
+
+/** The server's limits. */
+export const MAX_PRIORITIES = 16;
+export const MAX_FIELDS = 32;
+export const MAX_PRIORITY_MINUTES = 1_440;
+
+export interface DocumentPriority {
+  readonly name: string;
+  readonly title?: string;
+  readonly minutes?: number;
+}
+
+export interface DocumentField {
+  readonly name: string;
+  readonly title?: string;
+  readonly kind?: FieldKind;
+  readonly choices?: readonly string[];
+  readonly required?: boolean;
+}
+
+/** No two priorities may have the same minutes, so a new one takes the first free half hour. */
+export function createPriority(
+  title: string,
+  others: readonly DocumentPriority[],
+): DocumentPriority {
+  let minutes = 30;
+  while (others.some((other) => other.minutes === minutes)) minutes += 30;
+  return { name: toUniqueName(title, "priority", others), title, minutes };
+}
+
+export function createField(title: string, others: readonly DocumentField[]): DocumentField {
+  return { name: toUniqueName(title, "field", others), title, kind: "text" };
+}
+
+/** Only a choice may have choices. */
+export function withFieldKind(field: DocumentField, kind: FieldKind): DocumentField {
+  const { choices: _choices, ...rest } = field;
+  return { ...(kind === "choice" ? field : rest), kind };
+}

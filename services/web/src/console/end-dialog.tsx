@@ -1,0 +1,56 @@
+// Confirms the end of a chat, and first asks for the required fields that are still empty.
+
+import { findMissingFields } from "@frontdesk/client/staff";
+import { useState } from "preact/hooks";
+import { Dialog } from "../staff/dialog";
+import type { StaffChat } from "../staff/staff-chat";
+import { FieldInput } from "../staff/tickets/field-input";
+import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
+
+interface EndDialogProps {
+  store: ConsoleStore;
+  chat: StaffChat;
+  close(): void;
+}
+
+export function EndDialog({ store, chat: shownChat, close }: EndDialogProps) {
+  // The page may select another chat while the dialog is open.
+  const [chat] = useState(shownChat);
+  // A field stays in the dialog after it has got a value.
+  const [fields] = useState(() => findMissingFields(store.welcome?.fields, chat.ticket.fields));
+  const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map());
+  const getValue = (name = "") => typed.get(name) ?? chat.ticket.getFieldValue(name);
+  const isComplete = fields.every(({ name }) => getValue(name).trim() !== "");
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const values = Object.fromEntries([...typed].map(([name, value]) => [name, value.trim()]));
+    if (typed.size > 0 && !(await store.actions.setFields(chat.id, values))) return;
+    store.closeChat(chat);
+    close();
+  };
+  return (
+    <Dialog title={t("endQuestion", { name: chat.visitorName })} close={close}>
+      <form onSubmit={submit}>
+        <p class="muted">{t(fields.length > 0 ? "fillFieldsToEnd" : "endHint")}</p>
+        {fields.map((field, index) => (
+          <FieldInput
+            key={field.name}
+            field={field}
+            value={getValue(field.name)}
+            hasFocus={index === 0}
+            onInput={(value) => setTyped(new Map(typed).set(field.name ?? "", value))}
+          />
+        ))}
+        <div class="actions">
+          <button type="button" class="secondary" onClick={close}>
+            {t("keepOpen")}
+          </button>
+          <button type="submit" class="primary" disabled={!isComplete}>
+            {t("endChat")}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}

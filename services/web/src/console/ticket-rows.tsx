@@ -1,0 +1,99 @@
+// The lists of the views "Parked" and "Queue".
+
+import { type ConversationState, parseTimestampMs } from "@frontdesk/client/staff";
+import { agentName } from "../staff/agent-name";
+import { shortWaitText } from "../staff/durations";
+import { visitorDisplayName } from "../staff/staff-chat";
+import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
+import { type PolledTickets, useTicketList } from "../staff/tickets/ticket-list";
+import { shortParkedText, sortByDueTime } from "../staff/tickets/ticket-texts";
+import { Avatar } from "../ui/avatar";
+import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
+
+export const VISIBLE_LIST_INTERVAL_MS = 5_000;
+
+interface TicketRowsProps {
+  store: ConsoleStore;
+  view: "parked" | "queue";
+  tickets: PolledTickets;
+  query: string;
+}
+
+export function QueueRows({ store, query }: Pick<TicketRowsProps, "store" | "query">) {
+  const changeKey = `${store.agentState.usedSlots}`;
+  const tickets = useTicketList(store, "TICKET_VIEW_QUEUE", VISIBLE_LIST_INTERVAL_MS, changeKey);
+  return <TicketRows store={store} view="queue" tickets={tickets} query={query} />;
+}
+
+export function TicketRows({ store, view, tickets, query }: TicketRowsProps) {
+  const { list, hasFailed, loadMore } = tickets;
+  const matching = (list?.conversations ?? []).filter((state) => matchesSearch(state, query));
+  const states = store.sortsByDueTime
+    ? sortByDueTime(matching, (state) => state.dueTimes)
+    : matching;
+  return (
+    <nav class="chat-list" aria-label={t(`list.${view}`)} aria-busy={!list && !hasFailed}>
+      {hasFailed && <p class="empty-list muted">{t("listFailed")}</p>}
+      {list && !hasFailed && states.length === 0 && (
+        <p class="empty-list muted">{query ? t("nothingFound") : t(`emptyList.${view}`)}</p>
+      )}
+      <ul>
+        {states.map((state) => (
+          <TicketRow key={state.conversationId} store={store} state={state} />
+        ))}
+      </ul>
+      {list?.hasMore && (
+        <button type="button" class="secondary show-more" onClick={loadMore}>
+          {t("showMore")}
+        </button>
+      )}
+    </nav>
+  );
+}
+
+function matchesSearch(state: ConversationState, query: string): boolean {
+  const { visitor, conversationId, reference = "", preview = "", tags = [] } = state;
+  return [visitorDisplayName(visitor, conversationId), reference, preview, ...tags].some((text) =>
+    text.toLocaleLowerCase().includes(query.trim().toLocaleLowerCase()),
+  );
+}
+
+function TicketRow({ store, state }: { store: ConsoleStore; state: ConversationState }) {
+  const { conversationId, parked } = state;
+  const now = store.serverTimeMs();
+  const waitedMs = now - parseTimestampMs(state.waitingSince, now);
+  const owner = parked?.owner?.id === store.me.id ? undefined : parked?.owner;
+  const label = parked ? owner && agentName(owner) : store.queueTitle(state.queue);
+  const content = (
+    <>
+      <Avatar name={state.visitor?.name} />
+      <span class="chat-name">{visitorDisplayName(state.visitor, conversationId)}</span>
+      <span class="chat-time">
+        {parked ? shortParkedText(parked, now) : t("waitingFor", { time: shortWaitText(waitedMs) })}
+      </span>
+      <span class="chat-preview" dir="auto">
+        {state.preview || state.reference}
+      </span>
+      <span class="chat-badges">{label && <span class="badge">{label}</span>}</span>
+      <span class="ticket-badges">
+        <DueBadge store={store} dueTime={state.dueTimes?.[0]} />
+        <PriorityBadge store={store} minutes={state.extraPriorityMinutes} />
+      </span>
+    </>
+  );
+  // An agent may read a waiting chat only once it is offered.
+  if (!parked && !store.isSupervisor) return <li class="chat-row">{content}</li>;
+  return (
+    <li>
+      <button
+        type="button"
+        class="chat-row"
+        aria-current={conversationId === store.selectedChatId}
+        onClick={() => store.openConversation(conversationId, state.headSeq ?? 0)}
+      >
+        {content}
+      </button>
+    </li>
+  );
+}

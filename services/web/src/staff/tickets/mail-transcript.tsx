@@ -1,0 +1,51 @@
+// The button and the dialog that send the transcript by mail.
+
+import { useState } from "preact/hooks";
+import { FormDialog } from "../dialog";
+import type { StaffChat } from "../staff-chat";
+import type { StaffStore } from "../staff-store";
+import { t } from "./texts";
+import { EnvelopeIcon } from "./ticket-icons";
+
+interface MailTranscriptProps {
+  store: StaffStore;
+  chat: StaffChat;
+}
+
+export function MailTranscriptButton({ store, chat }: MailTranscriptProps) {
+  const [isOpen, setOpen] = useState(false);
+  if (!store.welcome?.sendsMail || chat.isReadOnly) return null;
+  return (
+    <>
+      <button type="button" class="secondary mail-transcript" onClick={() => setOpen(true)}>
+        <EnvelopeIcon /> {t("mailTranscript")}
+      </button>
+      {isOpen && <MailTranscriptDialog store={store} chat={chat} close={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function MailTranscriptDialog({ store, chat, close }: MailTranscriptProps & { close(): void }) {
+  const [address, setAddress] = useState(chat.ticket.mailAddress);
+  return (
+    <FormDialog
+      title={t("mailTranscript")}
+      submitLabel={t("send")}
+      canSubmit={address.trim() !== ""}
+      close={close}
+      submit={() => store.actions.mailTranscript(chat.id, address.trim())}
+    >
+      <p class="muted">{t("transcriptHint")}</p>
+      <label>
+        {t("recipient")}
+        <input
+          type="email"
+          autofocus
+          maxLength={254}
+          value={address}
+          onInput={(event) => setAddress(event.currentTarget.value)}
+        />
+      </label>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,59 @@
+// The parts of a conversation's state that make it a ticket. Only its `StaffChat` changes them.
+
+import type {
+  ConversationEvent,
+  ConversationState,
+  DueTime,
+  ParkedEvent,
+} from "@frontdesk/client/staff";
+
+/** The server mails only to addresses in ASCII. */
+const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
+
+export class TicketState {
+  reference = "";
+  /** Present while the conversation is parked. */
+  parking: ParkedEvent | undefined;
+  /** The earliest comes first. */
+  dueTimes: DueTime[] = [];
+  /** The address to which mails for the visitor go; empty if there is none. */
+  mailAddress = "";
+  /** The filled fields by name. */
+  fields: Record<string, string> = {};
+
+  getFieldValue(name: string): string {
+    return (Object.hasOwn(this.fields, name) && this.fields[name]) || "";
+  }
+
+  applyConversationState(state: ConversationState): void {
+    this.reference = state.reference ?? this.reference;
+    this.parking = state.parked;
+    this.dueTimes = state.dueTimes ?? [];
+    this.mailAddress = state.mailAddress ?? "";
+    this.fields = state.fields ?? {};
+  }
+
+  /** For events that are newer than the server's state. */
+  applyEvent(event: ConversationEvent): void {
+    if (event.parked) this.parking = event.parked;
+    if (event.queued || event.assigned || event.closed) this.parking = undefined;
+    if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
+    if (event.closed) this.dueTimes = [];
+    if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
+    this.#useMailAddress(event.contactProvided?.email);
+    if (!this.mailAddress) this.#useMailAddress(event.customerIdentified?.customer?.email);
+    if (event.erased) {
+      this.mailAddress = "";
+      this.fields = {};
+    }
+  }
+
+  #changeFields(values: Record<string, string>): void {
+    const entries = Object.entries({ ...this.fields, ...values });
+    this.fields = Object.fromEntries(entries.filter(([, value]) => value !== ""));
+  }
+
+  #useMailAddress(address = ""): void {
+    if (MAILABLE_ADDRESS.test(address)) this.mailAddress = address;
+  }
+}

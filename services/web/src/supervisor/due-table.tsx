@@ -1,0 +1,74 @@
+// The table of conversations that have a target to meet. The earliest due time comes first.
+
+import type { ConversationState } from "@frontdesk/client/staff";
+import { agentName } from "../staff/agent-name";
+import { visitorDisplayName } from "../staff/staff-chat";
+import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
+import type { PolledTickets } from "../staff/tickets/ticket-list";
+import { targetName } from "../staff/tickets/ticket-texts";
+import type { BoardStore } from "./board-store";
+import { BoardTable } from "./board-table";
+import { t } from "./texts";
+
+const DUE_COLUMNS = [
+  t("visitor"),
+  t("dueTime"),
+  t("target"),
+  t("queue"),
+  t("owner"),
+  t("priority"),
+];
+
+export function DueTable({ store, due }: { store: BoardStore; due: PolledTickets }) {
+  const { list, hasFailed } = due;
+  return (
+    <BoardTable
+      name="due"
+      title={t("due")}
+      columns={DUE_COLUMNS}
+      emptyText={list ? t("nothingDue") : t("connecting")}
+      rows={(list?.conversations ?? []).map((state) => (
+        <DueRow key={state.conversationId} store={store} state={state} />
+      ))}
+      footerText={hasFailed ? t("listIsStale") : list?.hasMore && t("onlyEarliest")}
+    />
+  );
+}
+
+function DueRow({ store, state }: { store: BoardStore; state: ConversationState }) {
+  const isSelected = state.conversationId === store.selectedChatId;
+  const dueTime = state.dueTimes?.[0];
+  const owner = state.phase === "CONVERSATION_PHASE_ASSIGNED" ? state.agent : state.parked?.owner;
+  return (
+    <tr data-selected={isSelected}>
+      <th scope="row">
+        <button
+          type="button"
+          class="row-button"
+          aria-pressed={isSelected}
+          title={t("watch")}
+          onClick={() => (isSelected ? store.stopWatchingChat() : store.watchChat(state))}
+        >
+          {visitorDisplayName(state.visitor, state.conversationId)}
+        </button>
+        <small class="muted">{state.reference}</small>
+      </th>
+      <td>
+        <DueBadge store={store} dueTime={dueTime} isShort />
+      </td>
+      <td>{targetName(dueTime?.target)}</td>
+      <td>{store.queueTitle(state.queue)}</td>
+      <td>
+        {owner ? agentName(owner) : "–"}
+        {state.parked && <span class="badge">{t("stateParked")}</span>}
+      </td>
+      <td>
+        {state.extraPriorityMinutes ? (
+          <PriorityBadge store={store} minutes={state.extraPriorityMinutes} />
+        ) : (
+          t("normal")
+        )}
+      </td>
+    </tr>
+  );
+}
