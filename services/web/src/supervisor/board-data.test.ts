@@ -8,6 +8,8 @@ import {
   formatPercent,
   NO_FILTER,
   sortAgentsByStatus,
+  overdueCountText,
+  parkedCountText,
 } from "./board-data";
 
 const conversations: ConversationState[] = [
@@ -99,4 +101,16 @@ it("formats percentages and waiting times", () => {
   expect(formatPercent(undefined, "en")).toBe("–");
   const waits = [-5, 59_999, 185_000, 3_900_000, 49 * 3_600_000];
   expect(waits.map(formatWaitingTime)).toEqual(["0s", "59s", "3m 05s", "1h 05m", "2d"]);
+});
+
+it("counts parked and overdue chats, and marks a count that may be too low", () => {
+  const conversations = [
+    { conversationId: "c1", queue: "sales", dueTimes: [{ at: "2026-01-01T10:00:00Z" }] },
+    { conversationId: "c2", queue: "general", dueTimes: [{ at: "2026-01-01T12:00:00Z" }] },
+  ];
+  expect(parkedCountText({ conversations, hasMore: false }, "sales")).toBe("1");
+  expect(parkedCountText({ conversations, hasMore: true })).toBe("2+");
+  const due = { conversations, hasMore: true };
+  expect(overdueCountText(due, Date.parse("2026-01-01T11:00:00Z"))).toBe("1");
+  expect(overdueCountText(due, Date.parse("2026-01-01T13:00:00Z"))).toBe("2+");
 });

@@ -23,7 +23,8 @@ export function IncomingMailHeading({ mail }: { mail: MailOrigin }) {
 export function IncomingMailWarnings({ mail }: { mail: MailOrigin }) {
   const senderText = t.optional(`sender.${mail.senderCheck}`, { address: mail.from ?? "" });
   const omissions = (mail.omissions ?? []).flatMap((one) => t.optional(`omission.${one}`) ?? []);
-  if (!senderText && omissions.length === 0) return null;
+  const hints = new Set(mail.mayBeRobot ? [t("mayBeRobot"), ...omissions] : omissions);
+  if (!senderText && hints.size === 0) return null;
   const isForged = mail.senderCheck === "SENDER_CHECK_FAILED";
   return (
     <ul class="mail-warnings">
@@ -32,7 +33,7 @@ export function IncomingMailWarnings({ mail }: { mail: MailOrigin }) {
           {isForged && <AlertIcon />} {senderText}
         </li>
       )}
-      {[...new Set(omissions)].map((text) => (
+      {[...hints].map((text) => (
         <li key={text}>{text}</li>
       ))}
     </ul>

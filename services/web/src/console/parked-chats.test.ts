@@ -1,0 +1,111 @@
+import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { type FakeChatServer, runPendingPromises } from "../fuzz/client-test-helpers";
+import { ada, alex, connectAsParticipant, createEventFrames, createFakeSession, installFakeBrowser, replyToNextRequest, sam, uninstallFakeBrowser } from "../staff/fake-browser";
+import type { StaffChat } from "../staff/staff-chat";
+import { loadTicketPages } from "../staff/tickets/ticket-list";
+import { ConsoleStore } from "./console-store";
+
+const PARKED = { parked: { owner: alex, wakesOn: "WAKES_ON_REPLY" } } as const;
+
+let server: FakeChatServer;
+
+beforeEach(() => {
+  server = installFakeBrowser();
+  return uninstallFakeBrowser;
+});
+
+const ownChat = (conversationId: string): ConversationState => ({
+  conversationId,
+  phase: "CONVERSATION_PHASE_ASSIGNED",
+  visitor: ada,
+  agent: alex,
+});
+
+async function createStore(...conversations: ConversationState[]) {
+  const store = new ConsoleStore(createFakeSession(), () => {});
+  await connectAsParticipant(server, alex);
+  const newestFirst = conversations.toReversed();
+  await replyToNextRequest(server, "listConversations", { conversationList: { conversations: newestFirst } });
+  for (const conversation of conversations) await replyToNextRequest(server, "subscribe", { conversation });
+  return store;
+}
+
+function pushEvents(id: string, firstSeq: number, ...bodies: Partial<ConversationEvent>[]) {
+  server.lastSocket.pushFrames(...createEventFrames(id, bodies, firstSeq));
+}
+
+const listedIds = (store: ConsoleStore) =>
+  [...store.openChats, ...store.handedOnChats, ...store.finishedChats].map((chat) => chat.id);
+
+describe("a parked chat", () => {
+  it("is parked with the last event that the agent saw, and the next chat is shown", async () => {
+    const store = await createStore(ownChat("c1"), ownChat("c2"));
+    pushEvents("c1", 1, { by: ada, message: { text: "Hi" } });
+    void store.parkChat(store.selectedChat as StaffChat, Date.parse("2026-02-01T09:00:00Z"));
+    await runPendingPromises();
+    const frame = server.lastSocket.takeFrame("park");
+    expect(frame.park).toEqual({ conversationId: "c1", seenSeq: 1, wakesOn: "WAKES_ON_TIME", until: "2026-02-01T09:00:00.000Z" });
+    server.lastSocket.replyToFrame(frame, { done: {} });
+    await runPendingPromises();
+    expect(store.selectedChatId).toBe("c2");
+  });
+
+  it("leaves the list until its owner has it again", async () => {
+    const store = await createStore(ownChat("c1"));
+    pushEvents("c1", 1, PARKED);
+    expect(listedIds(store)).toEqual([]);
+    expect(store.selectedChat).toMatchObject({ role: "owner", canReply: true, isReadOnly: false });
+
+    pushEvents("c1", 2, { queued: { reason: "QUEUED_REASON_WAKE_TIME" } });
+    expect(listedIds(store)).toEqual([]);
+    expect(store.selectedChat?.canReply).toBe(false);
+
+    pushEvents("c1", 3, { assigned: { agent: alex } });
+    expect(store.openChats).toMatchObject([{ id: "c1", role: "assignee", isObserving: false }]);
+  });
+
+  it("of a colleague can only be read", async () => {
+    const store = await createStore();
+    store.openConversation("c9", 0);
+    await runPendingPromises();
+    await replyToNextRequest(server, "subscribe", {
+      conversation: { conversationId: "c9", phase: "CONVERSATION_PHASE_PARKED", parked: { owner: sam } },
+    });
+    expect(store.selectedChat?.isReadOnly).toBe(true);
+    store.selectChat(undefined);
+    // This event was on its way.
+    pushEvents("c9", 1, { by: ada, message: { text: "Hi" } });
+    expect(listedIds(store)).toEqual([]);
+  });
+});
+
+it("stops following the oldest chats that the agent only looked at", async () => {
+  const store = await createStore();
+  await vi.advanceTimersByTimeAsync(11_000);
+  for (let number = 1; number <= 12; number += 1) store.openConversation(`c${number}`, 0);
+  await runPendingPromises();
+  expect(server.lastSocket.takeFrame("unsubscribe").unsubscribe.conversationId).toBe("c1");
+  expect(server.lastSocket.hasFrame("unsubscribe")).toBe(false);
+});
+
+it("sorts by due time when the agent wants it, also after a reload", async () => {
+  const store = await createStore(ownChat("c1"), ownChat("c2"));
+  pushEvents("c2", 1, { dueTimesChanged: { dueTimes: [{ target: "TARGET_REPLY", at: "2026-02-01T09:00:00Z" }] } });
+  expect(listedIds(store)).toEqual(["c1", "c2"]);
+  store.toggleSortOrder();
+  expect(listedIds(store)).toEqual(["c2", "c1"]);
+  expect(new ConsoleStore(createFakeSession(), () => {}).sortsByDueTime).toBe(true);
+});
+
+it("loads the wanted pages of a list, and lists a ticket once", async () => {
+  const store = await createStore();
+  const loading = loadTicketPages(store, "TICKET_VIEW_PARKED", 2);
+  await runPendingPromises();
+  await replyToNextRequest(server, "listTickets", { ticketList: { conversations: [ownChat("c1")], nextPageToken: "2" } });
+  await runPendingPromises();
+  const frame = server.lastSocket.takeFrame("listTickets");
+  expect(frame.listTickets.pageToken).toBe("2");
+  server.lastSocket.replyToFrame(frame, { ticketList: { conversations: [ownChat("c1"), ownChat("c2")], nextPageToken: "3" } });
+  expect(await loading).toEqual({ conversations: [ownChat("c1"), ownChat("c2")], hasMore: true });
+});
