@@ -4,11 +4,16 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { findChatRow, findComposer, setUpConsoleFixture } from "./support/console-fixture.mjs";
+import {
+  DESKTOP,
+  expectAccessibleAtAllSizes,
+  findChatRow,
+  findComposer,
+  PHONE,
+  setUpConsoleFixture,
+} from "./support/console-fixture.mjs";
 import { acceptOffer, setStatusOnline, signIn } from "./support/user-actions.mjs";
 
-const PHONE = { width: 390, height: 844 };
-const DESKTOP = { width: 1280, height: 720 };
 const PICTURE = Buffer.from(
   "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==",
   "base64",
@@ -38,21 +43,6 @@ questions:
 
 const expectDraft = (page, text) =>
   retryUntilPassing(async () => assert.equal(await findComposer(page).inputValue(), text));
-
-/** Light and dark, on a phone and on a desktop. */
-async function expectAccessibleAtAllSizes(user, name) {
-  for (const size of [PHONE, DESKTOP]) {
-    await user.page.setViewportSize(size);
-    await expectAccessible(user);
-    const widths = await user.page.evaluate(() => [document.documentElement.scrollWidth, innerWidth]);
-    assert.equal(widths[0], widths[1], "the page scrolls sideways");
-    if (!process.env.SCREENSHOT_DIR) continue;
-    for (const colorScheme of ["dark", "light"]) {
-      await user.page.emulateMedia({ colorScheme });
-      await saveScreenshot(user.page, `${name}-${size.width}-${colorScheme}`);
-    }
-  }
-}
 
 test("a key that types a letter is not a shortcut", async (t) => {
   const { page } = fixture.agent;

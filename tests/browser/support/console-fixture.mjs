@@ -1,10 +1,14 @@
 // Shared setup for the console's tests. The visitors are clients in this process, which cost far
 // less than a browser page each.
 
+import assert from "node:assert/strict";
 import { Frontdesk } from "@frontdesk/client";
-import { openPage } from "./browser.mjs";
+import { expectAccessible, openPage, saveScreenshot } from "./browser.mjs";
 import { setUpFixture } from "./fixture.mjs";
 import { acceptOffer, signIn } from "./user-actions.mjs";
+
+export const PHONE = { width: 390, height: 844 };
+export const DESKTOP = { width: 1280, height: 720 };
 
 /** Lets a test move the page's clock, and count the tones that the page has played. */
 function instrumentPage(clockErrorMs) {
@@ -69,3 +73,18 @@ export function setUpConsoleFixture(desk) {
 
 export const findComposer = (page) => page.locator(".composer textarea");
 export const findChatRow = (page, name) => page.locator(".chat-row", { hasText: name });
+
+/** Light and dark, on a phone and on a desktop. */
+export async function expectAccessibleAtAllSizes(user, name) {
+  for (const size of [PHONE, DESKTOP]) {
+    await user.page.setViewportSize(size);
+    await expectAccessible(user);
+    const widths = await user.page.evaluate(() => [document.documentElement.scrollWidth, innerWidth]);
+    assert.equal(widths[0], widths[1], "the page scrolls sideways");
+    if (!process.env.SCREENSHOT_DIR) continue;
+    for (const colorScheme of ["dark", "light"]) {
+      await user.page.emulateMedia({ colorScheme });
+      await saveScreenshot(user.page, `${name}-${size.width}-${colorScheme}`);
+    }
+  }
+}
