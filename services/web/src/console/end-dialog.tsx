@@ -20,7 +20,7 @@ export function EndDialog({ store, chat: shownChat, close }: EndDialogProps) {
   // A field stays in the dialog after it has got a value.
   const [fields] = useState(() => findMissingFields(store.welcome?.fields, chat.ticket.fields));
   const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map());
-  const getValue = (name = "") => typed.get(name) ?? chat.ticket.getFieldValue(name);
+  const getValue = (name: string) => typed.get(name) ?? chat.ticket.getFieldValue(name);
   const isComplete = fields.every(({ name }) => getValue(name).trim() !== "");
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
@@ -39,7 +39,7 @@ export function EndDialog({ store, chat: shownChat, close }: EndDialogProps) {
             field={field}
             value={getValue(field.name)}
             hasFocus={index === 0}
-            onInput={(value) => setTyped(new Map(typed).set(field.name ?? "", value))}
+            onInput={(value) => setTyped(new Map(typed).set(field.name, value))}
           />
         ))}
         <div class="actions">

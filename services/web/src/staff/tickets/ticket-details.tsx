@@ -78,7 +78,7 @@ function ReferenceButton({ reference }: { reference: string }) {
 function PrioritySelect({ store, chat }: TicketDetailsProps) {
   const id = useId();
   const [, rerender] = useState<object>();
-  const named = (store.welcome?.priorities ?? []).map(({ minutes = 0 }) => minutes);
+  const named = (store.welcome?.priorities ?? []).map(({ minutes }) => minutes);
   const choices = [...new Set([...named, 0, chat.extraPriorityMinutes])].sort((a, b) => b - a);
   if (choices.length === 1) return null;
   const choose = async (minutes: number) => {
@@ -106,7 +106,7 @@ function PrioritySelect({ store, chat }: TicketDetailsProps) {
 
 /** Saves when the agent leaves the field, also by leaving the chat. */
 function SavedField({ store, chat, field }: TicketDetailsProps & { field: FieldDefinition }) {
-  const name = field.name ?? "";
+  const { name } = field;
   const storedValue = chat.ticket.getFieldValue(name);
   const [typed, setTyped] = useState<string>();
   const [isInvalid, setInvalid] = useState(false);

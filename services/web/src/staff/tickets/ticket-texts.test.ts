@@ -14,8 +14,8 @@ const noticeOf = (body: Partial<ConversationEvent>) => ticketNoticeText(createEv
 const dueIn = (minutes: number): DueTime => ({ at: new Date(NOW + minutes * 60_000).toISOString() });
 
 it("names a priority by its title, its name or its minutes", () => {
-  const texts = [240, -60, 0, 7].map((minutes) => priorityText(SETTINGS, minutes));
-  expect(texts).toEqual(["Urgent", "low", "Normal", "+7 min"]);
+  const texts = [240, -60, 0, 7, 250].map((minutes) => priorityText(SETTINGS, minutes));
+  expect(texts).toEqual(["Urgent", "low", "Normal", "+7 min", "Urgent (+250 min)"]);
 });
 
 describe("due times", () => {

@@ -33,15 +33,17 @@ export function formatMoment(timeMs: number, now: number): string {
   return (isNear ? formatWeekdayAndTime : formatDateAndTime)(timeMs);
 }
 
-export function titleOf({ title, name = "" }: NamedPriority | FieldDefinition): string {
+export function titleOf({ title, name }: NamedPriority | FieldDefinition): string {
   return title || name;
 }
 
-/** The priority's name, or its minutes if it has none. */
+/** The priority's name. Rules can add minutes that have no name, and these are shown. */
 export function priorityText(settings: TicketSettings | undefined, minutes: number): string {
   const priority = findPriority(settings?.priorities, minutes);
-  if (priority) return titleOf(priority);
-  return minutes === 0 ? t("normalPriority") : signedMinutesText(minutes);
+  if (priority?.minutes === minutes) return titleOf(priority);
+  if (minutes === 0) return t("normalPriority");
+  const minutesText = signedMinutesText(minutes);
+  return priority ? `${titleOf(priority)} (${minutesText})` : minutesText;
 }
 
 /** "Parked until Mon 09:00". */
