@@ -14,8 +14,8 @@ import { RULE_PAGES } from "./rules/rule-page-list";
 import { SitesPage } from "./sites/sites-page";
 import { StartPage } from "./start/start-page";
 import { t } from "./texts";
-import { WEBHOOKS_PAGE } from "./webhooks/webhooks-page";
 import { TICKETS_PAGE } from "./tickets/tickets-page";
+import { WEBHOOKS_PAGE } from "./webhooks/webhooks-page";
 import { WidgetPage } from "./widget/widget-page";
 
 export interface AdminPage {

@@ -210,8 +210,10 @@ export class ConsoleStore extends StaffStore {
   }
 
   protected override notifyChange(): void {
-    this.#updateUnlistedChats();
-    if (this.isLoaded) this.#storeObservedChats();
+    if (this.isLoaded) {
+      this.#updateUnlistedChats();
+      this.#storeObservedChats();
+    }
     super.notifyChange();
   }
 

@@ -7,10 +7,18 @@ const timesFrom = (localTime: string) =>
 afterEach(() => vi.unstubAllEnvs());
 
 it("offers the next Monday, also on a Monday", () => {
-  expect(timesFrom("2026-01-05T08:00")).toEqual(["2026-01-05T09:00", "2026-01-06T09:00", "2026-01-12T09:00"]);
+  expect(timesFrom("2026-01-05T08:00")).toEqual([
+    "2026-01-05T09:00",
+    "2026-01-06T09:00",
+    "2026-01-12T09:00",
+  ]);
 });
 
 it("keeps the morning at nine when the clocks change", () => {
   vi.stubEnv("TZ", "Europe/Berlin");
-  expect(timesFrom("2026-03-28T23:30")).toEqual(["2026-03-29T00:30", "2026-03-29T09:00", "2026-03-30T09:00"]);
+  expect(timesFrom("2026-03-28T23:30")).toEqual([
+    "2026-03-29T00:30",
+    "2026-03-29T09:00",
+    "2026-03-30T09:00",
+  ]);
 });

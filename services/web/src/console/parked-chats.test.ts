@@ -1,7 +1,17 @@
 import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type FakeChatServer, runPendingPromises } from "../fuzz/client-test-helpers";
-import { ada, alex, connectAsParticipant, createEventFrames, createFakeSession, installFakeBrowser, replyToNextRequest, sam, uninstallFakeBrowser } from "../staff/fake-browser";
+import {
+  ada,
+  alex,
+  connectAsParticipant,
+  createEventFrames,
+  createFakeSession,
+  installFakeBrowser,
+  replyToNextRequest,
+  sam,
+  uninstallFakeBrowser,
+} from "../staff/fake-browser";
 import type { StaffChat } from "../staff/staff-chat";
 import { loadTicketPages } from "../staff/tickets/ticket-list";
 import { ConsoleStore } from "./console-store";
@@ -26,8 +36,11 @@ async function createStore(...conversations: ConversationState[]) {
   const store = new ConsoleStore(createFakeSession(), () => {});
   await connectAsParticipant(server, alex);
   const newestFirst = conversations.toReversed();
-  await replyToNextRequest(server, "listConversations", { conversationList: { conversations: newestFirst } });
-  for (const conversation of conversations) await replyToNextRequest(server, "subscribe", { conversation });
+  await replyToNextRequest(server, "listConversations", {
+    conversationList: { conversations: newestFirst },
+  });
+  for (const conversation of conversations)
+    await replyToNextRequest(server, "subscribe", { conversation });
   return store;
 }
 
@@ -45,7 +58,12 @@ describe("a parked chat", () => {
     void store.parkChat(store.selectedChat as StaffChat, Date.parse("2026-02-01T09:00:00Z"));
     await runPendingPromises();
     const frame = server.lastSocket.takeFrame("park");
-    expect(frame.park).toEqual({ conversationId: "c1", seenSeq: 1, wakesOn: "WAKES_ON_TIME", until: "2026-02-01T09:00:00.000Z" });
+    expect(frame.park).toEqual({
+      conversationId: "c1",
+      seenSeq: 1,
+      wakesOn: "WAKES_ON_TIME",
+      until: "2026-02-01T09:00:00.000Z",
+    });
     server.lastSocket.replyToFrame(frame, { done: {} });
     await runPendingPromises();
     expect(store.selectedChatId).toBe("c2");
@@ -70,7 +88,11 @@ describe("a parked chat", () => {
     store.openConversation("c9", 0);
     await runPendingPromises();
     await replyToNextRequest(server, "subscribe", {
-      conversation: { conversationId: "c9", phase: "CONVERSATION_PHASE_PARKED", parked: { owner: sam } },
+      conversation: {
+        conversationId: "c9",
+        phase: "CONVERSATION_PHASE_PARKED",
+        parked: { owner: sam },
+      },
     });
     expect(store.selectedChat?.isReadOnly).toBe(true);
     store.selectChat(undefined);
@@ -91,7 +113,9 @@ it("stops following the oldest chats that the agent only looked at", async () =>
 
 it("sorts by due time when the agent wants it, also after a reload", async () => {
   const store = await createStore(ownChat("c1"), ownChat("c2"));
-  pushEvents("c2", 1, { dueTimesChanged: { dueTimes: [{ target: "TARGET_REPLY", at: "2026-02-01T09:00:00Z" }] } });
+  pushEvents("c2", 1, {
+    dueTimesChanged: { dueTimes: [{ target: "TARGET_REPLY", at: "2026-02-01T09:00:00Z" }] },
+  });
   expect(listedIds(store)).toEqual(["c1", "c2"]);
   store.toggleSortOrder();
   expect(listedIds(store)).toEqual(["c2", "c1"]);
@@ -102,10 +126,14 @@ it("loads the wanted pages of a list, and lists a ticket once", async () => {
   const store = await createStore();
   const loading = loadTicketPages(store, "TICKET_VIEW_PARKED", 2);
   await runPendingPromises();
-  await replyToNextRequest(server, "listTickets", { ticketList: { conversations: [ownChat("c1")], nextPageToken: "2" } });
+  await replyToNextRequest(server, "listTickets", {
+    ticketList: { conversations: [ownChat("c1")], nextPageToken: "2" },
+  });
   await runPendingPromises();
   const frame = server.lastSocket.takeFrame("listTickets");
   expect(frame.listTickets.pageToken).toBe("2");
-  server.lastSocket.replyToFrame(frame, { ticketList: { conversations: [ownChat("c1"), ownChat("c2")], nextPageToken: "3" } });
+  server.lastSocket.replyToFrame(frame, {
+    ticketList: { conversations: [ownChat("c1"), ownChat("c2")], nextPageToken: "3" },
+  });
   expect(await loading).toEqual({ conversations: [ownChat("c1"), ownChat("c2")], hasMore: true });
 });

@@ -7,9 +7,9 @@ import {
   filterConversations,
   formatPercent,
   NO_FILTER,
-  sortAgentsByStatus,
   overdueCountText,
   parkedCountText,
+  sortAgentsByStatus,
 } from "./board-data";
 
 const conversations: ConversationState[] = [

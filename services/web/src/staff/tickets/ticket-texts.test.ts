@@ -1,17 +1,38 @@
 import type { ConversationEvent, DueTime } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
 import { isShownAsNotice, staffNoticeText } from "../staff-notices";
-import { getUrgency, priorityText, remainingTimeText, sortByDueTime, type TicketSettings, ticketNoticeText } from "./ticket-texts";
+import {
+  getUrgency,
+  priorityText,
+  remainingTimeText,
+  sortByDueTime,
+  type TicketSettings,
+  ticketNoticeText,
+} from "./ticket-texts";
 
 const NOW = Date.parse("2026-03-02T12:00:00Z");
 const SETTINGS: TicketSettings = {
-  priorities: [{ name: "urgent", title: "Urgent", minutes: 240 }, { name: "low", minutes: -60 }],
-  fields: [{ name: "order", title: "Order number" }, { name: "sent", kind: "FIELD_KIND_DATE" }],
+  priorities: [
+    { name: "urgent", title: "Urgent", minutes: 240 },
+    { name: "low", minutes: -60 },
+  ],
+  fields: [
+    { name: "order", title: "Order number" },
+    { name: "sent", kind: "FIELD_KIND_DATE" },
+  ],
 };
 
-const createEvent = (body: Partial<ConversationEvent>) => ({ conversationId: "c1", seq: 1, at: "2026-03-02T12:00:00Z", ...body });
-const noticeOf = (body: Partial<ConversationEvent>) => ticketNoticeText(createEvent(body), SETTINGS, NOW);
-const dueIn = (minutes: number): DueTime => ({ at: new Date(NOW + minutes * 60_000).toISOString() });
+const createEvent = (body: Partial<ConversationEvent>) => ({
+  conversationId: "c1",
+  seq: 1,
+  at: "2026-03-02T12:00:00Z",
+  ...body,
+});
+const noticeOf = (body: Partial<ConversationEvent>) =>
+  ticketNoticeText(createEvent(body), SETTINGS, NOW);
+const dueIn = (minutes: number): DueTime => ({
+  at: new Date(NOW + minutes * 60_000).toISOString(),
+});
 
 it("names a priority by its title, its name or its minutes", () => {
   const texts = [240, -60, 0, 7, 250].map((minutes) => priorityText(SETTINGS, minutes));
@@ -28,24 +49,35 @@ describe("due times", () => {
 
   it("put the most overdue chat first, and keep the order of chats without one", () => {
     const dueTimes: Record<string, DueTime[]> = { a: [], b: [dueIn(9)], c: [], d: [dueIn(-9)] };
-    expect(sortByDueTime(Object.keys(dueTimes), (id) => dueTimes[id])).toEqual(["d", "b", "a", "c"]);
+    expect(sortByDueTime(Object.keys(dueTimes), (id) => dueTimes[id])).toEqual([
+      "d",
+      "b",
+      "a",
+      "c",
+    ]);
   });
 });
 
 describe("the lines of a conversation", () => {
   it("say until when a chat is parked, and why it woke", () => {
     const until = "2026-03-04T12:00:00Z";
-    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_REPLY" } })).toBe("Parked until the customer answers");
-    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_TIME", until } })).toMatch(/^Parked until (Wed|Thu)/);
+    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_REPLY" } })).toBe(
+      "Parked until the customer answers",
+    );
+    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_TIME", until } })).toMatch(
+      /^Parked until (Wed|Thu)/,
+    );
     expect(noticeOf({ parked: { wakesOn: "WAKES_ON_REPLY", until } })).toContain("at the latest");
-    expect(noticeOf({ queued: { reason: "QUEUED_REASON_VISITOR_REPLIED" } })).toBe("Woke up: the customer answered");
+    expect(noticeOf({ queued: { reason: "QUEUED_REASON_VISITOR_REPLIED" } })).toBe(
+      "Woke up: the customer answered",
+    );
     expect(noticeOf({ queued: { reason: "QUEUED_REASON_STARTED" } })).toBeUndefined();
   });
 
   it("name changed fields, also one that the site has removed", () => {
-    expect(noticeOf({ fieldsChanged: { values: { order: "A-7", sent: "2026-01-01", old: "" } } })).toMatch(
-      /^Order number: A-7 · sent: (Jan 1, |1 Jan )2026 · old was cleared$/,
-    );
+    expect(
+      noticeOf({ fieldsChanged: { values: { order: "A-7", sent: "2026-01-01", old: "" } } }),
+    ).toMatch(/^Order number: A-7 · sent: (Jan 1, |1 Jan )2026 · old was cleared$/);
   });
 
   it("show a missed target, but not each new due time", () => {
