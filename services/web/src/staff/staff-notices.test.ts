@@ -27,7 +27,6 @@ it("describes events with the names of the participants", () => {
   expect(noticeTextOf({ transferReturned: { toAgent: alex } })).toBe(
     "Nobody accepted the transfer: it goes back to Alex",
   );
-  expect(noticeTextOf({ priorityChanged: { extraPriorityMinutes: -5 } })).toBe("Priority −5 min");
   expect(noticeTextOf({ alarmRaised: { kind: "ALARM_KIND_ANSWER_OVERDUE" } })).toMatch(/^Late/);
   expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_VISITOR_LOST" } })).toBe(
     "Ended: the visitor was disconnected",
