@@ -6,6 +6,7 @@ use super::input_checks::{check_contact_details, check_message_content};
 use super::state::Conversation;
 use crate::ids::ClientMsgId;
 use crate::incoming_mail::MAX_UNANSWERED_MAILS;
+use crate::principal::ParticipantKind;
 use crate::rules::RuleAction;
 use std::sync::Arc;
 
@@ -102,10 +103,19 @@ impl Conversation {
     pub(super) fn count_unanswered_mails(&mut self, event: &Event) {
         match &event.body {
             EventBody::Message { mail: Some(mail), .. } => {
-                let added = if mail.may_be_robot { u8::MAX } else { 1 };
+                // An automatic answer to a forged mail would reach somebody who has not written.
+                let is_suspect = mail.may_be_robot || mail.sender_check == SenderCheck::Failed;
+                let added = if is_suspect { u8::MAX } else { 1 };
                 self.unanswered_mails = self.unanswered_mails.saturating_add(added);
             }
-            EventBody::Message { .. } if event.by.agent_id().is_some() => self.unanswered_mails = 0,
+            EventBody::Message { .. }
+                if matches!(
+                    event.by.kind,
+                    ParticipantKind::Agent | ParticipantKind::Supervisor
+                ) =>
+            {
+                self.unanswered_mails = 0;
+            }
             _ => {}
         }
     }

@@ -58,20 +58,24 @@ const DEVICE_SIGNATURES: [&str; 9] = [
 const MAX_SIGNATURE_LINES: usize = 8;
 /// The header of a quoted mail has at most so many lines, with empty ones.
 const MAX_QUOTED_HEADER_LINES: usize = 10;
-/// The secret of a link to the portal follows this.
-const PORTAL_LINK_PATH: &str = "/portal/#";
+/// The secret of a link to the portal follows one of these. Link scanners encode the path.
+const PORTAL_LINK_PATHS: [&str; 3] = ["/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
 
 /// Removes control characters, and the secrets of quoted links, which the staff must not get.
 pub fn clean_mail_text(text: &str) -> String {
     let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
     let text: String = text.chars().filter(is_kept).collect();
+    PORTAL_LINK_PATHS.into_iter().fold(text, remove_secrets_after).trim().to_owned()
+}
+
+fn remove_secrets_after(text: String, path: &str) -> String {
     let is_in_secret = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    let mut pieces = text.split(PORTAL_LINK_PATH);
+    let mut pieces = text.split(path);
     let mut cleaned = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        cleaned.extend([PORTAL_LINK_PATH, "…", piece.trim_start_matches(is_in_secret)]);
+        cleaned.extend([path, "…", piece.trim_start_matches(is_in_secret)]);
     }
-    cleaned.trim().to_owned()
+    cleaned
 }
 
 /// One line of at most `max_bytes`, for a name or a subject.
@@ -243,6 +247,7 @@ mod tests {
     fn control_characters_and_link_secrets_are_removed() {
         let text = "a\0b\r\n> https://chat.example/portal/#s3-cr_et now";
         assert_eq!(clean_mail_text(text), "ab\n> https://chat.example/portal/#… now");
+        assert_eq!(clean_mail_text("?url=x%2Fportal%2F%23s3&a"), "?url=x%2Fportal%2F%23…&a");
         assert_eq!(clean_mail_line(" Re:\r\n\0 \u{202e}Größe", 7), "Re: Gr");
     }
 }

@@ -71,12 +71,14 @@ fn rules_stop_answering_mails_until_the_staff_writes() {
 }
 
 #[test]
-fn rules_do_not_answer_a_suspected_robot() {
-    let mut chat = ChatWithRules::start(vec![thanking_rule()], None);
-    let mut mail = received_mail("m1");
-    mail.origin.may_be_robot = true;
-    let events = chat.run_command(&visitor_origin(), &Command::ReceiveMail(Box::new(mail)));
-    assert_eq!(events, ["Where is my parcel?"]);
+fn rules_answer_neither_a_suspected_robot_nor_a_forged_address() {
+    for (may_be_robot, check) in [(true, SenderCheck::Verified), (false, SenderCheck::Failed)] {
+        let mut chat = ChatWithRules::start(vec![thanking_rule()], None);
+        let mut mail = received_mail("m1");
+        (mail.origin.may_be_robot, mail.origin.sender_check) = (may_be_robot, check);
+        let events = chat.run_command(&visitor_origin(), &Command::ReceiveMail(Box::new(mail)));
+        assert_eq!(events, ["Where is my parcel?"]);
+    }
 }
 
 #[test]

@@ -195,6 +195,7 @@ impl<'a> MailboxReader<'a> {
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
         match self.receiver.receive_raw_mail(None, raw, file_need).await {
             Ok(MailReceipt::Refused(reason)) => log_refused_mail(uid, &reason),
+            Ok(MailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
             Ok(_) => {}
             // Waiting for one site's budget would hold up the other sites and all replies.
             Err(error @ ApiError::RateLimited { .. }) => log_refused_mail(uid, &error),
