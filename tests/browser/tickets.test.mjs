@@ -34,23 +34,22 @@ agents:
 const showView = (page, name) => page.locator(".view-tabs").getByRole("button", { name }).click();
 const findNotice = (page, text) => page.locator(".notice-line", { hasText: text });
 
-async function signInAsSupervisor() {
-  const { listen, agents } = fixture.frontdesk;
-  const { email, password } = agents.find(({ role }) => role === "supervisor");
-  const headers = { "Content-Type": "application/json" };
-  const request = { method: "POST", headers, body: JSON.stringify({ email, password }) };
-  return (await (await fetch(`${listen}/v1/agent/sign-in`, request)).json()).token;
+async function post(path, token, body, type = "application/json") {
+  const headers = { "Content-Type": type, ...(token && { Authorization: `Bearer ${token}` }) };
+  const request = { method: "POST", headers, body };
+  const response = await fetch(fixture.frontdesk.listen + path, request);
+  const answer = await response.json();
+  assert.ok(response.ok, JSON.stringify(answer));
+  return answer;
 }
 
-async function deliverMail(token, headerLines, text) {
-  const response = await fetch(`${fixture.frontdesk.listen}/v1/mail`, {
-    method: "POST",
-    headers: { Authorization: `Bearer ${token}`, "Content-Type": "message/rfc822" },
-    body: ["From: Grace <grace@customer.example>", "To: support@demo.example", ...headerLines]
-      .concat("", text)
-      .join("\r\n"),
-  });
-  assert.ok(response.ok, await response.text());
+/** Hands a mail over as a mail server does. */
+async function deliverMail(lines) {
+  const { email, password } = fixture.frontdesk.agents.find(({ role }) => role === "supervisor");
+  const { token } = await post("/v1/agent/sign-in", "", JSON.stringify({ email, password }));
+  const keyRequest = JSON.stringify({ bot: "postman", scopes: ["API_KEY_SCOPE_MAIL"] });
+  const { apiKey } = await post("/v1/admin/CreateApiKey", token, keyRequest);
+  await post("/v1/mail", apiKey, lines.join("\r\n"), "message/rfc822");
 }
 
 test("a parked chat frees its slot, and comes back when the customer answers", async (t) => {
@@ -129,7 +128,7 @@ test("ending a chat asks for the required field", async (t) => {
   await page.keyboard.type("A-1042");
   await page.keyboard.press("Enter");
   await findNotice(page, "Order number: A-1042").waitFor();
-  await retryUntilPassing(() => assert.equal(chat.getSnapshot().phase, "closed"));
+  await retryUntilPassing(() => assert.equal(chat.state.phase, "closed"));
 });
 
 test("the board lists what is overdue first, and counts parked chats", async (t) => {
@@ -157,8 +156,14 @@ test("the board lists what is overdue first, and counts parked chats", async (t)
 test("a mail is answered by mail, and the console shows what became of it", async () => {
   const { agent } = fixture;
   const { page } = agent;
-  const headers = ["Subject: Order A-77", "Message-ID: <1@customer.example>"];
-  await deliverMail(await signInAsSupervisor(), headers, "The chair has only three legs.");
+  await deliverMail([
+    "From: Grace <grace@customer.example>",
+    "To: support@demo.example",
+    "Subject: Order A-77",
+    "Message-ID: <1@customer.example>",
+    "",
+    "The chair has only three legs.",
+  ]);
   await acceptOffer(agent, "three legs");
   const message = page.locator(".message-bubble", { hasText: "three legs" });
   await message.getByText("Order A-77").waitFor();

@@ -99,16 +99,27 @@ function OwnChatButtons({ chat, openDialog }: ChatPaneProps) {
   );
 }
 
-function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
-  if (!chat.isOpen) return null;
-  if (chat.isOwn) return <OwnChatButtons store={store} chat={chat} openDialog={openDialog} />;
-  if (chat.isUnlisted) {
-    return store.isSupervisor && chat.phase ? (
+/** For a chat that a supervisor has opened from a list. */
+function SupervisorButtons({ store, chat }: Omit<ChatPaneProps, "openDialog">) {
+  if (!store.isSupervisor || !chat.phase) return null;
+  return (
+    <>
+      {chat.phase === "CONVERSATION_PHASE_ASSIGNED" && (
+        <button type="button" class="secondary" onClick={() => void store.joinChat(chat.id)}>
+          <JoinIcon /> {t("join")}
+        </button>
+      )}
       <button type="button" class="secondary" onClick={() => void store.takeOverChat(chat)}>
         <TakeOverIcon /> {t("takeOver")}
       </button>
-    ) : null;
-  }
+    </>
+  );
+}
+
+function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
+  if (!chat.isOpen) return null;
+  if (chat.isOwn) return <OwnChatButtons store={store} chat={chat} openDialog={openDialog} />;
+  if (chat.isUnlisted) return <SupervisorButtons store={store} chat={chat} />;
   if (chat.role === "guest") {
     return (
       <button type="button" class="secondary" onClick={() => void store.leaveChat(chat)}>
