@@ -7,7 +7,6 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::AttachmentState;
 use frontdesk_core::tickets::{NO_TIMER, TicketPosition};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 
 /// Limit for `client_msg_id`, whose length takes one byte in packed records.
