@@ -15,13 +15,13 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Calls whose answers are cached.
-const CACHED_CALLS: [&str; 5] =
+const CACHED_CALLS: [&str; 4] =
     ["find_agent_account", "find_site_config", "find_site_by_widget_key", "list_site_configs"];
 /// These calls may change the account that they return.
 const ACCOUNT_CHANGING_CALLS: &[&str] =
     &["sign_in_with_provider", "use_password_link", "change_own_password", "change_own_name"];
 /// After these calls, the caller must see the site's new settings at once.
-const SITE_CHANGING_CALLS: [&str; 4] = [
+const SITE_CHANGING_CALLS: [&str; 5] = [
     "apply_site_config",
     "revoke_api_key",
     "add_identity_secret",
