@@ -123,6 +123,7 @@ impl ArbitraryValues {
             preview: self.arbitrary_text(6),
             mail_address: self.arbitrary_option(3, self.arbitrary_text(1)),
             visitor_wrote_by_mail: self.arbitrary_bool(3),
+            transcript_requested: self.arbitrary_bool(2),
             started_at: self.arbitrary_timestamp(6),
             last_event_at: self.arbitrary_timestamp(7),
             head_seq: Seq::new(self.arbitrary_u32(2)),

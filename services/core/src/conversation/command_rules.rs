@@ -202,7 +202,9 @@ impl Conversation {
                 self.events_for_returned_transfer(*transferred_at)
             }
             Command::ProvideContact(contact) => self.events_for_contact_details(contact)?,
-            Command::RequestTranscript { email } => self.events_for_transcript_request(email)?,
+            Command::RequestTranscript { email } => {
+                self.events_for_transcript_request(by, email)?
+            }
             Command::RecordMailStatus(status) => self.events_for_mail_status(status),
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)

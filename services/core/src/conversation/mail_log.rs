@@ -5,7 +5,10 @@ use super::command::CommandError;
 use super::event::{Event, EventBody};
 use super::state::Conversation;
 use crate::ids::Seq;
-use crate::mail::{EMAIL_ATTRIBUTE, MAX_TRANSCRIPT_REQUESTS, MailAddress, MailStatus};
+use crate::mail::{
+    EMAIL_ATTRIBUTE, MAX_TRANSCRIPT_REQUESTS, MailAddress, MailStatus, may_mail_transcript,
+};
+use crate::principal::Participant;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -34,6 +37,10 @@ impl Conversation {
         candidates.into_iter().flatten().find(|text| text.parse::<MailAddress>().is_ok())
     }
 
+    pub(super) fn has_transcript_request(&self) -> bool {
+        self.mail_log.as_ref().is_some_and(|log| log.transcript_requests > 0)
+    }
+
     /// Whether the visitor's last message came by mail.
     pub fn visitor_wrote_by_mail(&self) -> bool {
         self.mail_log.as_ref().is_some_and(|log| log.visitor_wrote_by_mail)
@@ -56,6 +63,7 @@ impl Conversation {
 
     pub(super) fn events_for_transcript_request(
         &self,
+        by: &Participant,
         email: &Arc<str>,
     ) -> Result<Vec<EventBody>, CommandError> {
         let given = if email.is_empty() { self.mail_address() } else { Some(email) };
@@ -63,6 +71,11 @@ impl Conversation {
         let address: MailAddress =
             given.parse().map_err(|_| CommandError::Invalid("the e-mail address is invalid"))?;
         let email: Arc<str> = address.as_str().into();
+        if by.agent_id().is_none()
+            && !may_mail_transcript(self.last_agent.as_ref(), self.customer.as_deref(), &email)
+        {
+            return Err(CommandError::InvalidState("no agent has had the conversation yet"));
+        }
         if let Some(log) = &self.mail_log {
             if log.last_transcript_request == Some((email.clone(), self.public_head_seq)) {
                 return Ok(vec![]);

@@ -35,6 +35,9 @@ pub struct ConversationSummary {
     /// The visitor's last message came by mail.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub visitor_wrote_by_mail: bool,
+    /// An event contains the address of a transcript.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub transcript_requested: bool,
     /// The state on which alarms depend.
     pub alarm_tracker: AlarmTracker,
     /// Its `fields` are left out together with `attributes`.
@@ -97,6 +100,7 @@ impl Conversation {
             contact_status: self.contact_status,
             mail_address: self.mail_address().cloned(),
             visitor_wrote_by_mail: self.visitor_wrote_by_mail(),
+            transcript_requested: self.has_transcript_request(),
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),
             extra_priority_minutes: self.extra_priority_minutes,

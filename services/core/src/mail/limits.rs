@@ -14,10 +14,14 @@ pub type MailAddressHash = [u8; 16];
 /// Mails of one class share their limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum MailClass {
+    /// Contains a message that a person of the staff has written.
     Answer,
+    BotAnswer,
     AutoReply,
-    /// Transcripts, and mails of macros.
+    /// Transcripts that a visitor or a rule asks for.
     Requested,
+    /// Transcripts and templates that an agent sends.
+    ByAgent,
     /// Other mails of rules.
     Unrequested,
     /// Invitations and test mails, which a supervisor sends.
@@ -52,8 +56,10 @@ impl MailClass {
     pub const fn stored_name(self) -> &'static str {
         match self {
             Self::Answer => "answer",
+            Self::BotAnswer => "bot_answer",
             Self::AutoReply => "auto_reply",
             Self::Requested => "requested",
+            Self::ByAgent => "by_agent",
             Self::Unrequested => "unrequested",
             Self::Staff => "staff",
             Self::PasswordReset => "password_reset",
@@ -62,15 +68,17 @@ impl MailClass {
 
     /// Whether the mail has a link to unsubscribe, and is not sent after that was used.
     pub const fn allows_unsubscribing(self) -> bool {
-        matches!(self, Self::AutoReply | Self::Requested | Self::Unrequested)
+        !matches!(self, Self::Answer | Self::Staff | Self::PasswordReset)
     }
 
     /// For the address, the conversation and the site, in this order.
     pub const fn mail_limits(self) -> [MailLimit; 3] {
         let (to_address, address_period, daily_in_conversation, hourly_of_site) = match self {
             Self::Answer => (30, HOUR, 100, 5_000),
+            Self::BotAnswer => (10, DAY, 10, 500),
             Self::AutoReply => (1, HOUR, 5, 500),
             Self::Requested => (5, DAY, 10, 200),
+            Self::ByAgent => (10, DAY, 20, 2_000),
             Self::Unrequested => (1, SENT_MAIL_RETENTION, 2, 2_000),
             Self::Staff => (10, HOUR, u32::MAX, 200),
             Self::PasswordReset => (3, HOUR, u32::MAX, 200),

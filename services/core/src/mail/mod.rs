@@ -15,6 +15,8 @@ pub use plan::{MAIL_PATIENCE, PlannedContent, PlannedMail, mail_retry_delay, pla
 pub use settings::{DEFAULT_UNREAD_AFTER, IncomingAddress, MailSettings, MailTemplate};
 pub use status::{MailKind, MailProblem, MailState, MailStatus};
 
+pub(crate) use plan::may_mail_transcript;
+
 /// The pre-chat attribute that may contain the visitor's address.
 pub const EMAIL_ATTRIBUTE: &str = "email";
 /// For one conversation.

@@ -4,9 +4,9 @@
 use super::limits::MailClass;
 use super::settings::MailSettings;
 use super::status::{MailKind, MailState, MailStatus};
-use crate::conversation::{ConversationSummary, Event, EventBody};
+use crate::conversation::{ConversationSummary, Customer, Event, EventBody};
 use crate::ids::Seq;
-use crate::rules::RuleTrigger;
+use crate::principal::{Participant, ParticipantKind};
 use crate::time::{Millis, Timestamp};
 use std::sync::Arc;
 
@@ -54,7 +54,8 @@ pub fn plan_mails(
     if summary.erased {
         return Vec::new();
     }
-    let mut mails: Vec<PlannedMail> = events.iter().flat_map(plan_mails_of_event).collect();
+    let mut mails: Vec<PlannedMail> =
+        events.iter().flat_map(|event| plan_mails_of_event(summary, event)).collect();
     mails.retain(|mail| !finished_mails(events).any(|s| (s.kind, s.seq) == (mail.kind, mail.seq)));
     if summary.mail_address.is_some() {
         let delay = if summary.visitor_wrote_by_mail { REPLY_DELAY } else { settings.unread_after };
@@ -70,6 +71,21 @@ pub fn mail_retry_delay(attempts: u32, jitter: u64) -> Millis {
     Millis::new(delay - jitter % (delay / 4))
 }
 
+/// A transcript contains the visitor's own words. It goes to an unverified address only if a person
+/// has had the conversation, so that nobody can mail advertising unseen.
+pub(crate) fn may_mail_transcript(
+    last_agent: Option<&Participant>,
+    customer: Option<&Customer>,
+    to: &str,
+) -> bool {
+    last_agent.is_some_and(is_person_of_staff)
+        || customer.is_some_and(|customer| customer.email.eq_ignore_ascii_case(to))
+}
+
+fn is_person_of_staff(participant: &Participant) -> bool {
+    matches!(participant.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
+}
+
 fn finished_mails(events: &[Event]) -> impl Iterator<Item = &MailStatus> {
     events.iter().filter_map(|event| match &event.body {
         EventBody::MailStatusChanged(status) if status.state != MailState::Delayed => {
@@ -79,22 +95,30 @@ fn finished_mails(events: &[Event]) -> impl Iterator<Item = &MailStatus> {
     })
 }
 
-fn plan_mails_of_event(event: &Event) -> Vec<PlannedMail> {
+fn plan_mails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<PlannedMail> {
     let (seq, due_at) = (event.seq, event.at);
     let mail =
         |kind, class, content| PlannedMail { kind, class, first_seq: seq, seq, due_at, content };
-    let transcript =
-        |to| mail(MailKind::Transcript, MailClass::Requested, PlannedContent::Transcript(to));
+    let is_by_agent = is_person_of_staff(&event.by);
+    let class_unless_by_agent = |class| if is_by_agent { MailClass::ByAgent } else { class };
+    let transcript = |to| {
+        let class = class_unless_by_agent(MailClass::Requested);
+        mail(MailKind::Transcript, class, PlannedContent::Transcript(to))
+    };
     match &event.body {
         EventBody::TranscriptRequested { email } => vec![transcript(Some(email.clone()))],
         EventBody::RuleFired(fired) => {
-            let class = match fired.trigger {
-                RuleTrigger::Hand => MailClass::Requested,
-                _ => MailClass::Unrequested,
-            };
+            let class = class_unless_by_agent(MailClass::Unrequested);
             let template = fired.mail_template.clone().map(PlannedContent::Template);
             let template = template.map(|content| mail(MailKind::Rule, class, content));
-            template.into_iter().chain(fired.sends_transcript().then(|| transcript(None))).collect()
+            let to = summary.mail_address.as_deref().unwrap_or_default();
+            let has_transcript = fired.sends_transcript()
+                && may_mail_transcript(
+                    summary.last_agent.as_ref(),
+                    summary.customer.as_deref(),
+                    to,
+                );
+            template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
         }
         _ => Vec::new(),
     }
@@ -144,9 +168,12 @@ fn collect_messages(
         let due_at = first.at + delay;
         let count = rest.iter().take_while(|event| event.at <= due_at).count();
         let (collected, later) = rest.split_at(count);
-        let (kind, class) = match collected.iter().any(|event| event.by.agent_id().is_some()) {
-            true => (MailKind::Answers, MailClass::Answer),
-            false => (MailKind::AutoReply, MailClass::AutoReply),
+        let (kind, class) = if collected.iter().any(|event| is_person_of_staff(&event.by)) {
+            (MailKind::Answers, MailClass::Answer)
+        } else if collected.iter().any(|event| event.by.agent_id().is_some()) {
+            (MailKind::Answers, MailClass::BotAnswer)
+        } else {
+            (MailKind::AutoReply, MailClass::AutoReply)
         };
         let content = PlannedContent::Messages(collected.iter().copied().cloned().collect());
         let (first_seq, seq) = (first.seq, collected[count - 1].seq);

@@ -59,6 +59,7 @@ pub(super) fn build_summary(
         contact_status: ContactStatus::NotRequested,
         mail_address: None,
         visitor_wrote_by_mail: false,
+        transcript_requested: false,
         alarm_tracker: AlarmTracker::default(),
         extra_priority_minutes: 0,
         excluded_agents: vec![],

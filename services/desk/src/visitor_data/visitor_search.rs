@@ -104,13 +104,14 @@ impl VisitorDataService {
         Ok(visitors)
     }
 
-    /// Whether the visitor has provided this contact address.
+    /// Whether the visitor has provided this address, as a contact or for a transcript.
     async fn has_left_contact_email(
         &self,
         summary: &ConversationSummary,
         email: &str,
     ) -> Result<bool, ApiError> {
-        if summary.contact_status != ContactStatus::Provided || summary.erased {
+        let has_contact = summary.contact_status == ContactStatus::Provided;
+        if !(has_contact || summary.transcript_requested) || summary.erased {
             return Ok(false);
         }
         let mut next_page = Some(Seq::ZERO);
@@ -118,6 +119,11 @@ impl VisitorDataService {
             let page = self.sessions.scan_event_page(summary.id, Audience::Internal, after).await?;
             let has_email = page.events.iter().any(|event| match &event.body {
                 Some(Body::ContactProvided(contact)) => is_same_email(&contact.email, email),
+                // The system is the author of a visitor's request.
+                Some(Body::TranscriptRequested(request)) => {
+                    event.by.as_ref().is_some_and(|by| by.id.is_empty())
+                        && is_same_email(&request.email, email)
+                }
                 _ => false,
             });
             if has_email {

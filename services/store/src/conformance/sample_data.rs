@@ -151,6 +151,7 @@ pub(super) fn waiting_summary(
         contact_status: ContactStatus::Provided,
         mail_address: None,
         visitor_wrote_by_mail: false,
+        transcript_requested: false,
         alarm_tracker: AlarmTracker::default(),
         extra_priority_minutes: 30,
         excluded_agents: Vec::new(),

@@ -3,6 +3,7 @@
 use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document, wait_for_status};
 use crate::rules::connect_online_agent;
 use crate::staff_accounts::post;
+use crate::terminal_commands::run_ctl_json;
 use frontdesk_proto::v1::{
     AddNote, MailKind, MailProblem, MailState, MailTranscript, MarkRead, ReopenConversation,
 };
@@ -88,6 +89,8 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
     assert_eq!(transcript.header("Reply-To"), "");
     assert_eq!(transcript.header("Auto-Submitted"), "auto-generated");
+    let found = run_ctl_json(&server, &["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
+    assert_eq!(found["conversationCount"], 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -48,3 +48,12 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
     assert!(matches!(request("z@b.example"), Err(CommandError::InvalidState(_))));
     assert_eq!(conversation.mail_address(), None);
 }
+
+#[test]
+fn visitor_cannot_mail_words_that_no_person_has_seen() {
+    let (mut conversation, _) = new_conversation();
+    let command = transcript_command("a@b.example");
+    let refusal = conversation.apply_command(&visitor_origin(), &command, at_secs(101));
+    assert!(matches!(refusal, Err(CommandError::InvalidState(_))));
+    assert_eq!(events_of_command(&mut conversation, &supervisor_origin(), &command, 102).len(), 1);
+}

@@ -106,6 +106,14 @@ fn messages_of_rules_are_mailed_only_in_reply_to_a_mail() {
 }
 
 #[test]
+fn answers_of_a_bot_have_their_own_limits() {
+    let mut chat = MailedChat::new();
+    chat.answer_at(200);
+    chat.events.last_mut().unwrap().by.kind = ParticipantKind::Bot;
+    assert_eq!(chat.planned_mails(false)[0].class, MailClass::BotAnswer);
+}
+
+#[test]
 fn retry_delay_doubles_up_to_ten_minutes() {
     let delays = [0, 1, 7, u32::MAX].map(|attempts| mail_retry_delay(attempts, 0).get() / 1_000);
     assert_eq!(delays, [5, 10, 600, 600]);

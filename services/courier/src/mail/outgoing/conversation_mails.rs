@@ -9,7 +9,9 @@ use super::texts::{MailTexts, fill_in_site, texts_for_language};
 use super::{CALL_DEADLINE, read_events};
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::mail::{MailAddress, MailKind, MailProblem, PlannedContent, PlannedMail};
+use frontdesk_core::mail::{
+    MailAddress, MailClass, MailKind, MailProblem, PlannedContent, PlannedMail,
+};
 use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::fill_in_name;
@@ -95,10 +97,7 @@ impl ConversationMails<'_> {
                 draft.subject = reply_subject(&last_mail.subject);
             }
         }
-        let is_by_person = |event: &Event| {
-            matches!(event.by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
-        };
-        if events.iter().any(is_by_person) {
+        if mail.class == MailClass::Answer {
             draft.author = MailAuthor::Person;
         } else if self.summary.visitor_wrote_by_mail {
             draft.author = MailAuthor::AutoReply;

@@ -71,9 +71,13 @@ impl MailKey {
         id.parse().ok()
     }
 
-    /// Ignores a plus tag, with which one could pass the limits for an address.
+    /// Ignores a plus tag and Gmail's dots, with which one could pass the limits for an address.
     pub(super) fn hash_address(&self, site: &SiteId, address: &MailAddress) -> MailAddressHash {
-        self.mac_bytes("address", &format!("{site} {}", address.without_plus_tag()))
+        let mut mailbox = address.without_plus_tag().to_string();
+        if address.domain() == "gmail.com" {
+            mailbox.retain(|character| character != '.');
+        }
+        self.mac_bytes("address", &format!("{site} {mailbox}"))
     }
 
     pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &MailAddress) -> String {

@@ -13,7 +13,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::{
-    MAIL_PATIENCE, MailKind, MailProblem, MailState, MailStatus, PlannedMail, mail_retry_delay,
+    MAIL_PATIENCE, MailClass, MailProblem, MailState, MailStatus, PlannedMail, mail_retry_delay,
     plan_mails,
 };
 use frontdesk_core::principal::Origin;
@@ -174,9 +174,9 @@ fn status_of_attempt(
         MailFailure::ServerAway(reason) => (MailProblem::ServerAway, reason, true),
         MailFailure::NoSender => (MailProblem::ServerAway, failure.to_string(), true),
         MailFailure::Rejected(reason) => (MailProblem::Rejected, reason, false),
-        // Only answers wait for a limit. Other mails would make a flood last longer.
+        // Only answers of people wait for a limit. Other mails would make a flood last longer.
         MailFailure::LimitReached(limit) => {
-            (MailProblem::TooManyMails, limit.to_string(), mail.kind == MailKind::Answers)
+            (MailProblem::TooManyMails, limit.to_string(), mail.class == MailClass::Answer)
         }
     };
     let is_delayed = may_pass && now.since(mail.due_at) < MAIL_PATIENCE;
