@@ -137,12 +137,11 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
             EventBody::RuleFired(f) if f.mail_template.is_some() || f.closed_at.is_some() => {
                 follow_up_time = Some(event.at);
             }
-            EventBody::Message { mail, .. } if !is_by_staff && !event.by.id.is_nil() => {
-                // A visitor who writes in the chat has its messages on the screen.
-                if mail.is_none() {
-                    messages.clear();
-                }
+            // A visitor who writes in the chat has its messages on the screen.
+            EventBody::Message { mail: None, .. } if event.by.kind == ParticipantKind::Visitor => {
+                messages.clear();
             }
+            EventBody::Message { mail: Some(_), .. } => {}
             EventBody::Message { .. }
                 if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>
             {
