@@ -84,6 +84,10 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
     toggle.current?.focus();
     action();
   }
+  // The server mails a visitor's words to a typed address only after a person has seen them.
+  const mayMailTranscript =
+    store.customerEmail !== "" ||
+    chat.state.events.some(({ assigned }) => assigned && assigned.agent?.kind !== "PARTICIPANT_KIND_BOT");
   const saveTranscript = () => {
     const text = writeTranscript(chat, texts, store.language);
     const day = new Date(store.nowMs).toISOString().slice(0, "2000-01-01".length);
@@ -110,7 +114,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
           <button type="button" onClick={() => choose(saveTranscript)}>
             {texts.downloadTranscript}
           </button>
-          {store.host.siteDocument.mail && (
+          {store.host.siteDocument.mail && mayMailTranscript && (
             <button type="button" onClick={() => choose(() => showDialog("mail-transcript"))}>
               {texts.mailTranscript}
             </button>

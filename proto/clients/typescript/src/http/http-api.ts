@@ -3,7 +3,7 @@
 import { HttpError } from "../errors.js";
 import type { IssueVisitorTokenRequestJson, SignInRequestJson } from "../generated/schema.js";
 import { sleep } from "../times.js";
-import { type Decoded, type Decoder, decodeId, decodeJson, decodeNonEmptyString, decodeString, messageDecoder } from "../wire/decoder.js";
+import { type Decoded, type Decoder, decodeId, decodeJson, decodeString, messageDecoder } from "../wire/decoder.js";
 import {
   decodeChallenge,
   decodeServerError,
@@ -133,7 +133,7 @@ const decodeOpenedLink = messageDecoder(
   {
     token: decodeToken,
     conversationId: decodeId,
-    siteKey: decodeNonEmptyString,
+    siteKey: decodeString,
     siteTitle: decodeString,
     language: decodeString,
   },
