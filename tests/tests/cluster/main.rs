@@ -17,6 +17,7 @@ mod operator_commands;
 mod presence_founding;
 mod rolling_restart;
 mod rules;
+mod search;
 mod shift_change;
 mod traces;
 mod unreliable_surroundings;

@@ -33,7 +33,7 @@ fn apply_rules(cluster: &TestCluster) {
 }
 
 /// Repeats the request as a client does, because a busy cluster may be unavailable for a moment.
-async fn request_with_retries<R: TypedRequest + Clone>(
+pub(crate) async fn request_with_retries<R: TypedRequest + Clone>(
     connection: &mut TestConnection,
     request: R,
 ) -> R::Answer {

@@ -21,7 +21,7 @@ fn seconds_from_now(seconds: i64) -> i64 {
     now.as_secs().cast_signed() + seconds
 }
 
-fn create_secret(server: &TestServer, options: &[&str]) -> String {
+pub(crate) fn create_secret(server: &TestServer, options: &[&str]) -> String {
     run_ctl(server, &[&["identity", "create-secret"], options].concat()).trim().to_owned()
 }
 
@@ -30,7 +30,7 @@ fn sign_claims(secret: &str, claims: &Value) -> String {
     jsonwebtoken::encode(&Header::default(), claims, &key).expect("cannot sign the JWT")
 }
 
-fn customer_jwt(secret: &str, sub: &str) -> String {
+pub(crate) fn customer_jwt(secret: &str, sub: &str) -> String {
     let (name, email) = (format!("Name of {sub}"), format!("{sub}@shop.example"));
     let (exp, attributes) = (seconds_from_now(600), json!({ "tier": "gold" }));
     let claims =
@@ -53,7 +53,7 @@ async fn refusal_of(server: &TestServer, jwt: &str) -> String {
     request_token(server, jwt, "").await.expect_err("the JWT was accepted")
 }
 
-async fn connect_visitor(
+pub(crate) async fn connect_visitor(
     server: &TestServer,
     jwt: &str,
     previous: &str,

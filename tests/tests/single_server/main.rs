@@ -25,6 +25,7 @@ mod reading_and_resuming;
 mod routing_rules;
 mod rule_results;
 mod rules;
+mod search;
 mod session_revocation;
 mod settings_api;
 mod site_configuration;

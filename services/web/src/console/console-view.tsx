@@ -10,8 +10,9 @@ import { useStore } from "../ui/observable-store";
 import { type ChatDialogName, ChatPane } from "./chat-pane";
 import type { ConsoleStore } from "./console-store";
 import { EndDialog } from "./end-dialog";
-import { AllChatsView } from "./history/all-chats-view";
+import { AllChatsView, openChatSearch } from "./history/all-chats-view";
 import { EarlierChats } from "./history/earlier-chats";
+import { useHistoryLinks } from "./history/history-location";
 import { InviteDialog } from "./invite-dialog";
 import { ParkDialog } from "./park-dialog";
 import { findShortcutCommand, SHORTCUT_DESCRIPTIONS } from "./shortcuts";
@@ -25,6 +26,7 @@ type ConsoleDialogName = "help" | ChatDialogName | undefined;
 export function ConsoleView({ store }: { store: ConsoleStore }) {
   useStore(store);
   useWaitingCount(store);
+  useHistoryLinks(store);
   const [dialog, setDialog] = useState<ConsoleDialogName>();
   // The function must stay the same. Otherwise an open dialog would load its data again after every
   // change of the store.
@@ -45,6 +47,7 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       if (command === undefined || document.querySelector("dialog[open]")) return;
       event.preventDefault();
       if (command === "search") focusSearchField();
+      else if (command === "searchAll") openChatSearch(store);
       else if (command === "help") setDialog("help");
       else if (command === "park" || command === "end") {
         if (store.selectedChat?.isOwn) setDialog(command);
@@ -108,7 +111,7 @@ function isTextField(target: EventTarget | null): boolean {
 
 type StoreShortcutCommand = Exclude<
   NonNullable<ReturnType<typeof findShortcutCommand>>,
-  "search" | "help" | ChatDialogName
+  "search" | "searchAll" | "help" | ChatDialogName
 >;
 
 function runShortcutCommand(store: ConsoleStore, command: StoreShortcutCommand): void {

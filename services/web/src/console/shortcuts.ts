@@ -14,6 +14,7 @@ export type ShortcutCommand =
   | "previous"
   | "next"
   | "search"
+  | "searchAll"
   | "help"
   | { chatNumber: number };
 
@@ -25,6 +26,7 @@ const COMMANDS_BY_KEY: Record<string, ShortcutCommand> = {
   i: "invite",
   p: "park",
   e: "end",
+  s: "searchAll",
   arrowup: "previous",
   arrowdown: "next",
 };
@@ -40,6 +42,7 @@ export const SHORTCUT_DESCRIPTIONS: readonly (readonly [string, string])[] = [
   [`${SHORTCUT_MODIFIER} + I`, t("inviteColleague")],
   [`${SHORTCUT_MODIFIER} + P`, t("parkChat")],
   [`${SHORTCUT_MODIFIER} + E`, t("endTheChat")],
+  [`${SHORTCUT_MODIFIER} + S`, t("searchAll")],
   ["Enter", t("send")],
   ["Shift + Enter", t("newLine")],
   ["/", t("pickCannedReply")],

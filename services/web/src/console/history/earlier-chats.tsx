@@ -1,8 +1,73 @@
-// The visitor's earlier chats, as a section of the details column.
+// The visitor's other chats, as a section of the details column.
 
 import type { StaffChat } from "../../staff/staff-chat";
 import type { ConsoleStore } from "../console-store";
+import { HitExcerpt, openChatProps, StartTime, StateBadge, UnverifiedBadge } from "./chat-hit";
+import { placeLink } from "./history-location";
+import { usePagedAnswer } from "./paged-answer";
+import { t } from "./texts";
 
-export function EarlierChats(_props: { store: ConsoleStore; chat: StaffChat }) {
-  return null;
+const MAX_LISTED_CHATS = 4;
+
+interface EarlierChatsProps {
+  store: ConsoleStore;
+  chat: StaffChat;
+}
+
+export function EarlierChats({ store, chat }: EarlierChatsProps) {
+  const visitorId = chat.visitor.id;
+  // A new address may link further chats.
+  const key = `${visitorId} ${chat.contactDetails?.email}`;
+  return visitorId ? <VisitorChats key={key} {...{ store, chat, visitorId }} /> : null;
+}
+
+function VisitorChats({ store, chat, visitorId }: EarlierChatsProps & { visitorId: string }) {
+  const request = { visitorId, conversationId: chat.id, limit: MAX_LISTED_CHATS + 1 };
+  const { pages, status, isIncomplete, reload } = usePagedAnswer(
+    store.session,
+    "GetCustomer",
+    request,
+  );
+  const hits = (pages[0]?.hits ?? [])
+    .filter((hit) => hit.conversation?.conversationId !== chat.id)
+    .slice(0, MAX_LISTED_CHATS);
+  const hasLaterChat = Date.parse(hits[0]?.conversation?.startedAt ?? "") > chat.startedAt;
+  const title = hasLaterChat ? t("otherChats") : t("earlierChats");
+  return (
+    <section class="earlier-chats" aria-label={title}>
+      <h2>{title}</h2>
+      {hits.length > 0 && (
+        <ul>
+          {hits.map((hit) => (
+            <li key={hit.conversation?.conversationId}>
+              <a {...openChatProps(store, hit)}>
+                <span class="history-row-facts">
+                  <StartTime store={store} startedAt={hit.conversation?.startedAt} />
+                  <StateBadge hit={hit} />
+                </span>
+                <HitExcerpt hit={hit} />
+                {hit.unverified && <UnverifiedBadge />}
+              </a>
+            </li>
+          ))}
+        </ul>
+      )}
+      {hits.length === 0 && !isIncomplete && (
+        <p class="muted">
+          {{ loading: t("loading"), failed: t("failed"), loaded: t("noEarlierChats") }[status]}
+        </p>
+      )}
+      {isIncomplete && <p class="muted">{t("incomplete")}</p>}
+      {status === "failed" && (
+        <button type="button" class="history-text-button" onClick={reload}>
+          {t("tryAgain")}
+        </button>
+      )}
+      {hits.length > 0 && (
+        <a class="history-text-button" href={placeLink({ page: "customer", visitorId })}>
+          {t("openCustomer")}
+        </a>
+      )}
+    </section>
+  );
 }
