@@ -21,14 +21,16 @@ export function ChatEndedView({ store, chat }: ChatViewProps) {
             {texts.continueChat}
           </button>
         )}
-        {!store.host.portal && (<button
-          type="button"
-          class="secondary"
-          // This button can appear under the second half of a double click on "Start chat".
-          onClick={(event) => event.detail > 1 || store.desk.forgetChat()}
-        >
-          {texts.newChat}
-        </button>)}
+        {!store.host.portal && (
+          <button
+            type="button"
+            class="secondary"
+            // This button can appear under the second half of a double click on "Start chat".
+            onClick={(event) => event.detail > 1 || store.desk.forgetChat()}
+          >
+            {texts.newChat}
+          </button>
+        )}
       </div>
     </div>
   );

@@ -36,13 +36,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     if ((isFirstRender.current || isLost) && isModal)
       (panel.current?.querySelector<HTMLElement>("[data-autofocus]") ?? panel.current)?.focus();
     isFirstRender.current = false;
-  }, [
-    chat,
-    chat?.state.phase === "closed",
-    chat?.state.contact,
-    dialog,
-    store.awaitsStoredChat,
-  ]);
+  }, [chat, chat?.state.phase === "closed", chat?.state.contact, dialog, store.awaitsStoredChat]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     // The page must not handle these keys as its own shortcuts.

@@ -43,15 +43,17 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
       {chat && !store.desk.state.stopReason && (
         <ChatMenu store={store} chat={chat} showDialog={showDialog} />
       )}
-      {!portal && (<button
-        type="button"
-        class="icon-button"
-        onClick={() => store.host.close()}
-        aria-label={texts.closeChat}
-        title={texts.closeChat}
-      >
-        <ChevronDownIcon />
-      </button>)}
+      {!portal && (
+        <button
+          type="button"
+          class="icon-button"
+          onClick={() => store.host.close()}
+          aria-label={texts.closeChat}
+          title={texts.closeChat}
+        >
+          <ChevronDownIcon />
+        </button>
+      )}
     </div>
   );
 }
@@ -87,7 +89,9 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
   // The server mails a visitor's words to a typed address only after a person has seen them.
   const mayMailTranscript =
     store.customerEmail !== "" ||
-    chat.state.events.some(({ assigned }) => assigned && assigned.agent?.kind !== "PARTICIPANT_KIND_BOT");
+    chat.state.events.some(
+      ({ assigned }) => assigned && assigned.agent?.kind !== "PARTICIPANT_KIND_BOT",
+    );
   const saveTranscript = () => {
     const text = writeTranscript(chat, texts, store.language);
     const day = new Date(store.nowMs).toISOString().slice(0, "2000-01-01".length);
@@ -120,7 +124,11 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
             </button>
           )}
           {chat.state.phase !== "closed" && (
-            <button type="button" class="end-chat" onClick={() => choose(() => showDialog("end-chat"))}>
+            <button
+              type="button"
+              class="end-chat"
+              onClick={() => choose(() => showDialog("end-chat"))}
+            >
               {texts.endChat}
             </button>
           )}

@@ -15,7 +15,10 @@ export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone
   const address = typed.trim();
   const isValid = EMAIL_PATTERN.test(address);
   const isSent = isValid && submitted === address && !delivery.isSending && !delivery.refusal;
-  useLayoutEffect(() => form.current?.querySelector<HTMLElement>("input, button")?.focus(), [isSent]);
+  useLayoutEffect(
+    () => form.current?.querySelector<HTMLElement>("input, button")?.focus(),
+    [isSent],
+  );
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (isSent) return onDone();
@@ -23,7 +26,13 @@ export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone
     if (isValid && !delivery.isSending) watchDelivery(chat.mailTranscript(address));
   };
   return (
-    <form ref={form} class="panel-dialog" aria-label={texts.mailTranscript} noValidate onSubmit={submit}>
+    <form
+      ref={form}
+      class="panel-dialog"
+      aria-label={texts.mailTranscript}
+      noValidate
+      onSubmit={submit}
+    >
       {isSent ? (
         <p role="status">{fillPlaceholders(texts.transcriptOnItsWay, { address })}</p>
       ) : (

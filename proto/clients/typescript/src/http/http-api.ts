@@ -3,7 +3,14 @@
 import { HttpError } from "../errors.js";
 import type { IssueVisitorTokenRequestJson, SignInRequestJson } from "../generated/schema.js";
 import { sleep } from "../times.js";
-import { type Decoded, type Decoder, decodeId, decodeJson, decodeString, messageDecoder } from "../wire/decoder.js";
+import {
+  type Decoded,
+  type Decoder,
+  decodeId,
+  decodeJson,
+  decodeString,
+  messageDecoder,
+} from "../wire/decoder.js";
 import {
   decodeChallenge,
   decodeServerError,
@@ -148,6 +155,9 @@ export type OpenedConversationLink = Decoded<typeof decodeOpenedLink>;
  * Looks up the link in a mail by its part after `#`. Rejects with `HttpError`: the status is 404 if
  * the link is unknown or has expired, and 403 on a page that Frontdesk does not serve.
  */
-export function openConversationLink(url: string | URL, secret: string): Promise<OpenedConversationLink> {
+export function openConversationLink(
+  url: string | URL,
+  secret: string,
+): Promise<OpenedConversationLink> {
   return postJson(`${normalizeBaseUrl(url)}/v1/conversation-link`, { secret }, decodeOpenedLink);
 }
