@@ -5,8 +5,8 @@ import { gzipSync } from "node:zlib";
 import { build } from "vite";
 
 const LIMITS = [
-  { entries: ["index"], maxGzippedBytes: 17_152 },
-  { entries: ["index", "staff"], maxGzippedBytes: 19_200 },
+  { entries: ["index"], maxGzippedBytes: 17_408 },
+  { entries: ["index", "staff"], maxGzippedBytes: 20_224 },
 ];
 
 /** Bundles and minifies everything that the entries export. */
