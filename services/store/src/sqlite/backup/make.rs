@@ -20,6 +20,14 @@ const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 const ATTACHMENTS_FOLDER: &str = "attachments";
 /// The key that signs tokens. With it, users stay signed in after a restore.
 const TOKEN_KEY_FILE: &str = "token-key";
+/// A copy of the desk's tables from before the copy of the journal. It is not part of the backup.
+const EARLY_DESK_FILE: &str = "early-desk.db";
+const REPLACE_CURSORS: &str = "BEGIN;
+    DELETE FROM main.subscribers;
+    DELETE FROM main.subscriptions;
+    INSERT INTO main.subscriptions SELECT * FROM early.subscriptions;
+    INSERT INTO main.subscribers SELECT * FROM early.subscribers;
+    COMMIT";
 
 /// Copies the data folder `data` into the new folder `backup`. The backup contains everything that
 /// was acknowledged before, and a part of what arrives meanwhile, without gaps. `program_version`
@@ -43,11 +51,15 @@ pub fn create_backup(
     }
     let partial_folder = PartialFolder::create_partial_folder(backup)?;
     let copy = partial_folder.partial_path();
-    // The journal comes first. Files and accounts that it refers to are stored before it, so the
+    // Cursors must not be ahead of the journal, or the courier would miss events after a restore.
+    let early_desk = copy.join(EARLY_DESK_FILE);
+    copy_database(&data.join(desk::DESK_FILE_NAME), &early_desk)?;
+    // The journal comes next. Files and accounts that it refers to are stored before it, so the
     // later copies contain them.
     copy_database(&data.join(journal::JOURNAL_FILE_NAME), &copy.join(journal::JOURNAL_FILE_NAME))?;
     delete_shard_epochs(&copy.join(journal::JOURNAL_FILE_NAME))?;
     copy_database(&data.join(desk::DESK_FILE_NAME), &copy.join(desk::DESK_FILE_NAME))?;
+    replace_cursors(&copy.join(desk::DESK_FILE_NAME), &early_desk)?;
     let files = Path::new(ATTACHMENTS_FOLDER).join(COMPLETE_FILES_FOLDER);
     copy_folder(&data.join(&files), &copy.join(&files))?;
     files::copy_file(&data.join(TOKEN_KEY_FILE), &copy.join(TOKEN_KEY_FILE))?;
@@ -103,6 +115,16 @@ fn delete_shard_epochs(journal: &Path) -> Result<(), BackupError> {
     copy.close().map_err(|(_, e)| database_error(journal)(e))
 }
 
+/// Takes the courier's cursors from `early_desk`, and removes that file.
+fn replace_cursors(desk: &Path, early_desk: &Path) -> Result<(), BackupError> {
+    let copy = Connection::open(desk).map_err(database_error(desk))?;
+    overwrite_removed_data(&copy).map_err(database_error(desk))?;
+    let attached = copy.execute("ATTACH ?1 AS early", [&*early_desk.to_string_lossy()]);
+    attached.and_then(|_| copy.execute_batch(REPLACE_CURSORS)).map_err(database_error(desk))?;
+    copy.close().map_err(|(_, e)| database_error(desk)(e))?;
+    fs::remove_file(early_desk).map_err(file_error(early_desk))
+}
+
 fn copy_folder(from: &Path, to: &Path) -> Result<(), BackupError> {
     let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
@@ -123,4 +145,34 @@ fn copy_folder(from: &Path, to: &Path) -> Result<(), BackupError> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sqlite::{DataFolder, SqliteDesk};
+
+    #[test]
+    fn backup_gets_the_earlier_cursors() {
+        let folder = tempfile::tempdir().unwrap();
+        let [early, late] = ["early", "late"].map(|name| folder.path().join(name));
+        let create_desk_with_cursor = |data: &Path, seq: u32| {
+            SqliteDesk::open(&DataFolder::lock(data).unwrap()).unwrap().close();
+            let file = data.join(desk::DESK_FILE_NAME);
+            let rows = format!(
+                "INSERT INTO sites (id, version, key, settings) VALUES ('shop', 1, 'key', '');
+                INSERT INTO subscriptions VALUES ('shop', 'mail', 0, 1, 0, 0, NULL);
+                INSERT INTO subscribers (site, subscriber, conversation, seq, head)
+                VALUES ('shop', 'mail', x'01', {seq}, {seq})"
+            );
+            Connection::open(&file).unwrap().execute_batch(&rows).unwrap();
+            file
+        };
+        let (early, late) = (create_desk_with_cursor(&early, 3), create_desk_with_cursor(&late, 9));
+        replace_cursors(&late, &early).unwrap();
+        let backup = Connection::open(&late).unwrap();
+        let seq = backup.query_row("SELECT seq FROM subscribers", [], |row| row.get::<_, u32>(0));
+        assert_eq!(seq.unwrap(), 3);
+        assert!(!early.exists());
+    }
 }
