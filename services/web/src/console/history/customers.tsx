@@ -53,7 +53,11 @@ function CustomerRow({ store, customer }: { store: ConsoleStore; customer: Custo
             <StartTime store={store} startedAt={lastStartedAt} />
           </span>
           <span class="history-row-facts muted">
-            {customerId && <span class="history-badge" data-kind="assigned">{t("signedIn")}</span>}
+            {customerId && (
+              <span class="history-badge" data-kind="assigned">
+                {t("signedIn")}
+              </span>
+            )}
             {addresses.map(({ address }) => address).join(" · ") || t("noAddress")}
           </span>
         </span>

@@ -22,9 +22,7 @@ export function FilterFields({ store, filter, onChange }: FilterFieldsProps) {
   const agents = (team?.agents ?? [])
     .map(({ agent }): Choice => [agent?.id ?? "", agentName(agent)])
     .sort((a, b) => a[1].localeCompare(b[1], PAGE_LANGUAGE));
-  const queues = (team?.queues ?? []).map(
-    ({ queue = "" }): Choice => [queue, store.queueTitle(queue)],
-  );
+  const queues = (team?.queues ?? []).map((queue): Choice => [queue, store.queueTitle(queue)]);
   const states = (Object.keys(SEARCHED_STATES) as (keyof typeof SEARCHED_STATES)[]).map(
     (state): Choice => [state, t(`state.${state}`)],
   );
@@ -51,7 +49,11 @@ export function FilterFields({ store, filter, onChange }: FilterFieldsProps) {
   const inputField = (key: Exclude<FilterKey, "q">, type: "text" | "date") => (
     <div>
       <label for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
-      <input type={type} maxLength={MAX_FILTER_LENGTH} autocomplete="off" {...fieldProps(key)} />
+      {type === "date" ? (
+        <input type="date" {...fieldProps(key)} />
+      ) : (
+        <input maxLength={MAX_FILTER_LENGTH} autocomplete="off" {...fieldProps(key)} />
+      )}
     </div>
   );
   return (
