@@ -259,7 +259,8 @@ class Routes(unittest.TestCase):
         )
 
     def check_public_paths(self, rules, demo):
-        internal_paths = {"/livez", "/readyz"}
+        # Only `frontdesk dev` has the mailbox.
+        internal_paths = {"/livez", "/readyz", "/mailbox/"}
         self.assertLessEqual(internal_paths, self.paths)
         for path in self.paths:
             is_demo = path == "/demo" or path.startswith("/demo/")
