@@ -38,9 +38,9 @@ describe("decodeVisitorBatch", () => {
 
 describe("decodeServerBatch", () => {
   it("decodes all members of a valid batch", () => {
-    // A file without an id and a macro without a name are ignored.
+    // A file without an id and a macro without a name are ignored. Missing minutes become 0.
     fc.assert(
-      fc.property(anySchemaMessage("ServerBatch", ["id", "name"]), (batch) => {
+      fc.property(anySchemaMessage("ServerBatch", ["id", "name", "minutes"]), (batch) => {
         expect(decodeServerBatch(batch)).toEqual(batch);
       }),
       { numRuns: FUZZ_RUNS },

@@ -1,6 +1,7 @@
 //! Tests the visitor's address, requests for a transcript, and statuses of mails.
 
 use super::*;
+use crate::ids::Seq;
 use crate::mail::{MAX_TRANSCRIPT_REQUESTS, MailKind, MailStatus};
 
 fn transcript_command(email: &str) -> Command {

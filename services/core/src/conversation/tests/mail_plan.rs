@@ -1,6 +1,7 @@
 //! Tests which mails the events of a conversation cause.
 
 use super::*;
+use crate::ids::Seq;
 use crate::mail::{MailClass, MailKind, MailSettings, MailState, PlannedMail};
 use crate::mail::{mail_retry_delay, plan_mails};
 use crate::rules::RuleTrigger;

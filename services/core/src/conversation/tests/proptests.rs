@@ -154,7 +154,7 @@ proptest! {
                 command,
                 Command::Whisper { .. }
                     | Command::ForceRelease { .. }
-                    | Command::SetPriority { extra_priority_minutes: ..0 | 1.. }
+                    | Command::SetPriority { extra_priority_minutes: ..=-1 | 1.. }
             );
             let is_internal_command = is_routing_command
                 || is_supervisor_command
