@@ -1,0 +1,60 @@
+// "Rate us tomorrow": the link in a rule's mail opens the closed chat with its question.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { setUpFixture } from "./support/fixture.mjs";
+import { openWidget, submitStartForm } from "./support/user-actions.mjs";
+
+const DESK = `
+queues: [{ name: general }]
+mail:
+  sender_address: support@demo.example
+  templates: { rate-us: { subject: { en: "How did we do?" }, text: { en: "Hello {name}, please rate us." } } }
+questions:
+  - { name: address, kind: email, text: { en: "What is your address?" } }
+  - { name: csat, kind: stars, text: { en: "How was yesterday's chat?" }, do: [{ message: { en: "Noted, thanks." } }] }
+rules:
+  - { name: ask first, on: started, do: [{ ask: address }] }
+  - { name: rate us, on: closed, after: 1s, when: { rated: false }, do: [{ ask: csat }, { mail: rate-us }] }
+`;
+
+let frontdesk;
+let visitor;
+let reader;
+
+setUpFixture(async (fixture) => {
+  ({ frontdesk } = fixture);
+  [[visitor, reader]] = await Promise.all([
+    fixture.openUsers(2, { reducedMotion: "reduce" }),
+    frontdesk.applyAndRestart(DESK),
+  ]);
+});
+
+const click = (scope, name) => scope.getByRole("button", { name, exact: true }).click();
+
+test("a visitor who has left rates the chat through the link in a mail", async () => {
+  await openWidget(visitor, frontdesk.demo);
+  await submitStartForm(visitor, "Emmy", "Hello");
+  await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
+  await click(visitor.page, "Send answer");
+  await visitor.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
+  await click(visitor.page, "Options");
+  await click(visitor.page, "End chat");
+  await click(visitor.page.getByRole("alertdialog"), "End chat");
+
+  const { page } = reader;
+  const mail = page.frameLocator("iframe");
+  await retryUntilPassing(async () => {
+    await page.goto(frontdesk.mailbox);
+    await mail.getByText("Hello Emmy, please rate us.").waitFor({ timeout: 1_000 });
+  }, 40_000);
+  await page.goto(await mail.getByRole("link", { name: "Open the conversation" }).getAttribute("href"));
+  const question = page.locator(".question", { hasText: "How was yesterday's chat?" });
+  await question.getByRole("radio", { name: "4 of 5" }).check();
+  await saveScreenshot(page, "portal-rating");
+  await expectAccessible(reader);
+  await click(page, "Send rating");
+  await page.getByRole("log").getByText("Noted, thanks.").waitFor();
+  assert.equal(await page.locator(".ticket-status").getByText("Solved").count(), 1);
+});
