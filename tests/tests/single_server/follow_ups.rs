@@ -83,7 +83,7 @@ async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
-    let clock = FakeClock::with_error(-25);
+    let clock = FakeClock::with_error(0);
     let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let before_rule = start_chat_with_address(&mut visitor, "early@customer.example").await;
@@ -94,7 +94,7 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     agent.wait_for_offer_and_accept(&id).await;
     agent.close_conversation(&id).await;
     server.kill();
-    clock.set_error(0);
+    clock.set_error(25);
     server.start_again().await;
 
     let mail = wait_for_mailbox_text(&server, "Please rate us.").await;
