@@ -2,6 +2,7 @@
 // elements and attributes.
 
 import { decodeServerBatch } from "@frontdesk/client/decode";
+import type { Welcome } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { type ComponentChild, render } from "preact";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -38,8 +39,8 @@ const ELEMENTS = new Set(
 );
 const ATTRIBUTES = new Set(
   (
-    "alt src autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable height hidden href id " +
-    "inputMode lang maxLength multiple name noValidate part placeholder r rel required role rows rx scope stroke stroke-linecap " +
+    "alt src autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable for height hidden href id " +
+    "inputMode lang max maxLength multiple name noValidate part placeholder r rel required role rows rx scope step stroke stroke-linecap " +
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
   ).split(" "),
 );
@@ -166,6 +167,15 @@ describe("the consent text", () => {
   });
 });
 
+const TICKET_SETTINGS: Welcome = {
+  sendsMail: true,
+  priorities: [{ name: "urgent", minutes: 240 }],
+  fields: [
+    { name: "sent", kind: "FIELD_KIND_DATE", required: true },
+    { name: "constructor", kind: "FIELD_KIND_CHOICE", choices: ["Bug"] },
+  ],
+};
+
 describe("the staff pages", () => {
   it("render any server messages", async () => {
     const { ConsoleView } = await import("../console/console-view");
@@ -189,7 +199,7 @@ describe("the staff pages", () => {
             ) : (
               <BoardView store={store} />
             );
-          await connectAsParticipant(server, { kind, id: "alex", name: "Alex" });
+          await connectAsParticipant(server, { kind, id: "alex", name: "Alex" }, TICKET_SETTINGS);
           store.observeChat("c1", 0);
           store.selectChat("c1");
           for (const text of texts) {
