@@ -118,7 +118,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
           <button type="button" onClick={() => choose(saveTranscript)}>
             {texts.downloadTranscript}
           </button>
-          {store.host.siteDocument.mail && mayMailTranscript && (
+          {store.desk.state.welcome?.sendsMail && mayMailTranscript && (
             <button type="button" onClick={() => choose(() => showDialog("mail-transcript"))}>
               {texts.mailTranscript}
             </button>

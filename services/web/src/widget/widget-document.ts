@@ -29,8 +29,6 @@ export const decodeWidgetDocument = messageDecoder({
   /** By language, and then by the key in `texts/en.json`. */
   texts: mapDecoder(mapDecoder(decodeString)),
   showTypingText: decodeBool,
-  /** Whether the site sends mail. */
-  mail: decodeBool,
   /** Whether a chat may start without a message, because the site then offers choices. */
   quick_replies: decodeBool,
   /** The code for invitations decodes them. Only sites that have some load it. */
