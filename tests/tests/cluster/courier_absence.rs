@@ -2,6 +2,7 @@
 
 use frontdesk_client::{Client, GatewayAddress, Login, TokenClient, connect_admin_client};
 use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook, read_journal};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -23,7 +24,9 @@ async fn chats_go_on_without_couriers_which_catch_up_afterwards() {
     let account = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
     let password = account.password.as_deref().expect("the account has no password");
     let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
-    let token = tokens.sign_in(&ready.site, &account.email, password).await.expect("refused").token;
+    // A busy machine makes the first attempt time out.
+    let sign_in = || async { tokens.sign_in(&ready.site, &account.email, password).await.ok() };
+    let token = wait_until("the supervisor signs in", sign_in).await.token;
     let mut admin = connect_admin_client(&gateway, &token).await.expect("cannot connect");
     let receiver = WebhookReceiver::start(Duration::ZERO).await;
     add_webhook(&mut admin, "crm", &format!("url: '{}', audience: internal", receiver.url())).await;

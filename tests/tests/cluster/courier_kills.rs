@@ -80,7 +80,9 @@ async fn killed_courier_delivers_every_event_in_order() {
     let account = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
     let password = account.password.as_deref().expect("the account has no password");
     let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
-    let token = tokens.sign_in(&ready.site, &account.email, password).await.expect("refused").token;
+    // A busy machine makes the first attempt time out.
+    let sign_in = || async { tokens.sign_in(&ready.site, &account.email, password).await.ok() };
+    let token = wait_until("the supervisor signs in", sign_in).await.token;
     let mut admin = connect_admin_client(&gateway, &token).await.expect("cannot connect");
     let mut receivers = Vec::new();
     for audience in ["internal", "public"] {

@@ -25,6 +25,10 @@ pub(super) async fn advance_catch_up(
         if !due.map_err(store_error_to_api_error)?.is_empty() {
             return Ok(false);
         }
+        if position.conversations > 0 {
+            let (subscriber, conversations) = (&subscription.name, position.conversations);
+            tracing::info!(site = %site.id, %subscriber, conversations, "subscriber has caught up");
+        }
         None
     } else {
         Some(list_next_page(site, lane, subscription.replay_from, position).await?)

@@ -5,7 +5,7 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Clock};
 use frontdesk_store::desk::DeskStore;
-use frontdesk_store::subscribers::{CatchUp, CursorCounts, SkipExtent, SubscriberCursor};
+use frontdesk_store::subscribers::{CursorCounts, SkipExtent, SubscriberCursor};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -18,13 +18,6 @@ pub(crate) struct Cursors {
     store: Arc<dyn DeskStore>,
     clock: Arc<dyn Clock>,
     change_signals: Arc<Mutex<HashMap<SiteId, Weak<watch::Sender<()>>>>>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct CatchUpProgress {
-    /// Conversations whose last change is earlier have been found.
-    pub(crate) reached: Timestamp,
-    pub(crate) conversations: u64,
 }
 
 impl Cursors {
@@ -83,16 +76,10 @@ impl Cursors {
         Ok(())
     }
 
-    /// `None` once the subscriber has seen all events from before its start or its last replay.
-    pub(crate) async fn catch_up_progress(
-        &self,
-        site: &SiteId,
-        name: &str,
-    ) -> Result<Option<CatchUpProgress>, ApiError> {
+    /// Whether the subscriber has seen all events from before its start or its last replay.
+    pub(crate) async fn has_caught_up(&self, site: &SiteId, name: &str) -> Result<bool, ApiError> {
         let all = self.store.list_subscriptions(site).await.map_err(store_error_to_api_error)?;
-        let subscription = all.into_iter().find(|subscription| subscription.name == name);
-        let catch_up = subscription.map_or(Some(CatchUp::default()), |s| s.catch_up);
-        Ok(catch_up.map(|c| CatchUpProgress { reached: c.reached, conversations: c.conversations }))
+        Ok(all.iter().any(|stored| stored.name == name && stored.catch_up.is_none()))
     }
 
     /// Creates the signal that fires after each change of the site's cursors.

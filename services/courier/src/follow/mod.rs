@@ -19,7 +19,7 @@ mod subscriptions;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use cursors::{CatchUpProgress, Cursors};
+pub(crate) use cursors::Cursors;
 pub(crate) use follower::Follower;
 pub(crate) use subscriber::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,

@@ -41,7 +41,7 @@ impl SearchIndexer {
             result => result?,
         }
         let cursors = &self.context.cursors;
-        if cursors.catch_up_progress(site, SUBSCRIBER_NAME).await?.is_some() {
+        if !cursors.has_caught_up(site, SUBSCRIBER_NAME).await? {
             return Ok(true);
         }
         let counts = cursors.count(site, SUBSCRIBER_NAME).await?;

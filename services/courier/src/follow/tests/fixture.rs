@@ -177,9 +177,9 @@ impl Fixture {
     pub(super) async fn wait_for_catch_up(&self) {
         let (site, subscribers) = (test_site_id(), self.subject.subscribers.lock().clone());
         for subscriber in subscribers {
-            let progress =
-                || self.context.cursors.catch_up_progress(&site, &subscriber.profile.name);
-            self.wait_until(async || progress().await == Ok(None)).await;
+            let has_caught_up =
+                || self.context.cursors.has_caught_up(&site, &subscriber.profile.name);
+            self.wait_until(async || has_caught_up().await == Ok(true)).await;
         }
     }
 
