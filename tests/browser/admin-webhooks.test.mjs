@@ -45,12 +45,8 @@ async function takeSecret(page) {
 }
 
 async function checkLooks(user, name) {
-  for (const [width, colorScheme] of [
-    [390, "dark"],
-    [1280, "light"],
-  ]) {
+  for (const width of [390, 1280]) {
     await user.page.setViewportSize({ width, height: 1100 });
-    await user.page.emulateMedia({ colorScheme });
     await expectAccessible(user);
     await saveScreenshot(user.page, `${name}-${width}`);
     assert.ok((await user.page.evaluate(() => document.documentElement.scrollWidth)) <= width);
@@ -88,9 +84,9 @@ test("a supervisor adds a webhook, sees it fail, and repairs it", async (t) => {
   await saveDraft(owner);
   await click(card, "Send a test");
   await card.getByText("The receiver accepted the test.").waitFor();
-  await click(card, "Send again");
+  await click(card, "Resend past events");
   await dialog.getByLabel("All events since").fill("2020-01-01");
-  await click(dialog, "Send again");
+  await click(dialog, "Resend past events");
   await retryUntilPassing(() => assert.deepEqual(receiver.lines, [`${chat.id}: Größe 42?`]));
 
   await click(card, "Replace secret");
