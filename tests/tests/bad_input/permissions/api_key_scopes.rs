@@ -94,6 +94,7 @@ async fn every_call_and_route_needs_its_scope() {
             let Some(name) = call.strip_prefix("AdminService/") else { continue };
             let is_allowed = match scope {
                 ApiKeyScope::Configure => CALLS_OF_CONFIGURE.contains(&name),
+                ApiKeyScope::Mail => false,
                 _ => CALLS_OF_READ.contains(&name),
             };
             let answer = call_by_name(&mut admin, name, &token, &new_uuid()).await;
