@@ -47,11 +47,13 @@ const click = ({ page }, name) => page.getByRole("button", { name, exact: true }
 
 /** Opens the mailbox when its newest mail contains the text, and returns that mail. */
 async function openMail(text) {
-  const mail = reader.page.frameLocator("iframe");
   await retryUntilPassing(async () => {
-    await reader.page.goto(frontdesk.mailbox);
-    await mail.getByText(text).first().waitFor({ timeout: 1_000 });
+    const answer = await reader.context.request.get(frontdesk.mailbox);
+    assert.ok((await answer.text()).includes(text), `the newest mail lacks "${text}"`);
   });
+  await reader.page.goto(frontdesk.mailbox);
+  const mail = reader.page.frameLocator("iframe");
+  await mail.getByText(text).first().waitFor();
   return mail;
 }
 
