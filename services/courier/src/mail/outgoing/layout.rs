@@ -6,7 +6,7 @@ use frontdesk_core::mail::reply_marker_line;
 use frontdesk_core::site::SiteConfig;
 use maud::{DOCTYPE, Markup, html};
 
-const DEFAULT_COLOR: &str = "#4f46e5";
+const DEFAULT_COLOR: &str = "#0b6b63";
 // Many mail programs ignore style sheets, so each element has its own style.
 const BODY_STYLE: &str = "margin:0;padding:16px 12px 32px;background:#f4f5f7;color:#1c2024;\
     font:15px/1.55 -apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif";

@@ -54,14 +54,13 @@ export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }
   return (
     <Dialog title={t("linkTitle", values)} close={close}>
       <CopyField label={t("link")} value={url} help={help} />
-      {result}
-      <div class="actions">
-        <a
-          class="secondary"
-          href={`mailto:${recipient}?subject=${encodeURIComponent(subject)}&body=${body}`}
-        >
+      <p class="mail-result">
+        <a href={`mailto:${recipient}?subject=${encodeURIComponent(subject)}&body=${body}`}>
           {t("openMailProgram")}
         </a>
+      </p>
+      {result}
+      <div class="actions">
         {token && admin.document.saved.mail?.sender_address && (
           <button type="button" class="secondary" aria-disabled={isBusy} onClick={sendLink}>
             {t("sendByMail")}
