@@ -107,7 +107,6 @@ const fn ineffectiveness_reason(action: &YamlAction, on: YamlAlarmKind) -> Optio
         | (VisitorLost, Message(_) | Close) => None,
         (_, Ask(_) | Tag(_) | Invite(_) | Park(_)) => Some("only a rule can do this"),
         (AnswerOverdue | LongWait, Close) => Some("waiting chats cannot be closed, use max_wait"),
-        (AnswerOverdue | LongWait, _) => Some("an alarm cannot do this"),
         (Unanswered, _) => Some("an agent already has the chat"),
         (Abandoned, _) => Some("the chat has ended"),
         (VisitorLost, _) => Some("the visitor is no longer connected"),

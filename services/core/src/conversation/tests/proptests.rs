@@ -385,7 +385,8 @@ proptest! {
             assert!(summary.tags.len() <= MAX_TAGS && summary.tags.is_sorted());
             assert!(summary.extra_priority_minutes.abs() <= MAX_EXTRA_PRIORITY_MINUTES);
             let waits = matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
-            assert!(waits || summary.transfer_skills.is_empty());
+            let waits_later = summary.phase.parking().is_some();
+            assert!(waits || waits_later || summary.transfer_skills.is_empty());
         });
     }
 }

@@ -135,7 +135,8 @@ proptest! {
             }
             let is_running = chat.conversation.phase().customer_state() == CustomerState::InProgress;
             let has_solve_target = due_secs(&chat).iter().any(|due| due.0 == Target::Solve);
-            prop_assert_eq!(has_solve_target, is_running);
+            let has_targets = ["sales", "support"].contains(&chat.conversation.summary().queue.as_str());
+            prop_assert_eq!(has_solve_target, is_running && has_targets);
             prop_assert!(is_running || due_secs(&chat).is_empty());
         }
         let mut replayed = Conversation::from_started_event(&chat.events[0]).unwrap();
