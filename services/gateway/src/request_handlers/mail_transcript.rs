@@ -35,13 +35,15 @@ async fn submit_transcript_request(
         shared.limiter.spend(Resource::MailRequests, &client.requester, 1)?;
         check_visitor_not_blocked(shared, principal).await?;
     }
+    // A caller who may not read the conversation gets the same answer as for every other request.
+    client.load_conversation_summary(id).await?;
+    record_action_unless_own(client, AuditAction::MAIL_TRANSCRIPT, id, serde_json::json!({}))
+        .await?;
     let call = shared.deps.desk.find_site_config(&principal.site);
     let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
     if !site.is_some_and(|site| site.mail.sends_mail()) {
         return Err(ApiError::InvalidState("the site sends no mail".into()));
     }
-    record_action_unless_own(client, AuditAction::MAIL_TRANSCRIPT, id, serde_json::json!({}))
-        .await?;
     submit_command(client, id, Command::RequestTranscript { email: email.trim().into() }).await?;
     Ok(Some(Frame::Done(v1::Done {})))
 }
