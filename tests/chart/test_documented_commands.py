@@ -208,7 +208,8 @@ class DocumentedCommands(unittest.TestCase):
         defaults = chart.load_chart().values
         secret_sources = [defaults[part] for part in ("tokenKeys", "oidc", "postgres", "redis")]
         secret_sources.append(defaults["attachments"]["s3"])
-        self.assertIn(key, [part["existingSecret"]["key"] for part in secret_sources])
+        keys = [part["existingSecret"]["key"] for part in secret_sources]
+        self.assertIn(key, [*keys, defaults["mail"]["existingSecret"]["smtpKey"]])
 
     def test_frontdesk_commands_exist(self):
         documented = [(document, words) for document, words in commands_of_program("frontdesk")]

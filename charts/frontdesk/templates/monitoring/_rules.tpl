@@ -279,6 +279,7 @@ groups:
     rules:
       - alert: FrontdeskMailNotDelivered
         expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="mail"}) > 900
+        for: 1m
         severity: critical
         summary: Mail has not been delivered for 15 minutes
         description: >-
@@ -286,6 +287,7 @@ groups:
           Check the SMTP server and the log of the couriers.
       - alert: FrontdeskMailboxAway
         expr: max(frontdesk_courier_mailbox_away_seconds{ {{- $m -}} }) > 900
+        for: 1m
         severity: critical
         summary: The mailbox has not been read for 15 minutes
         description: >-
@@ -293,6 +295,7 @@ groups:
           Check the IMAP server and the log of the couriers.
       - alert: FrontdeskWebhookStuck
         expr: sum(frontdesk_courier_stuck_conversations{ {{- $m -}} ,kind="webhook"}) > 0
+        for: 1m
         severity: warning
         summary: A webhook is stuck
         description: >-
