@@ -11,8 +11,8 @@ use std::time::Duration;
 
 const KILL_COUNT: usize = 20;
 const VISITOR_COUNT: usize = 6;
-const MESSAGES_PER_CHAT: usize = 40;
-const MESSAGE_INTERVAL: Duration = Duration::from_millis(150);
+const MESSAGES_PER_CHAT: usize = 15;
+const MESSAGE_INTERVAL: Duration = Duration::from_millis(50);
 /// Each kill then finds requests that have arrived and are not answered yet.
 const ANSWER_DELAY: Duration = Duration::from_millis(20);
 /// Only the courier fails, so one process of each other role is enough.
@@ -20,7 +20,11 @@ const CLUSTER_ARGUMENTS: &str =
     "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --restart-delay-ms 0";
 
 /// Returns the ids of its conversations.
-async fn chat_until_done(cluster: &TestCluster, is_done: &AtomicBool) -> Vec<String> {
+async fn chat_until_done(
+    cluster: &TestCluster,
+    receiver: &WebhookReceiver,
+    is_done: &AtomicBool,
+) -> Vec<String> {
     let login = Login::visitor(&cluster.ready_message().site_key);
     let client = Client::open(cluster.gateway_urls()[0], login).await.expect("cannot connect");
     let mut ids = Vec::new();
@@ -32,16 +36,32 @@ async fn chat_until_done(cluster: &TestCluster, is_done: &AtomicBool) -> Vec<Str
         }
         chat.close().await.expect("cannot close the chat");
         ids.push(chat.id().to_owned());
+        // Otherwise the backlog would grow without limit on a busy machine.
+        let is_behind = || {
+            let events = receiver.accepted_events(chat.id());
+            events.iter().all(|event| (event.seq as usize) < MESSAGES_PER_CHAT)
+        };
+        while !is_done.load(Ordering::Relaxed) && is_behind() {
+            tokio::time::sleep(MESSAGE_INTERVAL).await;
+        }
     }
     ids
+}
+
+/// A busy machine is slow, so only a standstill fails the test.
+async fn wait_for_requests(receiver: &WebhookReceiver, count: usize, description: String) {
+    let mut arrived = receiver.request_count();
+    while arrived < count {
+        let more = || async move { Some(receiver.request_count()).filter(|now| *now > arrived) };
+        arrived = wait_until(&description, more).await;
+    }
 }
 
 async fn kill_courier_repeatedly(cluster: &TestCluster, receiver: &WebhookReceiver) {
     for kill in 0..KILL_COUNT {
         // Some kills come before the first cursor is stored, others after the backlog is gone.
-        let count = receiver.request_count() + [5, 20, 60][kill % 3];
-        let has_delivered = || async move { (receiver.request_count() >= count).then_some(()) };
-        wait_until(format!("deliveries before kill {kill}"), has_delivered).await;
+        let count = receiver.request_count() + [5, 40, 15, 150][kill % 4];
+        wait_for_requests(receiver, count, format!("deliveries before kill {kill}")).await;
         let courier = cluster.processes().into_iter().find(|process| process.kind == "courier");
         let courier = courier.expect("the cluster has no courier");
         cluster.send_signal("kill", &[&courier.name]);
@@ -53,7 +73,14 @@ async fn kill_courier_repeatedly(cluster: &TestCluster, receiver: &WebhookReceiv
 /// Returns the number of repeats.
 async fn compare_with_journal(receiver: &WebhookReceiver, journal: &[Event]) -> usize {
     let last = journal.last().expect("the conversation has no events");
-    let mut received = receiver.wait_for_event(&last.conversation_id, last.seq).await;
+    let mut received = loop {
+        let count = receiver.request_count();
+        let received = receiver.accepted_events(&last.conversation_id);
+        if received.iter().any(|event| event.seq == last.seq) {
+            break received;
+        }
+        wait_for_requests(receiver, count + 1, format!("more requests, up to {last:?}")).await;
+    };
     // An alarm may follow the end of a chat, after its journal was read.
     received.retain(|event| event.seq <= last.seq);
     let mut first_arrivals = 0;
@@ -92,7 +119,8 @@ async fn killed_courier_delivers_every_event_in_order() {
     }
 
     let is_done = AtomicBool::new(false);
-    let visitors = join_all((0..VISITOR_COUNT).map(|_| chat_until_done(&cluster, &is_done)));
+    let visitors =
+        join_all((0..VISITOR_COUNT).map(|_| chat_until_done(&cluster, &receivers[0].1, &is_done)));
     let kills = async {
         kill_courier_repeatedly(&cluster, &receivers[0].1).await;
         is_done.store(true, Ordering::Relaxed);

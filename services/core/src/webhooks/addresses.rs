@@ -1,7 +1,7 @@
 //! Decides which network addresses belong to the public internet. A site must not use a webhook to
 //! reach the operator's network or a cloud's metadata service.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// Networks with their prefix lengths, from the registry of special-purpose addresses.
 const SPECIAL_IPV4_NETWORKS: [([u8; 4], u32); 15] = [
