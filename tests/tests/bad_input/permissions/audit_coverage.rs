@@ -174,6 +174,7 @@ const HTTP_ROUTE_AUDITS: &[(&str, AuditRequirement)] = &[
     ("POST /v1/conversations/{id}/attachments", NOT_LOGGED_PARTICIPANTS_ONLY),
     ("POST /v1/conversations/{id}/block", LoggedAs("block_visitor")),
     ("POST /v1/frames", NotLogged("each request in the body has its own entry")),
+    ("POST /v1/mail", NotLogged("adds a message, and shows nothing of a conversation")),
     ("POST /v1/password-link", NotLogged("shows only the account of the link")),
     ("POST /v1/password-link/request", LoggedAs("create_password_link")),
     ("POST /v1/password-link/use", LoggedAs("change_password")),
