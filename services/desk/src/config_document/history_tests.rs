@@ -1,6 +1,6 @@
 //! Tests versions, the history, and what stays when a document leaves it out.
 
-use super::tests::{VALID_DOCUMENT, apply_document, supervisor_author};
+use super::tests::{DEMO_MAIL, VALID_DOCUMENT, apply_document, supervisor_author};
 use crate::DeskService;
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_proto::v1;
@@ -86,7 +86,8 @@ async fn account_change_without_a_document_is_a_version() {
 async fn earlier_version_is_restored() {
     let (desk, _temp) = start_demo_desk().await;
     let text = "queues: [{ name: sales }, { name: general }]\ndefault_queue: general";
-    assert_eq!(apply_document(&desk, text, false).await.change_lines, ["~ order of the entries"]);
+    let text = format!("{text}{DEMO_MAIL}");
+    assert_eq!(apply_document(&desk, &text, false).await.change_lines, ["~ order of the entries"]);
     apply_without_prune(&desk, "widget: { theme: dark }\norigins: ['*']", None).await.unwrap();
     let first = desk.export_site_document_version(&demo_site_id(), 1).await.unwrap();
     assert_eq!(apply_document(&desk, &first.yaml, false).await.version, 4);

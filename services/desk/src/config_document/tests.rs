@@ -42,6 +42,11 @@ agents:
   - { email: new@demo.example, name: Nora, role: supervisor }
 ";
 
+/// The section that the demo site has from the start.
+pub(super) const DEMO_MAIL: &str = "
+mail: { sender_address: support@demo.example, unread_after: 30s, addresses: [{ address: support@demo.example }] }
+";
+
 pub(super) fn supervisor_author() -> AuditAuthor {
     AuditAuthor {
         at: Timestamp::ZERO,
@@ -69,7 +74,8 @@ async fn document_is_previewed_then_applied_once() {
     let desk = start_desk(temp.path()).await;
     desk.ensure_dev_site().await.unwrap();
 
-    let planned = apply_document(&desk, VALID_DOCUMENT, true).await;
+    let document = format!("{VALID_DOCUMENT}{DEMO_MAIL}");
+    let planned = apply_document(&desk, &document, true).await;
     assert!(planned.problems.is_empty(), "{:?}", planned.problems);
     assert_eq!(
         planned.change_lines,
@@ -98,7 +104,7 @@ async fn document_is_previewed_then_applied_once() {
         "a preview changes nothing"
     );
 
-    let applied = apply_document(&desk, VALID_DOCUMENT, false).await;
+    let applied = apply_document(&desk, &document, false).await;
     assert_eq!(applied.change_lines, planned.change_lines);
     assert_eq!(applied.version, planned.version + 1);
     assert_eq!(applied.created_accounts.len(), 1);
@@ -126,7 +132,7 @@ async fn document_is_previewed_then_applied_once() {
         .unwrap();
     assert_eq!(&*signed_in_account.profile.name, "Nora");
 
-    let again = apply_document(&desk, VALID_DOCUMENT, false).await;
+    let again = apply_document(&desk, &document, false).await;
     assert_eq!(
         (again.version, again.change_lines.len(), again.created_accounts.len()),
         (applied.version, 0, 0)
@@ -144,7 +150,7 @@ origins:
   - 'https://*.example.com'
 queues: [{ name: general }, { name: sales }]
 ";
-    let applied = apply_document(&desk, text, false).await;
+    let applied = apply_document(&desk, &format!("{text}{DEMO_MAIL}"), false).await;
     assert_eq!(
         applied.change_lines,
         [r#"~ origins: [] -> ["https://shop.example","https://*.example.com"]"#]
@@ -152,8 +158,8 @@ queues: [{ name: general }, { name: sales }]
     let origins =
         async || desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().origins.len();
     assert_eq!(origins().await, 2);
-    let without = "queues: [{ name: general }, { name: sales }]\n";
-    assert_eq!(apply_document(&desk, without, false).await.change_lines.len(), 1);
+    let without = format!("queues: [{{ name: general }}, {{ name: sales }}]{DEMO_MAIL}");
+    assert_eq!(apply_document(&desk, &without, false).await.change_lines.len(), 1);
     assert_eq!(origins().await, 0);
 }
 

@@ -17,7 +17,7 @@ use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use tonic::Code;
 use tonic::transport::Channel;
 
-const REQUESTS_OF_READ: [&str; 8] = [
+const REQUESTS_OF_READ: [&str; 9] = [
     "hello",
     "refresh_token",
     "subscribe",
@@ -26,6 +26,7 @@ const REQUESTS_OF_READ: [&str; 8] = [
     "list_conversations",
     "list_team",
     "list_macros",
+    "list_tickets",
 ];
 const CALLS_OF_READ: [&str; 3] = ["GetCustomer", "ListCustomers", "SearchConversations"];
 const CALLS_OF_CONFIGURE: [&str; 5] =
