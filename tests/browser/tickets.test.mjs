@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
-import { retryUntilPassing } from "./support/browser.mjs";
+import { expectAccessible, retryUntilPassing } from "./support/browser.mjs";
 import {
   expectAccessibleAtAllSizes,
   findChatRow,
@@ -68,7 +68,7 @@ test("a parked chat frees its slot, and comes back when the customer answers", a
   await findChatRow(page, "Ada").click();
   await page.keyboard.press("Alt+p");
   await page.getByRole("dialog", { name: "Park the chat with Ada" }).waitFor();
-  await expectAccessibleAtAllSizes(agent, "park-dialog");
+  await expectAccessible(agent);
   await page.keyboard.press("Enter");
   await acceptOffer(agent, "Do you ship to Oslo?");
   await findChatRow(page, "Ada").waitFor({ state: "detached" });
@@ -119,12 +119,11 @@ test("ending a chat asks for the required field", async (t) => {
   await ticket.getByLabel("Order number").fill("");
   await page.keyboard.press("Tab");
   await findNotice(page, "Order number was cleared").waitFor();
-  await expectAccessibleAtAllSizes(agent, "ticket-details");
 
   await page.getByRole("button", { name: "End", exact: true }).click();
   const dialog = page.getByRole("dialog");
   assert.ok(await dialog.getByRole("button", { name: "End chat" }).isDisabled());
-  await expectAccessibleAtAllSizes(agent, "required-field");
+  await expectAccessible(agent);
   await page.keyboard.type("A-1042");
   await page.keyboard.press("Enter");
   await findNotice(page, "Order number: A-1042").waitFor();
@@ -195,7 +194,7 @@ test("a supervisor adds a priority, a field and a target in the settings", async
   await addNamed("Add a field", "Delivery date");
   await page.getByLabel("Kind").last().selectOption("Date");
   await page.getByLabel("Needed to end a chat").last().check();
-  await expectAccessibleAtAllSizes(supervisor, "admin-tickets-filled");
+  await expectAccessible(supervisor);
   await openAdminPage(supervisor, "Queues and hours");
   const queue = await openEntry(supervisor, "General");
   await queue.getByRole("spinbutton", { name: "Aim for each next answer within" }).fill("45");

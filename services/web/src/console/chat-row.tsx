@@ -53,7 +53,7 @@ export function ChatRow({
           {chat.isOpen && (chat.role === "guest" || chat.role === "observer") && (
             <span class="badge">{t(`role.${chat.role}`)}</span>
           )}
-          {hasLeft && <span class="badge">{t("hasLeft")}</span>}
+          {hasLeft && <span class="badge">{t(chat.wroteByMail ? "byMail" : "hasLeft")}</span>}
           {unreadCount > 0 && (
             <span class="unread-count" title={t("unread", { count: unreadCount })}>
               {unreadCount}

@@ -75,7 +75,11 @@ function TicketRow({ store, state }: { store: ConsoleStore; state: ConversationS
       <span class="chat-preview" dir="auto">
         {state.preview || state.reference}
       </span>
-      <span class="chat-badges">{label && <span class="badge">{label}</span>}</span>
+      {label && (
+        <span class="chat-badges">
+          <span class="badge">{label}</span>
+        </span>
+      )}
       <span class="ticket-badges">
         <DueBadge store={store} dueTime={state.dueTimes?.[0]} />
         <PriorityBadge store={store} minutes={state.extraPriorityMinutes} />

@@ -192,6 +192,11 @@ export class StaffChat {
     return this.events.findLast((event) => event.message ?? event.note ?? event.whisper);
   }
 
+  /** Whether the visitor's last message came by mail. */
+  get wroteByMail(): boolean {
+    return this.events.findLast(isVisitorMessage)?.message?.mail !== undefined;
+  }
+
   /** Since when the visitor has been waiting for a reply; undefined when no reply is due. */
   get waitingSince(): number | undefined {
     if (!this.isOpen) return undefined;

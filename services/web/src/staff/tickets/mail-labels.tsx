@@ -2,7 +2,7 @@
 
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { AlertIcon } from "../../ui/icons";
-import { isVisitorMessage, type StaffChat } from "../staff-chat";
+import type { StaffChat } from "../staff-chat";
 import type { StaffStore } from "../staff-store";
 import { getMailOutcome, listAnswerMails, type MailOutcome } from "./mail-status";
 import { t } from "./texts";
@@ -52,7 +52,7 @@ export function OutgoingMailLabel({ outcome }: { outcome: MailOutcome }) {
 export function replyByMailText(store: StaffStore, chat: StaffChat): string | undefined {
   const address = chat.ticket.mailAddress;
   if (!address || !store.welcome?.sendsMail) return undefined;
-  const wroteByMail = chat.events.findLast(isVisitorMessage)?.message?.mail !== undefined;
+  const { wroteByMail } = chat;
   const hasLeft = chat.hasVisitorLeft(store.serverTimeMs());
   if (!wroteByMail && !hasLeft && !chat.ticket.parking) return undefined;
   const values = { name: chat.visitorName, address };
