@@ -134,7 +134,10 @@ test("the board lists what is overdue first, and counts parked chats", async (t)
   const { page } = fixture.agent;
   await fixture.startAcceptedChat(t, "Emmy", "The lamp is broken");
   await page.getByRole("button", { name: "Park", exact: true }).click();
-  await page.getByRole("button", { name: "For 1 hour" }).click();
+  const inTenDays = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
+  await page.getByLabel("Until another time").fill(`${inTenDays}T14:30`);
+  await page.getByRole("dialog").getByRole("button", { name: "Park" }).click();
+  await page.locator(".toast", { hasText: "14:30" }).waitFor();
   await fixture.startChat(t, "Finn", "Quick, please", { queue: "express" });
   const supervisor = await fixture.openPage(t);
   await signInOnPage(supervisor, fixture.frontdesk, "supervisor", fixture.frontdesk.supervisor);
