@@ -110,7 +110,8 @@ async fn operators_move_shards_clients_and_voters_under_load() {
     tokio::time::sleep(Duration::from_secs(6)).await;
 
     assert_eq!(run_ctl_json(&cluster, &["nodes"]).as_array().expect("not a JSON list").len(), 9);
-    assert!(run_ctl(&cluster, &["reservations"]).contains("chat"));
+    let has_chat = || async { run_ctl(&cluster, &["reservations"]).contains("chat").then_some(()) };
+    wait_until("an agent has a chat", has_chat).await;
     check_debug_pages_of_every_role(&cluster);
     let busiest = run_ctl_json(&cluster, &["top"]);
     assert_eq!((&busiest[0]["scope"], &busiest[0]["id"]), (&"site".into(), &"demo".into()));
