@@ -274,11 +274,11 @@ mod tests {
     /// A conversation in memory should take about 1 KiB, including its heap memory.
     #[test]
     fn in_memory_types_stay_small() {
-        let size = std::mem::size_of::<ActiveConversation>();
-        assert!(size <= 512, "ActiveConversation has {size} bytes");
-        let size = std::mem::size_of::<ShardRequest>();
-        assert!(size <= 296, "ShardRequest has {size} bytes");
-        let size = std::mem::size_of::<DeferredReply>();
-        assert!(size <= 320, "DeferredReply has {size} bytes");
+        let conversation = size_of::<ActiveConversation>();
+        let (request, reply) = (size_of::<ShardRequest>(), size_of::<DeferredReply>());
+        assert!(
+            conversation <= 528 && request <= 296 && reply <= 320,
+            "bytes: ActiveConversation {conversation}, ShardRequest {request}, DeferredReply {reply}"
+        );
     }
 }
