@@ -4,13 +4,27 @@ use crate::engine::{
     SimulationPlan, all_possible_faults, assert_all_seeds_pass, run_and_read_summary,
 };
 
+/// In every fourth run, agents park. A forgotten chat or a leaked slot then leaves a visitor without
+/// an agent in the end.
 #[test]
 fn random_faults_break_no_promise() {
     let faults = all_possible_faults();
-    let plan = |seed| SimulationPlan::with_random_faults(1_000 + seed, &faults);
-    assert_all_seeds_pass("faults::random_faults::random_faults_break_no_promise", plan, |_| {
-        Vec::new()
-    });
+    let plan = |seed: u64| match seed % 4 {
+        0 => SimulationPlan {
+            agents_park: true,
+            message_interval_ms: 2_000,
+            ..SimulationPlan::with_random_faults(4_000 + seed, &faults)
+        },
+        _ => SimulationPlan::with_random_faults(1_000 + seed, &faults),
+    };
+    assert_all_seeds_pass(
+        "faults::random_faults::random_faults_break_no_promise",
+        plan,
+        |result| {
+            let has_not_woken = result.plan.agents_park && !result.has_woken_a_chat_by_time();
+            Vec::from_iter(has_not_woken.then(|| "no chat has woken by time".to_owned()))
+        },
+    );
 }
 
 #[test]
@@ -31,21 +45,6 @@ fn overlapping_random_faults_break_no_promise() {
         plan,
         |_| Vec::new(),
     );
-}
-
-/// A forgotten chat or a leaked slot leaves a visitor without an agent in the end.
-#[test]
-fn parked_chats_return_to_agents() {
-    let faults = all_possible_faults();
-    let plan = |seed| SimulationPlan {
-        agents_park: true,
-        message_interval_ms: 2_000,
-        ..SimulationPlan::with_random_faults(4_000 + seed, &faults)
-    };
-    assert_all_seeds_pass("faults::random_faults::parked_chats_return_to_agents", plan, |result| {
-        let has_woken = result.has_woken_a_chat_by_time();
-        Vec::from_iter((!has_woken).then(|| "no chat has woken by time".to_owned()))
-    });
 }
 
 #[test]
