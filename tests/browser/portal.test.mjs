@@ -38,14 +38,14 @@ mail: { sender_address: support@demo.example, unread_after: 1s }
 const click = ({ page }, name) => page.getByRole("button", { name, exact: true }).click();
 const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
 
-/** The newest mail, once it contains the text. */
-async function openMail(text) {
-  const mail = visitor.page.frameLocator("iframe");
+/** Waits until the newest mail contains the text, and returns the mail's link to the portal. */
+async function waitForMail(text) {
+  let mailbox;
   await retryUntilPassing(async () => {
-    await visitor.page.goto(frontdesk.mailbox);
-    await mail.getByText(text).first().waitFor({ timeout: 1_000 });
+    mailbox = await (await fetch(frontdesk.mailbox)).text();
+    assert.ok(mailbox.includes(text), mailbox);
   });
-  return mail;
+  return mailbox.match(/http:[\w.:/]+\/portal\/#\w+/)[0];
 }
 
 test("the visitor asks for the transcript by mail", async () => {
@@ -57,13 +57,13 @@ test("the visitor asks for the transcript by mail", async () => {
   await form.getByRole("button", { name: "Send" }).click();
   await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();
   await click(visitor, "Done");
-  await openMail("My invoice is wrong");
+  await waitForMail("My invoice is wrong");
+  await visitor.context.close();
 });
 
 test("the link opens the conversation, also after a reload", async () => {
   await sendAgentMessage(agent, "Which order is it?");
-  const mail = await openMail("Which order is it?");
-  link = await mail.getByRole("link", { name: "Open the conversation" }).getAttribute("href");
+  link = await waitForMail("Which order is it?");
   await customer.page.goto(link);
   await waitForState("We are on it");
   await waitForState(/^Reference \w{5}-\w{5}$/);
