@@ -23,6 +23,7 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
   const isBot = agent?.kind === "PARTICIPANT_KIND_BOT";
   return (
     <div class="panel-header" part="header">
+      {portal && <h1 class="visually-hidden">{portal.siteTitle || texts.chatTitle}</h1>}
       {agent?.name ? (
         <Picture class="avatar" url={store.findAgentPictureUrl(agent)}>
           <Avatar name={agent.name} />
