@@ -40,7 +40,7 @@ fn mixed_summary(n: u64) -> ConversationSummary {
         summary.queue = "sales".parse().expect("a queue");
     }
     let due = DueTime { at: Timestamp::from_millis(15 + n % 9), target: Target::Solve };
-    summary.ticket.due_times.extend((n % 3 > 0).then_some(due));
+    summary.ticket.due_times.extend((!n.is_multiple_of(3)).then_some(due));
     ConversationSummary { last_agent: Some(agent), ..summary }
 }
 

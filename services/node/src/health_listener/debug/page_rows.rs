@@ -20,7 +20,6 @@ pub(super) const MAX_SLOWEST_ROWS: usize = 50;
 const MAX_TOP_ROWS: usize = 100;
 /// Maximum number of sites whose queues are shown.
 const MAX_QUEUE_SITES: usize = 200;
-/// Roles whose shards are placed on nodes.
 
 pub(super) fn rows_as_json<T: Serialize>(rows: &[T]) -> Value {
     // Numbers and strings can always be converted to JSON.
