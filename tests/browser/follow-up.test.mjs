@@ -1,5 +1,6 @@
 // "Rate us tomorrow": the link in a rule's mail opens the closed chat with its question.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
@@ -12,7 +13,7 @@ mail:
   templates: { rate-us: { subject: { en: "How did we do?" }, text: { en: "Hello {name}, please rate us." } } }
 questions:
   - { name: address, kind: email, text: { en: "What is your address?" } }
-  - { name: csat, kind: stars, text: { en: "How was yesterday's chat?" } }
+  - { name: csat, kind: stars, text: { en: "How was yesterday's chat?" }, do: [{ message: { en: "Noted, thanks." } }] }
 rules:
   - { name: ask first, on: started, do: [{ ask: address }] }
   - { name: rate us, on: closed, after: 1s, when: { rated: false }, do: [{ ask: csat }, { mail: rate-us }] }
@@ -32,7 +33,7 @@ setUpFixture(async (fixture) => {
 
 const click = (scope, name) => scope.getByRole("button", { name, exact: true }).click();
 
-test("the link in a mail leads a visitor who has left to the stars", async () => {
+test("a visitor who has left rates the chat through the link in a mail", async () => {
   await openWidget(visitor, frontdesk.demo);
   await submitStartForm(visitor, "Emmy", "Hello");
   await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
@@ -52,4 +53,7 @@ test("the link in a mail leads a visitor who has left to the stars", async () =>
   const question = page.locator(".question", { hasText: "How was yesterday's chat?" });
   await question.getByRole("radio", { name: "4 of 5" }).check();
   await saveScreenshot(page, "portal-rating");
+  await click(page, "Send rating");
+  await page.getByRole("log").getByText("Noted, thanks.").waitFor();
+  assert.equal(await page.locator(".ticket-status").getByText("Solved").count(), 1);
 });
