@@ -1,5 +1,6 @@
 //! Webhooks: sends the events of conversations to the receivers that a site has configured.
 
+mod name_lookups;
 mod request;
 mod sender;
 mod subscriber;

@@ -1,6 +1,7 @@
 //! Sends one signed request. It follows no redirect, and connects only to public addresses and to
 //! the networks that the operator allows.
 
+use super::name_lookups::NameLookups;
 use super::request::{WebhookRequest, sign_request};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{
@@ -59,6 +60,7 @@ impl From<reqwest::Error> for DeliveryError {
 #[derive(Clone)]
 struct AddressFilter {
     allowed_networks: Arc<[NetworkRange]>,
+    lookups: NameLookups,
 }
 
 impl AddressFilter {
@@ -81,7 +83,7 @@ impl Resolve for AddressFilter {
     fn resolve(&self, name: Name) -> Resolving {
         let filter = self.clone();
         Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
+            let found = filter.lookups.look_up(name.as_str()).await?.into_iter();
             let allowed: Vec<_> = found.filter(|address| filter.allows(address.ip())).collect();
             if allowed.is_empty() {
                 return Err(DeliveryError::RefusedAddress.into());
@@ -104,7 +106,10 @@ impl WebhookSender {
         proxy_url: Option<&str>,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, String> {
-        let filter = AddressFilter { allowed_networks: allowed_networks.into() };
+        let filter = AddressFilter {
+            allowed_networks: allowed_networks.into(),
+            lookups: NameLookups::default(),
+        };
         let tls = outbound_client_config(None).map_err(|e| e.to_string())?;
         let builder = Client::builder()
             .tls_backend_preconfigured(Arc::unwrap_or_clone(tls))
