@@ -191,7 +191,12 @@ impl MailReceiver {
                 return Ok(Some(refusal("the sender is blocked")));
             }
         }
-        let requester = Requester::of_mail(site.id.clone()).with_person(sender.visitor.as_uuid());
+        // Mail that anybody could have written must not use up the budget of a verified sender.
+        let spender = match sender.check {
+            SenderCheck::Verified => sender.visitor,
+            _ => sender_visitor_id(&site.id, from, SenderCheck::Failed),
+        };
+        let requester = Requester::of_mail(site.id.clone()).with_person(spender.as_uuid());
         let spent = match thread {
             Some(thread) => {
                 let requester = requester.with_conversation(thread.summary.id);

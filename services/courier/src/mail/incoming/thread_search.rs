@@ -101,8 +101,8 @@ impl MailReceiver {
         Ok(threads)
     }
 
-    /// For a mailbox that several sites share. An address that two sites claim counts for neither,
-    /// so that no site can take the mail of another.
+    /// For a mailbox that several sites share. A mail to an address that two sites claim needs a
+    /// signed thread, so that no site can take the mail of another.
     pub(super) async fn find_addressed_site(
         &self,
         mail: &ParsedMail,
@@ -110,11 +110,12 @@ impl MailReceiver {
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         let call = self.context.desk.list_site_configs();
         let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
-        let find_only_site = |to: &MailAddress| {
-            let mut owners = sites.iter().filter(|s| s.mail.find_incoming_address(to).is_some());
-            owners.next().filter(|_| owners.next().is_none())
+        let owners_of = |to: &MailAddress| -> Vec<_> {
+            sites.iter().filter(|site| site.mail.find_incoming_address(to).is_some()).collect()
         };
-        let addressed: Vec<_> = mail.recipients.iter().filter_map(find_only_site).collect();
+        let owners: Vec<_> = mail.recipients.iter().map(owners_of).collect();
+        let is_contested = owners.iter().any(|owners| owners.len() > 1);
+        let addressed = if is_contested { Vec::new() } else { owners.concat() };
         let has_thread =
             |site: &&Arc<SiteConfig>| signed_threads.iter().any(|t| t.summary.site == site.id);
         let site = addressed.iter().copied().find(has_thread).or(addressed.first().copied());
