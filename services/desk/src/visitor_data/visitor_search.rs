@@ -104,7 +104,8 @@ impl VisitorDataService {
         Ok(visitors)
     }
 
-    /// Whether the visitor has provided this address, as a contact or for a transcript.
+    /// Whether the visitor has provided this address as a contact. The recipient of a transcript
+    /// may be somebody else, and counts only if the conversation has no address of its own.
     async fn has_left_contact_email(
         &self,
         summary: &ConversationSummary,
@@ -122,6 +123,7 @@ impl VisitorDataService {
                 // The system is the author of a visitor's request.
                 Some(Body::TranscriptRequested(request)) => {
                     event.by.as_ref().is_some_and(|by| by.id.is_empty())
+                        && summary.mail_address.is_none()
                         && is_same_email(&request.email, email)
                 }
                 _ => false,
