@@ -6,19 +6,21 @@ use crate::service::DeskService;
 use frontdesk_core::conversation_link::{CONVERSATION_LINK_LIFETIME, ConversationLink};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::build_link_secret;
 use sha2::{Digest as _, Sha256};
 
 /// More than 128 random bits.
-const SECRET_CHARACTERS: usize = 32;
+const RANDOM_CHARACTERS: usize = 32;
 
 impl DeskService {
     pub(crate) async fn store_conversation_link(
         &self,
         site: &SiteId,
         conversation: ConversationId,
+        mail_address: &str,
         now: Timestamp,
     ) -> Result<String, DeskError> {
-        let secret = random_characters(SECRET_CHARACTERS);
+        let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), mail_address);
         let expires_at = now + CONVERSATION_LINK_LIFETIME;
         let link = ConversationLink { site: site.clone(), conversation, expires_at };
         self.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;
@@ -48,7 +50,7 @@ mod tests {
         desk.ensure_dev_site().await.unwrap();
         let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
         let now = Timestamp::from_millis(1_000);
-        let secret = desk.create_conversation_link(&site, id, now).await.unwrap();
+        let secret = desk.create_conversation_link(&site, id, "ada@shop.test", now).await.unwrap();
         let link = desk.read_conversation_link(&secret, now).await.unwrap();
         assert_eq!((&link.site, link.conversation), (&site, id));
         let no_link = Err(ApiError::NotFound("link".into()));

@@ -215,9 +215,10 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         conversation: ConversationId,
+        mail_address: &str,
         now: Timestamp,
     ) -> Result<String, ApiError> {
-        Ok(self.store_conversation_link(site, conversation, now).await?)
+        Ok(self.store_conversation_link(site, conversation, mail_address, now).await?)
     }
 
     async fn read_conversation_link(

@@ -22,9 +22,7 @@ impl CertificateFileError {
 }
 
 /// The authorities of the file, or those of the system without a file.
-pub fn load_trusted_roots(
-    ca_file: Option<&Path>,
-) -> Result<RootCertStore, CertificateFileError> {
+pub fn load_trusted_roots(ca_file: Option<&Path>) -> Result<RootCertStore, CertificateFileError> {
     let mut roots = RootCertStore::empty();
     match ca_file {
         Some(path) => {

@@ -18,7 +18,7 @@ use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, is_link_for_address};
 use std::sync::Arc;
 
 /// An open page loses its access at most this long after its link has expired.
@@ -48,7 +48,9 @@ async fn open_conversation_link(
     let site = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(&link.site)).await?;
     let call = shared.deps.sessions.read_conversation_summary(link.conversation, None);
     let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-    let site = site.filter(|_| !summary.erased).ok_or_else(|| ApiError::NotFound("link".into()))?;
+    let is_valid = !summary.erased
+        && summary.mail_address.is_some_and(|address| is_link_for_address(secret, &address));
+    let site = site.filter(|_| is_valid).ok_or_else(|| ApiError::NotFound("link".into()))?;
     let principal = Principal {
         site: link.site,
         role: UserRole::Visitor,

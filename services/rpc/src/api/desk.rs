@@ -233,6 +233,7 @@ role_calls! {
         async fn create_conversation_link(
             &site: SiteId,
             conversation: ConversationId,
+            &mail_address: str,
             now: Timestamp,
         ) -> String => any_desk_route();
 

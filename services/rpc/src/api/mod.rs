@@ -10,6 +10,7 @@ mod api_keys;
 mod courier;
 mod desk;
 mod incoming_mail;
+mod link_secret;
 mod list_size;
 mod outgoing_mail;
 mod paging;
@@ -38,6 +39,7 @@ pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
 pub use incoming_mail::{IncomingMail, MailReceipt, RECEIVE_MAIL_DEADLINE, RawMail};
+pub use link_secret::{build_link_secret, is_link_for_address};
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use outgoing_mail::{
     DevMail, DevMailDraft, MAIL_CALL_DEADLINE, OutgoingMail, PasswordLinkMail,

@@ -7,8 +7,8 @@ use crate::terminal_commands::run_ctl;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    Cursor, ErrorCode, GetHistory, IssueVisitorTokenRequest, ListConversations, RefreshToken,
-    StartConversation, Subscribe, Token,
+    Cursor, ErrorCode, GetHistory, IssueVisitorTokenRequest, ListConversations, ProvideContact,
+    RefreshToken, ReopenConversation, StartConversation, Subscribe, Token,
 };
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -19,6 +19,10 @@ const WEB_SOCKET: Transport = Transport::WebSocketJson;
 
 async fn open_link(server: &TestServer, secret: &str) -> (u16, Value) {
     post(server, "", "/v1/conversation-link", json!({ "secret": secret })).await
+}
+
+fn contact(id: &str, email: &str) -> ProvideContact {
+    ProvideContact { conversation_id: id.into(), email: email.into(), ..Default::default() }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -48,6 +52,7 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     for request in [
         Request::ListConversations(ListConversations::default()),
         Request::Start(StartConversation { conversation_id: new_uuid(), ..Default::default() }),
+        Request::ProvideContact(contact(&id, "eve@customer.test")),
         Request::Send(new_message(&other_id, "hello")),
         Request::Subscribe(Subscribe { cursor: Some(cursor(&other_id)) }),
         Request::GetHistory(GetHistory { conversation_id: other_id.clone(), ..Default::default() }),
@@ -59,7 +64,16 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
     expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
 
-    run_ctl(&server, &["visitor", "erase", "ada@customer.test"]);
+    agent.close_conversation(&id).await;
+    visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
+    visitor.request_or_panic(contact(&id, "bob@customer.test")).await;
+    assert_eq!(open_link(&server, secret).await.0, 404, "the address has changed");
+    agent.wait_for_offer_and_accept(&id).await;
+    agent.send_message(&id, "It arrives today.").await;
+    let received = ReadMail::parse(&mail.wait_for_mails("bob", 1).await[0]);
+    let secret = received.word_after("/portal/#");
+    assert_eq!(open_link(&server, secret).await.0, 200);
+    run_ctl(&server, &["visitor", "erase", "bob@customer.test"]);
     assert_eq!(open_link(&server, secret).await.0, 404);
 }
 

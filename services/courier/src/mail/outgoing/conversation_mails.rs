@@ -147,7 +147,9 @@ impl ConversationMails<'_> {
 
     async fn add_ways_to_answer(&self, draft: &mut MailDraft) -> Result<(), ApiError> {
         let (context, id) = (&self.mailer.context, self.summary.id);
-        let call = context.desk.create_conversation_link(&self.site.id, id, context.clock.now());
+        let to = self.summary.mail_address.as_deref().unwrap_or_default();
+        let call =
+            context.desk.create_conversation_link(&self.site.id, id, to, context.clock.now());
         let secret = with_deadline(CALL_DEADLINE, "desk", call).await?;
         let url = self.mailer.public_link(&format!("portal/#{secret}"))?;
         draft.content.button = Some(MailLink { label: self.texts().open_conversation, url });
