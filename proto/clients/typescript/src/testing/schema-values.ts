@@ -6,10 +6,14 @@ import fc from "fast-check";
 import { file_frontdesk_v1_auth } from "../generated/frontdesk/v1/auth_pb.js";
 import { file_frontdesk_v1_chat } from "../generated/frontdesk/v1/chat_pb.js";
 import { file_frontdesk_v1_event } from "../generated/frontdesk/v1/event_pb.js";
+import { file_frontdesk_v1_mail } from "../generated/frontdesk/v1/mail_pb.js";
 
-const messages = [file_frontdesk_v1_auth, file_frontdesk_v1_chat, file_frontdesk_v1_event].flatMap(
-  (file) => file.messages,
-);
+const messages = [
+  file_frontdesk_v1_auth,
+  file_frontdesk_v1_chat,
+  file_frontdesk_v1_event,
+  file_frontdesk_v1_mail,
+].flatMap((file) => file.messages);
 
 /** A message has no meaning without these members, so a server always writes them. */
 const REQUIRED_MEMBERS = new Set([
