@@ -22,7 +22,7 @@ use uuid::Uuid;
 type BenchResult<T = ()> = Result<T, Box<dyn Error>>;
 
 const VOCABULARY: f64 = 100_000.0;
-/// Of one conversation; 50 on average.
+/// The number of words in one conversation; 50 on average.
 const WORD_COUNTS: std::ops::Range<u32> = 10..90;
 const AGENTS: u64 = 50;
 const TAGS: u64 = 20;

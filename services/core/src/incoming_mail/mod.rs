@@ -15,7 +15,7 @@ pub use threads::{MailSender, ThreadCandidate, ThreadEvidence, has_unanswered_st
 
 use crate::time::Millis;
 
-/// Of a larger mail, only the beginning is read.
+/// Frontdesk reads only the beginning of a larger mail.
 pub const MAX_MAIL_BYTES: usize = 25 * 1024 * 1024;
 /// The beginning that is read of a mail that is too large. It usually has the whole text.
 pub const MAIL_BEGINNING_BYTES: usize = 512 * 1024;

@@ -11,7 +11,7 @@ use std::borrow::Cow;
 const MAX_HEADER_BYTES: usize = 64 * 1024;
 const MAX_PARTS: usize = 100;
 const MAX_DEPTH: usize = 10;
-/// Of all texts of a mail together, before quotations are cut.
+/// The limit for all texts of a mail together, before quotations are cut.
 pub(super) const MAX_READ_TEXT_BYTES: usize = 512 * 1024;
 
 /// A whole mail, or one part of it.
