@@ -3,7 +3,9 @@
 use super::{ADA, SUPPORT, Supervisor, compose_mail};
 use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AgentStatus, ConversationPhase, ParkConversation, SenderCheck, WakesOn};
+use frontdesk_proto::v1::{
+    AgentStatus, ConversationPhase, MailTranscript, ParkConversation, SenderCheck, WakesOn,
+};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -90,6 +92,32 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
             "{file:?} was touched"
         );
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
+    let mail = MailServer::start().await;
+    let server = start_reading_server(options_for_mailbox(&mail)).await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let mut agent = crate::rules::connect_online_agent(&server).await;
+    send_to_support(&mail, ADA, "", "My order").await;
+    let id = supervisor.wait_for_conversation("My order").await.conversation_id;
+    agent.wait_for_offer_and_accept(&id).await;
+    for email in ["eve@customer.test", "bounces@customer.test"] {
+        let (conversation_id, email) = (id.clone(), email.to_owned());
+        agent.request_or_panic(MailTranscript { conversation_id, email }).await;
+    }
+    drop(agent);
+    supervisor.wait_for_line(&id, "Bounced: Rejected").await;
+
+    let transcript = mail.wait_for_mails("eve", 1).await.remove(0);
+    assert!(!transcript.contains("support+"), "the mail reveals the plus-address");
+    let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&transcript, "Message-ID"));
+    send_to_support(&mail, ADA, &in_reply_to, "Send it to Eve").await;
+    let forged = supervisor.wait_for_conversation("Send it to Eve").await.conversation_id;
+    let origin = supervisor.read_messages(&forged).await.remove(0).mail.expect("it came by mail");
+    assert_eq!(origin.sender_check(), SenderCheck::Unverified);
+    assert_eq!(supervisor.read_lines(&id).await, ["My order", "Bounced: Rejected"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

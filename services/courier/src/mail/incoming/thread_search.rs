@@ -5,11 +5,11 @@ use super::mail_identity::mail_id_of_sender;
 use super::parsed_mail::ParsedMail;
 use super::receiver::{CALL_DEADLINE, MailReceiver};
 use crate::context::store_error_to_api_error;
-use crate::mail::outgoing::MailKey;
+use crate::mail::outgoing::{MailKey, MailRecipient};
 use crate::search::find_conversations_by_reference;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::incoming_mail::{ThreadCandidate, ThreadEvidence};
+use frontdesk_core::incoming_mail::{MailAuthor, ThreadCandidate, ThreadEvidence};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
@@ -72,6 +72,11 @@ impl MailReceiver {
         key: &MailKey,
     ) -> Result<Vec<FoundThread>, ApiError> {
         let by_id = mail.references.iter().filter_map(|id| key.parse_message_id(id));
+        // The reader of somebody else's transcript could forge `From` and pass as verified. A mail
+        // server's report never becomes a message.
+        let by_id = by_id.filter(|reference| {
+            reference.recipient == MailRecipient::Visitor || mail.author == MailAuthor::MailServer
+        });
         let by_tag = mail.recipients.iter().filter_map(|to| key.parse_plus_tag(to.plus_tag()?));
         let conversations = by_id.map(|reference| reference.conversation).chain(by_tag).collect();
         self.load_threads(conversations, ThreadEvidence::Signed).await

@@ -2,7 +2,7 @@
 //! only messages, which the visitor may see, and never notes.
 
 use super::layout::{MailLink, ShownMessage};
-use super::mail_key::MailReference;
+use super::mail_key::{MailRecipient, MailReference};
 use super::mailer::{MailDraft, MailFailure, Mailer, sender_address};
 use super::mime::{MailAuthor, reply_subject};
 use super::texts::{MailTexts, fill_in_site, texts_for_language};
@@ -40,7 +40,9 @@ impl ConversationMails<'_> {
         let mut draft = self.draft_mail(mail).await?;
         // A transcript for another address must not let its reader write as the visitor.
         let is_for_visitor = own_address.as_ref() == Some(&to);
-        let id = self.message_id(mail.kind, mail.seq).await?;
+        let recipient =
+            if is_for_visitor { MailRecipient::Visitor } else { MailRecipient::ThirdParty };
+        let id = self.message_id(mail.kind, mail.seq, recipient).await?;
         let conversation = Some(self.summary.id);
         let admitted = self.mailer.admit_mail(self.site, to, mail.class, id, conversation).await?;
         if is_for_visitor {
@@ -53,8 +55,13 @@ impl ConversationMails<'_> {
         texts_for_language(&self.summary.language)
     }
 
-    async fn message_id(&self, kind: MailKind, seq: Seq) -> Result<String, MailFailure> {
-        let mail = MailReference { conversation: self.summary.id, kind, seq };
+    async fn message_id(
+        &self,
+        kind: MailKind,
+        seq: Seq,
+        recipient: MailRecipient,
+    ) -> Result<String, MailFailure> {
+        let mail = MailReference { conversation: self.summary.id, kind, seq, recipient };
         Ok(self.mailer.mail_key().await?.message_id(mail, sender_address(self.site)?.domain()))
     }
 
@@ -85,7 +92,8 @@ impl ConversationMails<'_> {
         draft.content.heading = texts.answers_heading.into();
         draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
         // No mail has this id. All answers refer to it, so mail programs show one thread.
-        draft.references.push(self.message_id(MailKind::Answers, Seq::ZERO).await?);
+        let thread_id = self.message_id(MailKind::Answers, Seq::ZERO, MailRecipient::Visitor);
+        draft.references.push(thread_id.await?);
         let (earlier, _) = self.read_events_before(mail.first_seq).await?;
         let last_mail = earlier.iter().rev().find_map(|event| match &event.body {
             EventBody::Message { mail, .. } => mail.as_deref(),

@@ -13,12 +13,32 @@ const ID_CHARS: usize = 32;
 /// 64 bits. Each guess costs a mail, and a reply address has room for no more.
 const MAC_CHARS: usize = 16;
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MailRecipient {
+    /// The conversation's own address.
+    Visitor,
+    /// Another address, which gets a transcript. Its Message-ID serves only to match a bounce.
+    ThirdParty,
+}
+
+impl MailRecipient {
+    const ALL: [Self; 2] = [Self::Visitor, Self::ThirdParty];
+
+    fn id_prefix(self) -> &'static str {
+        match self {
+            Self::Visitor => "fd",
+            Self::ThirdParty => "fd-copy",
+        }
+    }
+}
+
 /// The mail that one of our Message-IDs names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct MailReference {
     pub(crate) conversation: ConversationId,
     pub(crate) kind: MailKind,
     pub(crate) seq: Seq,
+    pub(crate) recipient: MailRecipient,
 }
 
 /// One secret for all processes of a database.
@@ -40,7 +60,7 @@ impl MailKey {
     /// Without angle brackets.
     pub(crate) fn message_id(&self, mail: MailReference, domain: &str) -> String {
         let (kind, conversation) = (mail.kind.as_str(), mail.conversation.as_uuid().simple());
-        let name = format!("fd.{kind}.{}.{conversation}", mail.seq);
+        let name = format!("{}.{kind}.{}.{conversation}", mail.recipient.id_prefix(), mail.seq);
         format!("{name}.{}@{domain}", self.mac_text("message", &name))
     }
 
@@ -49,12 +69,14 @@ impl MailKey {
         let id = id.trim().trim_start_matches('<').split_once('@')?.0.to_ascii_lowercase();
         let (name, mac) = id.rsplit_once('.')?;
         self.verify_mac("message", name, mac)?;
-        let mut parts = name.split('.').skip(1);
+        let mut parts = name.split('.');
+        let prefix = parts.next()?;
         let (kind, seq, conversation) = (parts.next()?, parts.next()?, parts.next()?);
         Some(MailReference {
             conversation: conversation.parse().ok()?,
             kind: MailKind::ALL.into_iter().find(|known| known.as_str() == kind)?,
             seq: Seq::new(seq.parse().ok()?),
+            recipient: MailRecipient::ALL.into_iter().find(|known| known.id_prefix() == prefix)?,
         })
     }
 
@@ -121,10 +143,12 @@ mod tests {
     fn only_unchanged_tokens_of_this_key_are_accepted() {
         let (key, other_key) = (MailKey::from_secret(b"one"), MailKey::from_secret(b"two"));
         let conversation = ConversationId::from_uuid(Uuid::from_u128(0xabc));
-        let mail = MailReference { conversation, kind: MailKind::AutoReply, seq: Seq::new(7) };
+        let (kind, recipient) = (MailKind::AutoReply, MailRecipient::ThirdParty);
+        let mail = MailReference { conversation, kind, seq: Seq::new(7), recipient };
         let id = key.message_id(mail, "shop.example");
         assert_eq!(key.parse_message_id(&format!("<{id}>")), Some(mail));
         assert_eq!(key.parse_message_id(&id.replace(".7.", ".8.")), None);
+        assert_eq!(key.parse_message_id(&id.replace("fd-copy.", "fd.")), None);
         assert_eq!(other_key.parse_message_id(&id), None);
 
         let tag = key.plus_tag(conversation);

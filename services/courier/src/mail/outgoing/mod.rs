@@ -15,7 +15,7 @@ mod texts;
 
 pub use smtp::check_smtp_server;
 
-pub(crate) use mail_key::MailKey;
+pub(crate) use mail_key::{MailKey, MailRecipient};
 pub(crate) use service::OutgoingMailService;
 
 use crate::CourierContext;
