@@ -3,6 +3,7 @@
 
 use super::document_check::{self, CheckedDocument};
 use super::history::{self, CurrentConfig, MAX_COMMIT_ATTEMPTS};
+use super::mail::TakenMailAddresses;
 use super::{describe_config_changes, export, finish_problems, merge, parse_config_document};
 use crate::audit_log;
 use crate::error::DeskError;
@@ -47,8 +48,9 @@ impl DeskService {
             }
             let mut result = ApplySiteConfigResult { version, ..ApplySiteConfigResult::default() };
             let (text, base) = (text.to_owned(), current.clone());
+            let taken_addresses = self.load_taken_mail_addresses(site).await?;
             let planned = self.document_worker.run_in_turn(move || {
-                let checked = check_text(&text, options, &base);
+                let checked = check_text(&text, options, &base, &taken_addresses);
                 checked.map(|(checked, kept_parts)| (plan_change(checked, &base), kept_parts))
             });
             let plan = match planned.await? {
@@ -81,9 +83,20 @@ impl DeskService {
         options: ApplyOptions,
     ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
         let current = self.load_current_config(site, None).await?;
-        let text = text.to_owned();
-        let check = move || check_text(&text, options, &current).map(|(checked, _)| checked.site);
+        let (text, taken) = (text.to_owned(), self.load_taken_mail_addresses(site).await?);
+        let check =
+            move || check_text(&text, options, &current, &taken).map(|(checked, _)| checked.site);
         self.document_worker.run_in_turn(check).await
+    }
+
+    /// Two sites that claim an address at the same moment may both get it. The courier then refuses
+    /// new mail to it, and the next change of either site reports the conflict.
+    async fn load_taken_mail_addresses(
+        &self,
+        site: &SiteId,
+    ) -> Result<TakenMailAddresses, DeskError> {
+        let sites = self.store.list_sites().await?;
+        Ok(TakenMailAddresses::of_other_sites(site, sites.iter().map(|stored| &stored.value)))
     }
 
     /// Returns `None` if another change came first.
@@ -136,6 +149,7 @@ fn check_text(
     text: &str,
     options: ApplyOptions,
     current: &CurrentConfig,
+    taken_addresses: &TakenMailAddresses,
 ) -> Result<(CheckedDocument, Vec<String>), Vec<SiteConfigProblem>> {
     let site = &current.site.value;
     let mut document = parse_config_document(text)?;
@@ -143,7 +157,8 @@ fn check_text(
         true => Vec::new(),
         false => merge::keep_omitted_parts(&mut document, export::to_document(site, &[])),
     };
-    let checked = document_check::check_document(document, site, &current.accounts);
+    let checked =
+        document_check::check_document(document, site, &current.accounts, taken_addresses);
     let mut checked = checked.map_err(|problems| finish_problems(text, problems))?;
     Arc::make_mut(&mut checked.site.rules).set_in_force_times(&site.rules, SystemClock.now());
     Ok((checked, kept_parts))

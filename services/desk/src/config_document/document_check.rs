@@ -1,6 +1,7 @@
 //! Checks whether the configuration in a document can work, and reports problems with their
 //! positions. Changes nothing.
 
+use super::mail::TakenMailAddresses;
 use super::yaml_format::{SiteConfigDocument, YamlAgent, YamlDuration, YamlQueue};
 use super::{
     agent_check, agent_queue_rules, alarms, calendars, identity, mail, privacy, routes, rules,
@@ -47,6 +48,7 @@ pub(super) fn check_document(
     document: SiteConfigDocument,
     site: &SiteConfig,
     accounts: &[AgentAccount],
+    taken_addresses: &TakenMailAddresses,
 ) -> Result<CheckedDocument, Vec<SiteConfigProblem>> {
     let mut checker = DocumentChecker { problems: Vec::new() };
     let origins = document.origins.as_ref().map(|yaml_origins| checker.parse_origins(yaml_origins));
@@ -63,7 +65,12 @@ pub(super) fn check_document(
     let is_queue = |name: &QueueId| queues.iter().any(|queue| queue.id == *name);
     let webhooks =
         webhooks::check_and_convert_webhooks(&mut checker, &document.webhooks, &site.webhooks);
-    let mail = mail::check_and_convert_mail(&mut checker, document.mail.as_ref(), is_queue);
+    let mail = mail::check_and_convert_mail(
+        &mut checker,
+        document.mail.as_ref(),
+        taken_addresses,
+        is_queue,
+    );
     let calendars = calendars::check_and_convert_calendars(&mut checker, &document.calendars);
     let is_calendar = |name: &CalendarId| calendars.contains_key(name);
     let routes =

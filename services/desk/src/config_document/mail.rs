@@ -5,14 +5,15 @@ use super::document_check::DocumentChecker;
 use super::rules::{YamlTexts, check_texts, from_yaml_texts, to_yaml_texts};
 use super::yaml_format::{YamlDuration, without_position};
 use crate::validate;
-use frontdesk_core::ids::QueueId;
+use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::mail::{
     DEFAULT_UNREAD_AFTER, IncomingAddress, MailAddress, MailSettings, MailTemplate,
 };
 use frontdesk_core::time::Millis;
+use frontdesk_rpc::SiteConfig;
 use serde::{Deserialize, Serialize};
 use serde_saphyr::Spanned;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 const MAX_INCOMING_ADDRESSES: usize = 32;
@@ -49,9 +50,27 @@ struct YamlMailTemplate {
     text: YamlTexts,
 }
 
+/// The addresses at which other sites receive mail or bounces, without plus tags.
+#[derive(Debug, Default)]
+pub(super) struct TakenMailAddresses(HashSet<MailAddress>);
+
+impl TakenMailAddresses {
+    pub(super) fn of_other_sites<'a>(
+        own_site: &SiteId,
+        sites: impl Iterator<Item = &'a SiteConfig>,
+    ) -> Self {
+        let addresses = sites.filter(|site| site.id != *own_site).flat_map(|site| {
+            let incoming = site.mail.addresses.iter().map(|incoming| &incoming.address);
+            incoming.chain(&site.mail.sender_address)
+        });
+        Self(addresses.map(MailAddress::without_plus_tag).collect())
+    }
+}
+
 pub(super) fn check_and_convert_mail(
     checker: &mut DocumentChecker,
     mail: Option<&Spanned<YamlMail>>,
+    taken: &TakenMailAddresses,
     is_queue: impl Fn(&QueueId) -> bool,
 ) -> MailSettings {
     let Some(Spanned { value: mail, referenced, .. }) = mail else {
@@ -80,22 +99,32 @@ pub(super) fn check_and_convert_mail(
     });
     let templates = mail.templates.iter();
     MailSettings {
-        sender_address: mail.sender_address.as_ref().and_then(|a| parse_address(checker, a)),
+        sender_address: mail.sender_address.as_ref().and_then(|a| check_address(checker, a, taken)),
         sender_name,
         unread_after: mail.unread_after.as_ref().map_or(DEFAULT_UNREAD_AFTER, |d| d.value.0),
-        addresses: check_incoming_addresses(checker, &mail.addresses, is_queue),
+        addresses: check_incoming_addresses(checker, &mail.addresses, taken, is_queue),
         templates: templates.filter_map(|(name, t)| check_template(checker, name, t)).collect(),
     }
 }
 
-fn parse_address(checker: &mut DocumentChecker, text: &Spanned<String>) -> Option<MailAddress> {
+fn check_address(
+    checker: &mut DocumentChecker,
+    text: &Spanned<String>,
+    taken: &TakenMailAddresses,
+) -> Option<MailAddress> {
+    let mut refuse = |reason| checker.add_problem(text.referenced, reason);
     let parsed = text.value.trim().parse::<MailAddress>();
-    parsed.map_err(|reason| checker.add_problem(text.referenced, format!("mail: {reason}"))).ok()
+    let address = parsed.map_err(|reason| refuse(format!("mail: {reason}"))).ok()?;
+    if taken.0.contains(&address.without_plus_tag()) {
+        refuse(format!("mail: another site already uses {address}, choose another address"));
+    }
+    Some(address)
 }
 
 fn check_incoming_addresses(
     checker: &mut DocumentChecker,
     yaml_addresses: &[Spanned<YamlIncomingAddress>],
+    taken: &TakenMailAddresses,
     is_queue: impl Fn(&QueueId) -> bool,
 ) -> Vec<IncomingAddress> {
     let mut addresses = Vec::<IncomingAddress>::new();
@@ -104,7 +133,7 @@ fn check_incoming_addresses(
             let reason = format!("mail: there is no queue {queue}");
             checker.add_field_problem(*referenced, "queue", reason);
         }
-        let Some(address) = parse_address(checker, &value.address) else { continue };
+        let Some(address) = check_address(checker, &value.address, taken) else { continue };
         let at = value.address.referenced;
         if address.plus_tag().is_some() {
             checker.add_problem(at, "mail: an incoming address must not contain +".into());
@@ -179,7 +208,8 @@ pub(super) fn describe_mail_changes(before: &MailSettings, now: &MailSettings) -
 mod tests {
     use super::super::{export, preview_config};
     use super::*;
-    use frontdesk_rpc::{SiteConfig, SiteConfigProblem};
+    use crate::tests::{demo_site_id, operator_author, start_desk};
+    use frontdesk_rpc::{ApplyOptions, Desk as _, SiteConfigProblem};
 
     const REST: &str = "queues: [{ name: billing }]
 agents: [{ email: sue@shop.example, name: Sue, role: supervisor }]";
@@ -206,6 +236,38 @@ agents: [{ email: sue@shop.example, name: Sue, role: supervisor }]";
         {
             assert!(changes.iter().any(|change| change == line), "{changes:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn address_of_another_site_is_refused_until_it_is_released() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        let (owner, other) = (demo_site_id(), "other".parse::<SiteId>().unwrap());
+        for site in [&owner, &other] {
+            desk.ensure_example_site(site, &[]).await.unwrap();
+        }
+        let apply_mail = async |site: &SiteId, mail: &str| {
+            let text = format!("queues: [{{ name: general }}]\nmail: {mail}");
+            let options = ApplyOptions { prune: true, expected_version: None };
+            let author = Some(operator_author());
+            desk.apply_site_config(site, &text, options, author).await.unwrap().problems
+        };
+        let owned = "{ sender_address: out@a.example, addresses: [{ address: in@a.example }] }";
+        for _ in 0..2 {
+            assert_eq!(apply_mail(&owner, owned).await, []);
+        }
+        for (mail, field) in [
+            ("{ addresses: [{ address: IN@a.example }] }", "mail.addresses[0].address"),
+            ("{ addresses: [{ address: out@a.example }] }", "mail.addresses[0].address"),
+            ("{ sender_address: out@a.example }", "mail.sender_address"),
+            ("{ sender_address: in+tag@a.example }", "mail.sender_address"),
+        ] {
+            let problems = apply_mail(&other, mail).await;
+            assert_eq!(problems.iter().map(|p| &*p.field).collect::<Vec<_>>(), [field]);
+            assert!(problems[0].reason.contains("another site already uses"), "{problems:?}");
+        }
+        assert_eq!(apply_mail(&owner, "{}").await, []);
+        assert_eq!(apply_mail(&other, owned).await, []);
     }
 
     #[test]

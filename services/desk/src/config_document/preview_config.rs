@@ -1,6 +1,7 @@
 //! Calculates the effect of a document on given accounts, without a store. `frontdesk ctl replay`
 //! uses it. It must not change the configuration.
 
+use super::mail::TakenMailAddresses;
 use super::yaml_format::YamlAgent;
 use super::{document_check, finish_problems, parse_config_document};
 use frontdesk_core::ids::{AgentId, SiteId};
@@ -48,7 +49,8 @@ pub fn preview_config(
         away_after_missed: None,
         rules: Default::default(),
     };
-    let checked = document_check::check_document(parse_config_document(text)?, &empty, accounts)
+    let (document, taken) = (parse_config_document(text)?, TakenMailAddresses::default());
+    let checked = document_check::check_document(document, &empty, accounts, &taken)
         .map_err(|problems| finish_problems(text, problems))?;
     let with_document_changes = |account: &AgentAccount| {
         let yaml_agent = checked.agents.iter().find(|agent| agent.email == account.email);
