@@ -106,16 +106,18 @@ impl ConversationScope {
     fn check_request(self, request: &Request) -> Result<(), ApiError> {
         match (self, request) {
             (Self::Any, _) | (_, Request::RefreshToken(_) | Request::Pong(_)) => Ok(()),
-            // The holder of a forwarded link would get all further mails.
-            (Self::Only(_), Request::ProvideContact(_)) => {
-                Err(ApiError::Forbidden("a link does not allow changing the address".into()))
-            }
+            (Self::Only(_), Request::ProvideContact(_)) => Err(address_change_by_link_error()),
             (Self::Only(_), _) => {
                 let id = request_conversation_id(request).and_then(|id| id.parse().ok());
                 self.check_conversation(id.ok_or_else(outside_link_error)?)
             }
         }
     }
+}
+
+/// The holder of a forwarded link would get all further mails.
+pub(crate) fn address_change_by_link_error() -> ApiError {
+    ApiError::Forbidden("a link does not allow changing the address".into())
 }
 
 fn outside_link_error() -> ApiError {

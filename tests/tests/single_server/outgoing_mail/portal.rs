@@ -1,14 +1,15 @@
 //! Tests what the link in a mail allows.
 
 use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document};
-use crate::rules::connect_online_agent;
+use crate::rules::{answer_question, connect_online_agent};
 use crate::staff_accounts::post;
 use crate::terminal_commands::run_ctl;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    Cursor, ErrorCode, GetHistory, IssueVisitorTokenRequest, ListConversations, ProvideContact,
-    RefreshToken, ReopenConversation, StartConversation, Subscribe, Token,
+    Answer, Cursor, ErrorCode, GetHistory, IssueVisitorTokenRequest, ListConversations,
+    ProvideContact, RefreshToken, ReopenConversation, RunMacro, SendMessage, StartConversation,
+    Subscribe, Token,
 };
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -75,6 +76,39 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     assert_eq!(open_link(&server, secret).await.0, 200);
     run_ctl(&server, &["visitor", "erase", "bob@customer.test"]);
     assert_eq!(open_link(&server, secret).await.0, 404);
+}
+
+const QUESTIONS: &str = "
+mail: { sender_address: support@shop.test, unread_after: 1s }
+questions:
+  - { name: email, kind: email, text: { en: 'Your address?' }, do: [{ ask: size }] }
+  - { name: size, kind: text, text: { en: 'Your size?' } }
+rules: [{ name: form, on: hand, do: [{ ask: email }] }]
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn link_answers_questions_but_cannot_change_the_address() {
+    let mail = MailServer::start().await;
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
+    let server = start_server_with_document(options, QUESTIONS).await;
+    let mut agent = connect_online_agent(&server).await;
+    let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
+    agent.send_message(&id, "It arrives tomorrow.").await;
+    let received = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
+    let (_, opened) = open_link(&server, received.word_after("/portal/#")).await;
+    let token = opened["token"]["token"].as_str().expect("the answer has no token");
+    let (mut portal, _) = TestConnection::connect_with_token(&server, WEB_SOCKET, token).await;
+    portal.subscribe_to_conversation(&id).await;
+    let (conversation_id, client_msg_id) = (id.clone(), new_uuid());
+    agent.request_or_panic(RunMacro { conversation_id, client_msg_id, name: "form".into() }).await;
+
+    let ask_seq = visitor.wait_for_message("Your address?").await.seq;
+    let answer = Answer { ask_seq, value: "eve@customer.test".into(), ..Answer::default() };
+    let send = SendMessage { answer: Some(Box::new(answer)), ..new_message(&id, "") };
+    let error = portal.request_reply(Request::Send(send)).await.expect_err("the address changed");
+    assert_eq!(error.code(), ErrorCode::PermissionDenied, "{error:?}");
+    answer_question(&mut portal, "email", "Ada@customer.test", "").await;
+    answer_question(&mut portal, "size", "42", "").await;
 }
 
 async fn expect_no_wider_token(
