@@ -8,12 +8,22 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::incoming_mail::MailboxCursor;
 use frontdesk_core::time::Timestamp;
+use std::ops::RangeInclusive;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IncomingMailRecord {
     pub conversation: ConversationId,
     /// Whether the conversation is known to have the mail.
     pub is_appended: bool,
+}
+
+/// A mail behind the mailbox's cursor that waits until its site's limit allows it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PostponedMail {
+    pub uid: u32,
+    pub site: SiteId,
+    /// From the cursor before this mail. It finds the mail again after a renumbering.
+    pub handled_until: Timestamp,
 }
 
 #[async_trait]
@@ -48,6 +58,26 @@ pub trait IncomingMailStore {
         &self,
         mailbox: &str,
     ) -> Result<Option<MailboxCursor>, DeskStoreError>;
+
+    /// Changes nothing if the mailbox already has a postponed mail with this UID.
+    async fn add_postponed_mail(
+        &self,
+        mailbox: &str,
+        mail: PostponedMail,
+    ) -> Result<(), DeskStoreError>;
+
+    /// The first mails of each site, ordered by site and UID.
+    async fn list_postponed_mails(
+        &self,
+        mailbox: &str,
+        limit_per_site: u32,
+    ) -> Result<Vec<PostponedMail>, DeskStoreError>;
+
+    async fn remove_postponed_mails(
+        &self,
+        mailbox: &str,
+        uids: RangeInclusive<u32>,
+    ) -> Result<(), DeskStoreError>;
 }
 
 /// Records from before this time are removed, in milliseconds.

@@ -407,6 +407,14 @@ CREATE TABLE mailbox_cursors (
     handled_until bigint NOT NULL
 );
 
+CREATE TABLE postponed_mails (
+    mailbox text NOT NULL,
+    uid bigint NOT NULL,
+    site text NOT NULL,
+    handled_until bigint NOT NULL,
+    PRIMARY KEY (mailbox, uid)
+);
+
 -- Anonymous counts of invitations and canned replies. Days are counted from 1970, in UTC.
 CREATE TABLE rule_counts (
     site text COLLATE "C" NOT NULL REFERENCES sites (id),

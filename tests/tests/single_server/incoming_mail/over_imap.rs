@@ -189,6 +189,44 @@ async fn each_new_mail_arrives_once_through_outage_renumbering_and_crash() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn mail_beyond_the_limit_of_its_site_waits_and_holds_up_no_reply() {
+    let mail = MailServer::start().await;
+    let options = options_for_mailbox(&mail)
+        .with_setting("gateway.limits.site_mail_starts_per_day", 1)
+        .expect_log_event("mail.incoming_postponed");
+    let mut server = start_reading_server(options).await;
+    let mails = [
+        compose_mail(ADA, "first@x", "", "First"),
+        compose_mail("eve@evil.test", "spam@x", "", "Spam"),
+        compose_mail("bob@customer.test", "second@x", "", "Second"),
+        compose_mail("cem@customer.test", "third@x", "", "Third"),
+        compose_mail(ADA, "reply@x", "In-Reply-To: <first@x>\n", "Reply"),
+    ];
+    for (index, raw) in mails.iter().enumerate() {
+        mail.send_mail(ADA, SUPPORT, raw.as_bytes()).await;
+        mail.wait_for_mails("support", index + 1).await;
+    }
+    let supervisor = Supervisor::sign_in(&server).await;
+    let id = supervisor.wait_for_conversation("First").await.conversation_id;
+    supervisor.wait_for_line(&id, "Reply").await;
+    assert_eq!(supervisor.list_conversations().await.len(), 1);
+    for file in mail.list_mail_files("support") {
+        if fs::read_to_string(&file).is_ok_and(|raw| raw.contains("<spam@x>")) {
+            fs::remove_file(file).expect("cannot delete the mail");
+        }
+    }
+
+    // The budget is in memory, so each start allows one more conversation.
+    for (text, count) in [("Second", 2), ("Third", 3)] {
+        server.terminate();
+        server.start_again().await;
+        let supervisor = Supervisor::sign_in(&server).await;
+        supervisor.wait_for_conversation(text).await;
+        assert_eq!(supervisor.list_conversations().await.len(), count);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn mailbox_without_idle_is_polled_over_tls_of_a_trusted_authority() {
     let mut mail = MailServer::start().await;
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");

@@ -76,6 +76,10 @@ async fn run_step<T>(
     }
 }
 
+fn to_uid_set(uids: &[u32]) -> String {
+    uids.iter().map(u32::to_string).collect::<Vec<_>>().join(",")
+}
+
 async fn start_tls(
     account: &ImapAccount,
     socket: TcpStream,
@@ -155,6 +159,15 @@ impl ImapConnection {
         Ok(uids)
     }
 
+    /// Those of `uids` that somebody has deleted or moved.
+    pub(super) async fn find_removed_uids(&mut self, uids: &[u32]) -> Result<Vec<u32>, ImapError> {
+        let searching = self.session.uid_search(format!("UID {},*", to_uid_set(uids)));
+        let found = run_step("search for postponed mails", STEP_DEADLINE, searching).await?;
+        // `*` matches the newest mail. Without any match, the server may have refused the search.
+        let is_removed = |uid: &u32| !found.is_empty() && !found.contains(uid);
+        Ok(uids.iter().copied().filter(is_removed).collect())
+    }
+
     async fn fetch_items(&mut self, uids: &str, items: &str) -> Result<Vec<Fetch>, ImapError> {
         let fetching = async { self.session.uid_fetch(uids, items).await?.try_collect().await };
         run_step("fetch a mail", FETCH_DEADLINE, fetching).await
@@ -164,8 +177,7 @@ impl ImapConnection {
         &mut self,
         uids: &[u32],
     ) -> Result<BTreeMap<u32, ListedMail>, ImapError> {
-        let uids = uids.iter().map(u32::to_string).collect::<Vec<_>>().join(",");
-        let answers = self.fetch_items(&uids, "(UID RFC822.SIZE INTERNALDATE)").await?;
+        let answers = self.fetch_items(&to_uid_set(uids), "(UID RFC822.SIZE INTERNALDATE)").await?;
         let describe = |answer: &Fetch| {
             let millis = answer.internal_date()?.timestamp_millis();
             let arrived_at = Timestamp::from_millis(u64::try_from(millis).unwrap_or(0));

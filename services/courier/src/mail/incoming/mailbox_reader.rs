@@ -1,17 +1,22 @@
 //! Reads the new mails of the IMAP mailbox, one after another. The cursor moves only behind a mail
-//! that is handled. An outage makes the mails wait, but no single mail may hold up the others.
+//! that is handled or postponed. An outage makes the mails wait, but no single mail or site may
+//! hold up the others.
 
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, ImapError, ListedMail};
 use super::mail_files::FileNeed;
-use super::receiver::MailReceiver;
+use super::postponed_mails::{postpone_mail, rewind_to_postponed_mails};
+use super::receiver::{MailReceiver, ReceiveError};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::incoming_mail::{
     MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES, MailboxCursor, reconnect_delay,
 };
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail};
 use frontdesk_store::desk::DeskStoreError;
+use frontdesk_store::incoming_mail::PostponedMail;
 use frontdesk_telemetry::LogLimit;
 use metrics::{counter, gauge};
+use std::collections::HashMap;
 use std::convert::Infallible;
 use std::fmt::Display;
 use std::time::Duration;
@@ -21,6 +26,10 @@ const ALARM_AFTER: Duration = Duration::from_secs(15 * 60);
 /// After a connection of this age, the next attempt comes at once.
 const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(30);
 const DESCRIBED_AT_ONCE: usize = 200;
+/// For one site in one round, so that new mails get their turn.
+const RETRIED_AT_ONCE: u32 = 200;
+/// The shortest time between two rounds. Each fetches one mail in vain for a site at its limit.
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// After so many failures that only this mail explains, only its beginning is read.
 const FAULTS_BEFORE_SHORTENING: u32 = 6;
 const FAULTS_BEFORE_SKIPPING: u32 = 8;
@@ -37,10 +46,14 @@ enum MailboxError {
     Append(ApiError),
 }
 
-/// The failed attempts at the mail behind the cursor.
+enum MailProgress {
+    Handled,
+    WaitsForLimit(SiteId),
+}
+
+/// The failed attempts at one mail.
 #[derive(Debug, Clone, Copy, Default)]
 struct MailAttempts {
-    uid: u32,
     /// The server does not hand the mail over, or it meets a defect.
     faults: u32,
     /// A part of Frontdesk is away.
@@ -50,7 +63,9 @@ struct MailAttempts {
 pub(super) struct MailboxReader<'a> {
     receiver: &'a MailReceiver,
     account: &'a ImapAccount,
-    attempts: MailAttempts,
+    /// By UID, until the mail is handled or postponed.
+    attempts: HashMap<u32, MailAttempts>,
+    next_retry_at: Instant,
     /// The first failure since all mails were last read.
     away_since: Option<Instant>,
     has_raised_alarm: bool,
@@ -76,8 +91,15 @@ fn log_refused_mail(uid: u32, reason: &dyn Display) {
 
 impl<'a> MailboxReader<'a> {
     pub(super) fn new(receiver: &'a MailReceiver, account: &'a ImapAccount) -> Self {
-        let attempts = MailAttempts::default();
-        Self { receiver, account, attempts, away_since: None, has_raised_alarm: false }
+        let (attempts, next_retry_at) = (HashMap::new(), Instant::now());
+        Self {
+            receiver,
+            account,
+            attempts,
+            next_retry_at,
+            away_since: None,
+            has_raised_alarm: false,
+        }
     }
 
     /// Runs until it is dropped, which is safe at any point.
@@ -111,19 +133,14 @@ impl<'a> MailboxReader<'a> {
     }
 
     async fn read_until_failure(&mut self) -> Result<Infallible, MailboxError> {
-        let receiver = self.receiver;
-        let (context, name) = (&receiver.context, self.account.mailbox_name());
         let mut connection = ImapConnection::open_mailbox(self.account).await?;
-        let stored = context.store.find_mailbox_cursor(&name).await?;
-        let (validity, newest_uid) = (connection.uid_validity, connection.newest_uid);
-        let mut cursor =
-            MailboxCursor::resume_reading(stored, validity, newest_uid, context.clock.now());
-        if stored != Some(cursor) {
-            context.store.put_mailbox_cursor(&name, cursor).await?;
-            tracing::info!(after_uid = cursor.last_uid, "the mailbox is new or was renumbered");
-        }
-        let poll_time = Duration::from_secs(context.settings.imap_poll_secs.max(1));
+        let mut cursor = self.load_cursor(&connection).await?;
+        let poll_time = Duration::from_secs(self.receiver.context.settings.imap_poll_secs.max(1));
         loop {
+            if Instant::now() >= self.next_retry_at {
+                self.retry_postponed_mails(&mut connection).await?;
+                self.next_retry_at = Instant::now() + RETRY_INTERVAL;
+            }
             let uids = connection.list_uids_after(cursor.last_uid).await?;
             for uids in uids.chunks(DESCRIBED_AT_ONCE) {
                 cursor = self.read_mails(&mut connection, uids, cursor).await?;
@@ -134,6 +151,57 @@ impl<'a> MailboxReader<'a> {
                 connection = connection.wait_for_mail(poll_time).await?;
             }
         }
+    }
+
+    async fn load_cursor(
+        &mut self,
+        connection: &ImapConnection,
+    ) -> Result<MailboxCursor, MailboxError> {
+        let receiver = self.receiver;
+        let (context, name) = (&receiver.context, self.account.mailbox_name());
+        let (validity, newest_uid) = (connection.uid_validity, connection.newest_uid);
+        let mut stored = context.store.find_mailbox_cursor(&name).await?;
+        if let Some(outdated) = stored.filter(|cursor| cursor.uid_validity != validity) {
+            stored = Some(rewind_to_postponed_mails(&*context.store, &name, outdated).await?);
+            self.attempts.clear();
+        }
+        let cursor =
+            MailboxCursor::resume_reading(stored, validity, newest_uid, context.clock.now());
+        if stored != Some(cursor) {
+            context.store.put_mailbox_cursor(&name, cursor).await?;
+            tracing::info!(after_uid = cursor.last_uid, "the mailbox is new or was renumbered");
+        }
+        Ok(cursor)
+    }
+
+    /// Reads the postponed mails of each site, oldest first, until its limit is reached again.
+    async fn retry_postponed_mails(
+        &mut self,
+        connection: &mut ImapConnection,
+    ) -> Result<(), MailboxError> {
+        let receiver = self.receiver;
+        let (store, name) = (&receiver.context.store, self.account.mailbox_name());
+        let postponed = store.list_postponed_mails(&name, RETRIED_AT_ONCE).await?;
+        let uids_by_site: Vec<Vec<u32>> = postponed
+            .chunk_by(|one, next| one.site == next.site)
+            .map(|mails| mails.iter().map(|mail| mail.uid).collect())
+            .collect();
+        for uids in uids_by_site {
+            let removed_uids = connection.find_removed_uids(&uids).await?;
+            let listed_mails = connection.describe_mails(&uids).await?;
+            for uid in uids {
+                if !removed_uids.contains(&uid) {
+                    // The server has not answered for this mail. The next round asks again.
+                    let Some(listed) = listed_mails.get(&uid) else { continue };
+                    let progress = self.read_mail(connection, uid, Some(listed)).await?;
+                    if matches!(progress, MailProgress::WaitsForLimit(_)) {
+                        break;
+                    }
+                }
+                store.remove_postponed_mails(&name, uid..=uid).await?;
+            }
+        }
+        Ok(())
     }
 
     fn report_progress(&mut self) {
@@ -155,7 +223,11 @@ impl<'a> MailboxReader<'a> {
             let arrived_at = listed.map_or(now, |listed| listed.arrived_at);
             let is_old = cursor.is_old_mail(uid, arrived_at);
             if !is_old {
-                self.read_mail(connection, uid, listed).await?;
+                let progress = self.read_mail(connection, uid, listed).await?;
+                if let MailProgress::WaitsForLimit(site) = progress {
+                    let mail = PostponedMail { uid, site, handled_until: cursor.handled_until };
+                    postpone_mail(&*context.store, &name, mail).await?;
+                }
                 self.report_progress();
             }
             cursor = cursor.after_mail(uid, arrived_at, now);
@@ -171,21 +243,30 @@ impl<'a> MailboxReader<'a> {
         connection: &mut ImapConnection,
         uid: u32,
         listed: Option<&ListedMail>,
-    ) -> Result<(), MailboxError> {
-        if self.attempts.uid != uid {
-            self.attempts = MailAttempts { uid, ..MailAttempts::default() };
-        }
-        let MailAttempts { faults, outages, .. } = self.attempts;
+    ) -> Result<MailProgress, MailboxError> {
+        let progress = self.fetch_and_receive_mail(connection, uid, listed).await?;
+        self.attempts.remove(&uid);
+        Ok(progress)
+    }
+
+    async fn fetch_and_receive_mail(
+        &mut self,
+        connection: &mut ImapConnection,
+        uid: u32,
+        listed: Option<&ListedMail>,
+    ) -> Result<MailProgress, MailboxError> {
+        let attempts = self.attempts.entry(uid).or_default();
+        let MailAttempts { faults, outages } = *attempts;
         if faults >= FAULTS_BEFORE_SKIPPING {
             log_refused_mail(uid, &"reading it has failed too often");
-            return Ok(());
+            return Ok(MailProgress::Handled);
         }
         let is_read_whole = faults < FAULTS_BEFORE_SHORTENING
             && listed.is_none_or(|listed| listed.size_bytes <= MAX_MAIL_BYTES);
         let max_bytes = if is_read_whole { MAX_MAIL_BYTES } else { MAIL_BEGINNING_BYTES };
         // One byte more shows whether the mail goes on, whatever size the server has named.
         let fetched = connection.fetch_mail(uid, max_bytes + 1).await;
-        let bytes = fetched.inspect_err(|_| self.attempts.faults += 1)?;
+        let bytes = fetched.inspect_err(|_| attempts.faults += 1)?;
         let raw = if bytes.len() > max_bytes {
             RawMail::from_beginning(bytes)
         } else {
@@ -198,16 +279,17 @@ impl<'a> MailboxReader<'a> {
             Ok(MailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
             Ok(_) => {}
             // Waiting for one site's budget would hold up the other sites and all replies.
-            Err(error @ ApiError::RateLimited { .. }) => log_refused_mail(uid, &error),
-            Err(error @ (ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode)) => {
-                self.attempts.outages += 1;
-                return Err(MailboxError::Append(error));
-            }
-            Err(error) => {
-                self.attempts.faults += 1;
+            Err(ReceiveError::SiteLimit(site, _)) => return Ok(MailProgress::WaitsForLimit(site)),
+            Err(ReceiveError::Other(error)) => {
+                match error {
+                    ApiError::Unavailable { .. }
+                    | ApiError::OwnedByOtherNode
+                    | ApiError::RateLimited { .. } => attempts.outages += 1,
+                    _ => attempts.faults += 1,
+                }
                 return Err(MailboxError::Append(error));
             }
         }
-        Ok(())
+        Ok(MailProgress::Handled)
     }
 }

@@ -13,6 +13,7 @@ mod mime_parts;
 mod parsed_mail;
 #[cfg(test)]
 mod parsing_tests;
+mod postponed_mails;
 mod receiver;
 mod thread_search;
 
@@ -27,7 +28,7 @@ use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
 use mail_files::FileNeed;
 use mailbox_reader::{MailboxReader, report_mailbox_away_time};
-use receiver::MailReceiver;
+use receiver::{MailReceiver, ReceiveError};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
@@ -57,7 +58,8 @@ impl Subject for IncomingMailService {
 #[async_trait]
 impl IncomingMail for IncomingMailService {
     async fn receive_mail(&self, site: &SiteId, mail: RawMail) -> Result<MailReceipt, ApiError> {
-        self.receiver.receive_raw_mail(Some(site), mail, FileNeed::Required).await
+        let received = self.receiver.receive_raw_mail(Some(site), mail, FileNeed::Required).await;
+        received.map_err(|(ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error))| error)
     }
 }
 

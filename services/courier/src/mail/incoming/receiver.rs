@@ -45,6 +45,19 @@ pub(super) struct PersonalMail<'a> {
     pub(super) file_need: FileNeed,
 }
 
+/// The mail is not handled yet.
+pub(super) enum ReceiveError {
+    /// Only mails to this site must wait.
+    SiteLimit(SiteId, ApiError),
+    Other(ApiError),
+}
+
+impl From<ApiError> for ReceiveError {
+    fn from(error: ApiError) -> Self {
+        Self::Other(error)
+    }
+}
+
 fn refusal(reason: &str) -> MailReceipt {
     MailReceipt::Refused(reason.to_owned())
 }
@@ -65,7 +78,7 @@ impl MailReceiver {
         site: Option<&SiteId>,
         raw: RawMail,
         file_need: FileNeed,
-    ) -> Result<MailReceipt, ApiError> {
+    ) -> Result<MailReceipt, ReceiveError> {
         let result = match self.parse_on_thread(raw).await {
             Some(mail) => self.receive_parsed_mail(site, &mail, file_need).await,
             None => Ok(refusal("this is not a mail that can be read")),
@@ -90,7 +103,7 @@ impl MailReceiver {
         site: Option<&SiteId>,
         mail: &ParsedMail,
         file_need: FileNeed,
-    ) -> Result<MailReceipt, ApiError> {
+    ) -> Result<MailReceipt, ReceiveError> {
         let load_key = || MailKey::load_from_store(&*self.context.store);
         let key = self.mail_key.get_or_try_init(load_key).await?;
         let mut threads = self.find_signed_threads(mail, key).await?;
@@ -103,6 +116,21 @@ impl MailReceiver {
         };
         let Some(site) = site else { return Ok(refusal("no single site has this address")) };
         threads.retain(|thread| thread.summary.site == site.id);
+        let received = self.receive_mail_for_site(&site, mail, key, threads, file_need).await;
+        received.map_err(|error| match error {
+            ApiError::RateLimited { .. } => ReceiveError::SiteLimit(site.id.clone(), error),
+            _ => ReceiveError::Other(error),
+        })
+    }
+
+    async fn receive_mail_for_site(
+        &self,
+        site: &SiteConfig,
+        mail: &ParsedMail,
+        key: &MailKey,
+        threads: Vec<FoundThread>,
+        file_need: FileNeed,
+    ) -> Result<MailReceipt, ApiError> {
         if mail.author == MailAuthor::MailServer {
             return self.record_bounce(mail, key, threads.first()).await;
         }
@@ -127,7 +155,7 @@ impl MailReceiver {
         let check = check_sender(&mail.headers, from.domain(), trusts_server);
         let visitor = sender_visitor_id(&site.id, from, check);
         let sender = MailSender { address: from.as_str(), check, visitor };
-        let personal = PersonalMail { site: &site, mail, from, sender, file_need };
+        let personal = PersonalMail { site, mail, from, sender, file_need };
         self.receive_personal_mail(personal, threads).await
     }
 

@@ -2,7 +2,7 @@
 
 use super::{DeskSubject, add_sites, site_id};
 use crate::desk::DeskStoreError;
-use crate::incoming_mail::IncomingMailRecord;
+use crate::incoming_mail::{IncomingMailRecord, PostponedMail};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_core::incoming_mail::{MAIL_MEMORY, MailboxCursor};
 use frontdesk_core::time::Timestamp;
@@ -56,4 +56,27 @@ pub async fn mailbox_cursor_survives_crash(subject: &mut dyn DeskSubject) {
     let desk = subject.desk_store();
     assert_eq!(desk.find_mailbox_cursor("inbox").await, Ok(Some(cursor)));
     assert_eq!(desk.find_mailbox_cursor("other").await, Ok(None));
+}
+
+pub async fn postponed_mails_are_durable_and_listed_by_site(subject: &mut dyn DeskSubject) {
+    let mail = |site: &str, uid: u32| PostponedMail {
+        uid,
+        site: site_id(site),
+        handled_until: Timestamp::from_millis(uid.into()),
+    };
+    let desk = subject.desk_store();
+    for (site, uid) in [("one", 3), ("one", 1), ("one", 2), ("two", u32::MAX), ("two", 1)] {
+        assert_eq!(desk.add_postponed_mail("inbox", mail(site, uid)).await, Ok(()));
+    }
+    assert_eq!(desk.add_postponed_mail("other", mail("two", 2)).await, Ok(()));
+    drop(desk);
+
+    subject.crash_and_reopen_store().await;
+    let desk = subject.desk_store();
+    let first_ones = vec![mail("one", 1), mail("one", 2), mail("two", u32::MAX)];
+    assert_eq!(desk.list_postponed_mails("inbox", 2).await, Ok(first_ones));
+    assert_eq!(desk.remove_postponed_mails("inbox", 1..=2).await, Ok(()));
+    let remaining = vec![mail("one", 3), mail("two", u32::MAX)];
+    assert_eq!(desk.list_postponed_mails("inbox", 2).await, Ok(remaining));
+    assert_eq!(desk.list_postponed_mails("other", 2).await, Ok(vec![mail("two", 2)]));
 }

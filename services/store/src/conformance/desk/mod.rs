@@ -105,6 +105,7 @@ macro_rules! desk_conformance {
             attachment_lists_depend_on_state,
             incoming_mail_keeps_its_first_conversation,
             mailbox_cursor_survives_crash,
+            postponed_mails_are_durable_and_listed_by_site,
             new_conversation_link_removes_only_expired_ones,
             sent_mails_are_counted_by_scope_and_period,
             mail_key_and_suppressions_are_durable,

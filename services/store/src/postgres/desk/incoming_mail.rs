@@ -3,12 +3,15 @@
 use super::row_decoding::damaged_error;
 use super::{PostgresDesk, map_constraint_violation};
 use crate::desk::DeskStoreError;
-use crate::incoming_mail::{IncomingMailRecord, IncomingMailStore, oldest_remembered_millis};
+use crate::incoming_mail::{
+    IncomingMailRecord, IncomingMailStore, PostponedMail, oldest_remembered_millis,
+};
 use crate::postgres::connection_pool::QueryParams;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::incoming_mail::MailboxCursor;
 use frontdesk_core::time::Timestamp;
+use std::ops::RangeInclusive;
 use tokio_postgres::Row;
 
 const RECORD_MAIL: &str = "INSERT INTO incoming_mails
@@ -24,6 +27,14 @@ const PUT_CURSOR: &str = "INSERT INTO mailbox_cursors
     SET uid_validity = $2, last_uid = $3, renumbered_until_uid = $4, handled_until = $5";
 const SELECT_CURSOR: &str = "SELECT uid_validity, last_uid, renumbered_until_uid, handled_until
     FROM mailbox_cursors WHERE mailbox = $1";
+const ADD_POSTPONED: &str = "INSERT INTO postponed_mails (mailbox, uid, site, handled_until)
+    VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING";
+const SELECT_POSTPONED: &str = "SELECT uid, site, handled_until FROM (
+        SELECT uid, site, handled_until, row_number() OVER (PARTITION BY site ORDER BY uid) AS place
+        FROM postponed_mails WHERE mailbox = $1
+    ) numbered WHERE place <= $2 ORDER BY site, uid";
+const DELETE_POSTPONED: &str =
+    "DELETE FROM postponed_mails WHERE mailbox = $1 AND uid BETWEEN $2 AND $3";
 
 #[async_trait]
 impl IncomingMailStore for PostgresDesk {
@@ -79,6 +90,39 @@ impl IncomingMailStore for PostgresDesk {
         let params: QueryParams<'_> = &[&mailbox];
         self.query_row(SELECT_CURSOR, params).await?.as_ref().map(cursor_from_row).transpose()
     }
+
+    async fn add_postponed_mail(
+        &self,
+        mailbox: &str,
+        mail: PostponedMail,
+    ) -> Result<(), DeskStoreError> {
+        let (uid, until) = (i64::from(mail.uid), mail.handled_until.as_millis().cast_signed());
+        let params: QueryParams<'_> = &[&mailbox, &uid, &mail.site.as_str(), &until];
+        self.query_rows(ADD_POSTPONED, params).await.map(drop)
+    }
+
+    async fn list_postponed_mails(
+        &self,
+        mailbox: &str,
+        limit_per_site: u32,
+    ) -> Result<Vec<PostponedMail>, DeskStoreError> {
+        let params: QueryParams<'_> = &[&mailbox, &i64::from(limit_per_site)];
+        self.query_rows(SELECT_POSTPONED, params)
+            .await?
+            .iter()
+            .map(postponed_mail_from_row)
+            .collect()
+    }
+
+    async fn remove_postponed_mails(
+        &self,
+        mailbox: &str,
+        uids: RangeInclusive<u32>,
+    ) -> Result<(), DeskStoreError> {
+        let params: QueryParams<'_> =
+            &[&mailbox, &i64::from(*uids.start()), &i64::from(*uids.end())];
+        self.query_rows(DELETE_POSTPONED, params).await.map(drop)
+    }
 }
 
 fn record_from_row(row: &Row) -> IncomingMailRecord {
@@ -93,5 +137,13 @@ fn cursor_from_row(row: &Row) -> Result<MailboxCursor, DeskStoreError> {
         last_uid: uid(1)?,
         renumbered_until_uid: uid(2)?,
         handled_until: Timestamp::from_millis(row.get::<_, i64>(3).cast_unsigned()),
+    })
+}
+
+fn postponed_mail_from_row(row: &Row) -> Result<PostponedMail, DeskStoreError> {
+    Ok(PostponedMail {
+        uid: u32::try_from(row.get::<_, i64>(0)).map_err(damaged_error)?,
+        site: row.get::<_, &str>(1).parse().map_err(damaged_error)?,
+        handled_until: Timestamp::from_millis(row.get::<_, i64>(2).cast_unsigned()),
     })
 }

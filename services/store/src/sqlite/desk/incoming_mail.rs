@@ -2,12 +2,16 @@
 
 use super::{SqliteDesk, map_constraint_violation};
 use crate::desk::DeskStoreError;
-use crate::incoming_mail::{IncomingMailRecord, IncomingMailStore, oldest_remembered_millis};
+use crate::incoming_mail::{
+    IncomingMailRecord, IncomingMailStore, PostponedMail, oldest_remembered_millis,
+};
+use crate::sqlite::error::invalid_column_error;
 use async_trait::async_trait;
-use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, InvalidId, SiteId};
 use frontdesk_core::incoming_mail::MailboxCursor;
 use frontdesk_core::time::Timestamp;
 use rusqlite::{OptionalExtension as _, Row, params};
+use std::ops::RangeInclusive;
 use uuid::Uuid;
 
 const RECORD_MAIL: &str = "INSERT INTO incoming_mails
@@ -22,6 +26,14 @@ const PUT_CURSOR: &str = "INSERT OR REPLACE INTO mailbox_cursors
     VALUES (?1, ?2, ?3, ?4, ?5)";
 const SELECT_CURSOR: &str = "SELECT uid_validity, last_uid, renumbered_until_uid, handled_until
     FROM mailbox_cursors WHERE mailbox = ?1";
+const ADD_POSTPONED: &str = "INSERT INTO postponed_mails (mailbox, uid, site, handled_until)
+    VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING";
+const SELECT_POSTPONED: &str = "SELECT uid, site, handled_until FROM (
+        SELECT uid, site, handled_until, row_number() OVER (PARTITION BY site ORDER BY uid) AS place
+        FROM postponed_mails WHERE mailbox = ?1
+    ) numbered WHERE place <= ?2 ORDER BY site, uid";
+const DELETE_POSTPONED: &str =
+    "DELETE FROM postponed_mails WHERE mailbox = ?1 AND uid BETWEEN ?2 AND ?3";
 
 #[async_trait]
 impl IncomingMailStore for SqliteDesk {
@@ -91,6 +103,48 @@ impl IncomingMailStore for SqliteDesk {
         })
         .await
     }
+
+    async fn add_postponed_mail(
+        &self,
+        mailbox: &str,
+        mail: PostponedMail,
+    ) -> Result<(), DeskStoreError> {
+        let mailbox = mailbox.to_owned();
+        self.run_change_on_thread(move |connection| {
+            let handled_until = mail.handled_until.as_millis().cast_signed();
+            let params = params![mailbox, mail.uid, mail.site.as_str(), handled_until];
+            connection.prepare_cached(ADD_POSTPONED)?.execute(params).map(|_| Ok(()))
+        })
+        .await
+    }
+
+    async fn list_postponed_mails(
+        &self,
+        mailbox: &str,
+        limit_per_site: u32,
+    ) -> Result<Vec<PostponedMail>, DeskStoreError> {
+        let mailbox = mailbox.to_owned();
+        self.run_query_on_thread(move |connection| {
+            let mut statement = connection.prepare_cached(SELECT_POSTPONED)?;
+            statement
+                .query_map(params![mailbox, limit_per_site], postponed_mail_from_row)?
+                .collect()
+        })
+        .await
+    }
+
+    async fn remove_postponed_mails(
+        &self,
+        mailbox: &str,
+        uids: RangeInclusive<u32>,
+    ) -> Result<(), DeskStoreError> {
+        let mailbox = mailbox.to_owned();
+        self.run_change_on_thread(move |connection| {
+            let params = params![mailbox, uids.start(), uids.end()];
+            connection.prepare_cached(DELETE_POSTPONED)?.execute(params).map(|_| Ok(()))
+        })
+        .await
+    }
 }
 
 fn record_from_row(row: &Row<'_>) -> rusqlite::Result<IncomingMailRecord> {
@@ -104,5 +158,14 @@ fn cursor_from_row(row: &Row<'_>) -> rusqlite::Result<MailboxCursor> {
         last_uid: row.get(1)?,
         renumbered_until_uid: row.get(2)?,
         handled_until: Timestamp::from_millis(row.get::<_, i64>(3)?.cast_unsigned()),
+    })
+}
+
+fn postponed_mail_from_row(row: &Row<'_>) -> rusqlite::Result<PostponedMail> {
+    let site: String = row.get(1)?;
+    Ok(PostponedMail {
+        uid: row.get(0)?,
+        site: site.parse().map_err(|e: InvalidId| invalid_column_error(1, e))?,
+        handled_until: Timestamp::from_millis(row.get::<_, i64>(2)?.cast_unsigned()),
     })
 }

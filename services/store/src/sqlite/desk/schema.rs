@@ -198,6 +198,14 @@ CREATE TABLE mailbox_cursors (
     handled_until INTEGER NOT NULL
 ) WITHOUT ROWID;
 
+CREATE TABLE postponed_mails (
+    mailbox TEXT NOT NULL,
+    uid INTEGER NOT NULL,
+    site TEXT NOT NULL,
+    handled_until INTEGER NOT NULL,
+    PRIMARY KEY (mailbox, uid)
+) WITHOUT ROWID;
+
 CREATE TABLE rule_counts (
     site TEXT NOT NULL REFERENCES sites (id),
     day INTEGER NOT NULL,

@@ -1,0 +1,73 @@
+//! Remembers the mails of the IMAP mailbox that a site's limit has held back. The cursor moves past
+//! such a mail only after it is stored here, and a renumbering must not lose it.
+
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::incoming_mail::MailboxCursor;
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::{DeskStore, DeskStoreError};
+use frontdesk_store::incoming_mail::PostponedMail;
+use frontdesk_telemetry::LogLimit;
+
+pub(super) async fn postpone_mail(
+    store: &dyn DeskStore,
+    mailbox: &str,
+    mail: PostponedMail,
+) -> Result<(), DeskStoreError> {
+    log_postponed_mail(&mail.site, mail.uid);
+    store.add_postponed_mail(mailbox, mail).await
+}
+
+fn log_postponed_mail(site: &SiteId, uid: u32) {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
+        tracing::warn!(
+            event = "mail.incoming_postponed",
+            %site,
+            uid,
+            skipped_lines,
+            "the site has reached its limit, the mail waits in the mailbox"
+        );
+    }
+}
+
+/// The UIDs of postponed mails mean nothing after a renumbering. This moves the cursor's time back
+/// before these mails, so that they count as new, and only then forgets them.
+pub(super) async fn rewind_to_postponed_mails(
+    store: &dyn DeskStore,
+    mailbox: &str,
+    cursor: MailboxCursor,
+) -> Result<MailboxCursor, DeskStoreError> {
+    let first_mails = store.list_postponed_mails(mailbox, 1).await?;
+    let times = first_mails.iter().map(|mail| mail.handled_until);
+    let handled_until = times.fold(cursor.handled_until, Timestamp::min);
+    let cursor = MailboxCursor { handled_until, ..cursor };
+    store.put_mailbox_cursor(mailbox, cursor).await?;
+    store.remove_postponed_mails(mailbox, 0..=u32::MAX).await?;
+    Ok(cursor)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+
+    #[tokio::test]
+    async fn postponed_mail_counts_as_new_after_a_renumbering() {
+        let folder = tempfile::tempdir().unwrap();
+        let store: &dyn DeskStore =
+            &SqliteDesk::open(&DataFolder::lock(folder.path()).unwrap()).unwrap();
+        let at_day = |day: u64| Timestamp::from_millis(day * 86_400_000);
+        let cursor = MailboxCursor::resume_reading(None, 7, 0, at_day(2));
+        let (site, handled_until) = ("shop".parse().unwrap(), cursor.handled_until);
+        postpone_mail(store, "inbox", PostponedMail { uid: 1, site, handled_until }).await.unwrap();
+        let cursor = cursor.after_mail(2, at_day(9), at_day(9));
+
+        // A crash may make the reader repeat this step with the stored cursor.
+        rewind_to_postponed_mails(store, "inbox", cursor).await.unwrap();
+        let stored = store.find_mailbox_cursor("inbox").await.unwrap().unwrap();
+        let rewound = rewind_to_postponed_mails(store, "inbox", stored).await.unwrap();
+        let renumbered = MailboxCursor::resume_reading(Some(rewound), 8, 5, at_day(10));
+        assert_eq!([1, 3].map(|day| renumbered.is_old_mail(1, at_day(day))), [true, false]);
+        assert_eq!(store.list_postponed_mails("inbox", 1).await, Ok(vec![]));
+    }
+}
