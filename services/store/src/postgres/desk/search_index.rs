@@ -10,7 +10,7 @@ use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, MatchFrequen
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-/// Entries that a search reads in order before it turns to the GIN index. They take about 15 ms.
+/// Entries that a search reads in order before it considers the GIN index. They take about 15 ms.
 const NEWEST_ENTRIES_TO_SCAN: i32 = 4_000;
 
 const SELECT_TERMS: &str = "SELECT terms FROM search_entries WHERE conversation = $1 AND site = $2";

@@ -69,6 +69,30 @@ async fn execute_sql_on(settings: &PostgresSettings, sql: &str) -> Result<(), St
 
 crate::desk_conformance!(PostgresDeskSubject::new().await);
 
+#[tokio::test]
+async fn search_uses_gin_only_if_reading_in_order_would_not_fill_the_page() {
+    let subject = PostgresDeskSubject::new().await;
+    // Every nth entry has the term n. The term 0 is frequent only in the first window.
+    let fill = "INSERT INTO search_entries SELECT gen_random_uuid(), place, 'one', ARRAY(
+            SELECT n FROM unnest('{5, 40, 150}'::bigint[]) n WHERE place % n = 0
+            UNION ALL SELECT 0 WHERE place > 1995 OR place < 10
+        ) FROM generate_series(1, 2000) place; ANALYZE search_entries";
+    subject.execute_sql(fill).await.unwrap();
+    for (term, uses_gin) in [(5, false), (40, false), (150, true), (0, true)] {
+        let check = format!(
+            "DO $$ DECLARE page bigint[] := ARRAY(SELECT found_place FROM
+                find_search_matches('one', '{{{term}}}', '{{}}', '{{}}', 0, 9999, 10, 100));
+            BEGIN
+                ASSERT {uses_gin} = (pg_stat_get_xact_numscans(
+                    'search_entries_by_terms'::regclass) > 0), 'wrong plan';
+                ASSERT page = ARRAY(SELECT place FROM search_entries WHERE {term} = ANY (terms)
+                    ORDER BY place DESC LIMIT 10), 'wrong page';
+            END $$"
+        );
+        assert_eq!(subject.execute_sql(&check).await, Ok(()), "term {term}");
+    }
+}
+
 fn sample_site(name: &str) -> SiteConfig {
     SiteConfig {
         id: name.parse().unwrap(),
