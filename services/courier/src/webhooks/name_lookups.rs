@@ -28,3 +28,27 @@ impl NameLookups {
         self.running.lock().entry(name.to_owned()).or_insert_with(start_lookup).clone()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn running_lookup_is_shared_and_a_finished_one_is_forgotten() {
+        let runtime =
+            tokio::runtime::Builder::new_current_thread().max_blocking_threads(1).build().unwrap();
+        runtime.block_on(async {
+            // The lookups cannot end while this task occupies the only blocking thread.
+            let (release, released) = std::sync::mpsc::sync_channel::<()>(1);
+            tokio::task::spawn_blocking(move || released.recv());
+            let lookups = NameLookups::default();
+            let [first, second, other] =
+                ["127.0.0.1", "127.0.0.1", "127.0.0.2"].map(|name| lookups.look_up(name));
+            assert!(first.ptr_eq(&second) && !first.ptr_eq(&other));
+            drop(release);
+            assert_eq!(second.await, Ok(vec![SocketAddr::from(([127, 0, 0, 1], 0))]));
+            assert_eq!(other.await, Ok(vec![SocketAddr::from(([127, 0, 0, 2], 0))]));
+            assert!(lookups.running.lock().is_empty());
+        });
+    }
+}

@@ -104,6 +104,24 @@ async fn only_its_sender_continues_a_conversation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn unverified_mails_do_not_use_the_budget_of_a_verified_sender() {
+    let options = ServerOptions::default()
+        .with_setting("courier.trust_authentication_results", true)
+        .with_setting("gateway.limits.person_mail_starts_per_day", 1);
+    let server = options.start_server().await;
+    let poster = MailPoster::new(&server);
+    let passed = "Authentication-Results: mx; dmarc=pass header.from=customer.test\n";
+    for (message_id, headers, outcome) in [
+        ("1@x", "", "started"),
+        ("2@x", "", "422"),
+        ("3@x", passed, "started"),
+        ("4@x", passed, "422"),
+    ] {
+        poster.expect_outcome(outcome, &compose_mail(ADA, message_id, headers, "Hello")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
     let options = ServerOptions::default()
         .with_setting("gateway.attachment_max_bytes", 100_000)

@@ -91,6 +91,11 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     assert_eq!(transcript.header("Auto-Submitted"), "auto-generated");
     let found = run_ctl_json(&server, &["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
     assert_eq!(found["conversationCount"], 1);
+    // This visitor has an address, so the recipient of the transcript is somebody else.
+    let (mut bob, bob_id) = start_chat(&server, &mut agent, "bob@customer.test", "").await;
+    bob.request_or_panic(request(&bob_id, 5)).await;
+    let found = run_ctl_json(&server, &["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
+    assert_eq!(found["conversationCount"], 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -225,7 +225,7 @@ pub(super) async fn send_notice(follower: &Follower, notice: HeadNotice) -> Head
     notice
 }
 
-fn test_site_config() -> SiteConfig {
+pub(crate) fn test_site_config() -> SiteConfig {
     SiteConfig {
         id: test_site_id(),
         title: "Shop".into(),

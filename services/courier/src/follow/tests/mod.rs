@@ -3,6 +3,8 @@
 mod fake_sessions;
 mod fixture;
 
+pub(crate) use fixture::test_site_config;
+
 use super::{BatchOutcome, NextCall, Pace, SubscriberStart};
 use fake_sessions::test_site_id;
 use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};

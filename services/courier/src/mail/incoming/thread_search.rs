@@ -115,15 +115,53 @@ impl MailReceiver {
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         let call = self.context.desk.list_site_configs();
         let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
-        let owners_of = |to: &MailAddress| -> Vec<_> {
-            sites.iter().filter(|site| site.mail.find_incoming_address(to).is_some()).collect()
+        let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
+        Ok(choose_addressed_site(&sites, &mail.recipients, &sites_of_threads).cloned())
+    }
+}
+
+fn choose_addressed_site<'s>(
+    sites: &'s [Arc<SiteConfig>],
+    recipients: &[MailAddress],
+    sites_of_threads: &[&SiteId],
+) -> Option<&'s Arc<SiteConfig>> {
+    let owners_of = |to: &MailAddress| -> Vec<_> {
+        sites.iter().filter(|site| site.mail.find_incoming_address(to).is_some()).collect()
+    };
+    let owners: Vec<_> = recipients.iter().map(owners_of).collect();
+    let is_contested = owners.iter().any(|owners| owners.len() > 1);
+    let addressed = if is_contested { Vec::new() } else { owners.concat() };
+    let has_thread = |site: &&Arc<SiteConfig>| sites_of_threads.contains(&&site.id);
+    let site = addressed.iter().copied().find(has_thread).or(addressed.first().copied());
+    site.or_else(|| sites.iter().find(has_thread))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::follow::test_site_config;
+    use frontdesk_core::mail::{IncomingAddress, MailSettings};
+
+    fn site_with_addresses(id: &str, addresses: &[&str]) -> Arc<SiteConfig> {
+        let to_incoming = |to: &&str| IncomingAddress { address: to.parse().unwrap(), queue: None };
+        let addresses = addresses.iter().map(to_incoming).collect();
+        let mail = Arc::new(MailSettings { addresses, ..MailSettings::default() });
+        Arc::new(SiteConfig { id: id.parse().unwrap(), mail, ..test_site_config() })
+    }
+
+    #[test]
+    fn mail_to_a_contested_address_needs_a_signed_thread() {
+        let sites = [
+            site_with_addresses("one", &["both@x.example", "one@x.example"]),
+            site_with_addresses("two", &["both@x.example"]),
+        ];
+        let choose = |recipients: &[&str], sites_of_threads: &[&SiteId]| {
+            let recipients: Vec<_> = recipients.iter().map(|to| to.parse().unwrap()).collect();
+            choose_addressed_site(&sites, &recipients, sites_of_threads).map(|s| s.id.as_str())
         };
-        let owners: Vec<_> = mail.recipients.iter().map(owners_of).collect();
-        let is_contested = owners.iter().any(|owners| owners.len() > 1);
-        let addressed = if is_contested { Vec::new() } else { owners.concat() };
-        let has_thread =
-            |site: &&Arc<SiteConfig>| signed_threads.iter().any(|t| t.summary.site == site.id);
-        let site = addressed.iter().copied().find(has_thread).or(addressed.first().copied());
-        Ok(site.or_else(|| sites.iter().find(has_thread)).cloned())
+        assert_eq!(choose(&["one@x.example"], &[]), Some("one"));
+        assert_eq!(choose(&["both@x.example"], &[]), None);
+        assert_eq!(choose(&["both@x.example", "one@x.example"], &[]), None);
+        assert_eq!(choose(&["both@x.example"], &[&sites[1].id]), Some("two"));
     }
 }
