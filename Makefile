@@ -5,6 +5,10 @@ SHELL := /bin/bash
 WEB := services/web
 CLIENT := proto/clients/typescript
 RIVALS := loadtest/rivals/node
+CENTRIFUGO_VERSION := 6.9.1
+NATS_VERSION := 2.15.4
+CENTRIFUGO := target/tools/centrifugo-v$(CENTRIFUGO_VERSION)/centrifugo
+NATS_SERVER := target/tools/nats-server-v$(NATS_VERSION)/nats-server
 PAGES := node_modules/.pages
 PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/src $(CLIENT)/scripts \
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
@@ -87,18 +91,30 @@ click-bench: pages ## Time clicks in the browser with 10,000 open chats: make cl
 search-bench: ## Time searches in 1,000,000 conversations: make search-bench ARGS="--conversations 50000 --database sqlite"
 	cargo run --release --locked -p frontdesk-store --features conformance --example search_bench -- $(ARGS)
 
-rivals: rivals-needs pages $(RIVALS)/node_modules/.installed ## Compare Frontdesk with Socket.IO and a minimal relay.
+rivals: rivals-needs pages $(RIVALS)/node_modules/.installed $(CENTRIFUGO) $(NATS_SERVER) ## Compare Frontdesk with Socket.IO, Centrifugo, NATS JetStream and a minimal relay.
 	cargo build --profile dist --locked -p frontdesk-node -p frontdesk-rivals
-	target/dist/frontdesk-rivals $(if $(RESULTS),--results $(RESULTS)) $(ARGS)
+	target/dist/frontdesk-rivals --centrifugo $(CENTRIFUGO) --nats-server $(NATS_SERVER) \
+	  $(if $(RESULTS),--results $(RESULTS)) $(ARGS)
 
 rivals-needs:
-	@for program in node npm redis-server postgres; do \
+	@for program in go node npm redis-server postgres; do \
 	  command -v $$program >/dev/null || compgen -G "/usr/lib/postgresql/*/bin/$$program" >/dev/null || \
 	  { echo "make rivals needs $$program: install it and run again" >&2; exit 1; }; done
 
 $(RIVALS)/node_modules/.installed: $(RIVALS)/package.json $(RIVALS)/package-lock.json
 	cd $(RIVALS) && npm ci --no-audit --no-fund
 	@touch $@
+
+# Both are built without cgo, like their releases. Go fetches a newer toolchain if one needs it.
+GO_INSTALL = CGO_ENABLED=0 GOTOOLCHAIN=auto GOBIN=$(abspath $(@D)) go install
+
+# Without the linker flag, Centrifugo reports its version as 0.0.0.
+$(CENTRIFUGO): | rivals-needs
+	$(GO_INSTALL) -ldflags '-X github.com/centrifugal/centrifugo/v6/internal/build.Version=$(CENTRIFUGO_VERSION)' \
+	  github.com/centrifugal/centrifugo/v6@v$(CENTRIFUGO_VERSION)
+
+$(NATS_SERVER): | rivals-needs
+	$(GO_INSTALL) github.com/nats-io/nats-server/v2@v$(NATS_VERSION)
 
 clean: ## Remove everything that was built.
 	cargo clean

@@ -1,10 +1,12 @@
 //! Writes the comparison as a table with notes, and as JSON.
 
+use crate::adapters::CentrifugoCommandMode;
 use crate::compared_systems::{ComparedSystem, RedisAdapter};
 use crate::comparison::{MAX_STOLEN_CPU_SHARE, SystemRun};
 use crate::load_driver::ComparisonLoad;
 use crate::median_and_range::MedianAndRange;
 use crate::program_versions::ProgramVersion;
+use crate::system_notes::system_note;
 use frontdesk_loadtest::results::MachineInfo;
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -25,6 +27,8 @@ pub struct ComparisonReport {
     pub load: ComparisonLoad,
     /// The Redis adapter that connected the Socket.IO nodes.
     pub redis_adapter: RedisAdapter,
+    /// How two Centrifugo nodes ran the commands of a connection.
+    pub centrifugo_commands: CentrifugoCommandMode,
     /// One for each system.
     pub system_results: Vec<SystemResult>,
     /// All runs that `system_results` are calculated from.
@@ -151,8 +155,8 @@ impl ComparisonReport {
                  unacknowledged. Every message must be acknowledged, and must arrive once and in \
                  order."
             ),
-            "CPU time includes all processes of a system, also Redis. The servers are at full load \
-             and share the machine with the load generator."
+            "CPU time includes all processes of a system, also Redis and PostgreSQL. The servers \
+             are at full load and share the machine with the load generator."
                 .into(),
             format!(
                 "Machine: {cores} cores, {cpu}, Linux {kernel}. A synced write of 4 KiB takes \
@@ -167,42 +171,8 @@ impl ComparisonReport {
     }
 
     fn system_notes(&self) -> Vec<String> {
-        let adapter = match self.redis_adapter {
-            RedisAdapter::Classic => "createAdapter",
-            RedisAdapter::Sharded => "createShardedAdapter",
-        };
-        let system_note = |row: &SystemResult| match row.system {
-            ComparedSystem::Relay => {
-                "The relay is one thread that forwards small binary frames. It stores nothing and \
-                 authenticates nobody."
-                    .to_owned()
-            }
-            ComparedSystem::SocketIo => {
-                "Socket.IO uses WebSocket only, no compression, and one room for each \
-                 conversation. It acknowledges a message after forwarding it. It stores nothing \
-                 and authenticates nobody."
-                    .into()
-            }
-            ComparedSystem::SocketIoRedis => format!(
-                "With two Socket.IO nodes, visitor and agent are on different nodes, so every \
-                 message goes through Redis ({adapter}). Redis stores nothing on disk."
-            ),
-            ComparedSystem::Frontdesk => {
-                "`frontdesk dev` stores every message in SQLite and syncs it to disk before it \
-                 acknowledges it. Clients use WebSocket with Protobuf. Only the limits for one \
-                 client were raised."
-                    .into()
-            }
-            ComparedSystem::FrontdeskCluster => {
-                "`frontdesk cluster up` starts two gateways, two `sessions` processes, three \
-                 voters, two queueing processes, two routers, a desk, a courier, Redis and \
-                 PostgreSQL. The \
-                 CPU time includes all of them. Every message is synced to disk before it is \
-                 acknowledged. Visitors and agents are spread over the gateways."
-                    .into()
-            }
-        };
-        self.system_results.iter().map(system_note).collect()
+        let systems = self.system_results.iter().map(|row| row.system);
+        systems.map(|s| system_note(s, self.redis_adapter, self.centrifugo_commands)).collect()
     }
 
     fn disturbance_notes(&self) -> Vec<String> {
@@ -256,6 +226,7 @@ mod tests {
                 arrival_timeout: Duration::from_secs(15),
             },
             redis_adapter: RedisAdapter::Sharded,
+            centrifugo_commands: CentrifugoCommandMode::Sequential,
             system_results: summarize_systems(&systems, &runs, 2),
             runs,
         }

@@ -15,3 +15,4 @@ pub mod message_label;
 pub mod program_versions;
 pub mod relay_server;
 mod server_process;
+mod system_notes;

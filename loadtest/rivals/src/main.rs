@@ -1,9 +1,10 @@
 //! `frontdesk-rivals`: compares the CPU time of a message in Frontdesk and in other systems.
 
-use clap::Parser;
+use clap::{Parser, ValueEnum as _};
 use frontdesk_loadtest::resource_usage;
+use frontdesk_rivals::adapters::CentrifugoCommandMode;
 use frontdesk_rivals::compared_systems::{
-    ComparedSystem, ComparedSystemError, ProgramLocations, RedisAdapter,
+    self, ComparedSystem, ComparedSystemError, ProgramLocations, RedisAdapter,
 };
 use frontdesk_rivals::comparison::{self, SystemRun};
 use frontdesk_rivals::comparison_report::{self, ComparisonReport};
@@ -28,15 +29,14 @@ const MAX_CHATS_PER_AGENT: i64 = 50;
 /// A message that arrives later than this after the run counts as lost.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Compares the CPU time of a message in Frontdesk, Socket.IO and a bare relay.
+/// Compares the CPU time of a message in Frontdesk, Socket.IO, Centrifugo, NATS JetStream and a
+/// bare relay.
 #[derive(Debug, Parser)]
 #[command(version)]
 struct ComparisonArgs {
     /// Systems to measure, in this order.
-    #[arg(long, value_delimiter = ',', value_enum, default_values_t = [
-        ComparedSystem::Relay, ComparedSystem::SocketIo, ComparedSystem::SocketIoRedis,
-        ComparedSystem::Frontdesk, ComparedSystem::FrontdeskCluster,
-    ])]
+    #[arg(long, value_delimiter = ',', value_enum,
+        default_values_t = ComparedSystem::value_variants().to_vec())]
     systems: Vec<ComparedSystem>,
     /// Number of rounds. Each runs every system once.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
@@ -63,6 +63,21 @@ struct ComparisonArgs {
     /// Adapter that connects the Socket.IO nodes through Redis.
     #[arg(long, value_enum, default_value_t = RedisAdapter::Classic)]
     redis_adapter: RedisAdapter,
+    /// How two Centrifugo nodes run the commands of a connection.
+    #[arg(long, value_enum, default_value_t = CentrifugoCommandMode::Concurrent)]
+    centrifugo_commands: CentrifugoCommandMode,
+    /// The Frontdesk binary to measure [default: frontdesk beside this program].
+    #[arg(long, value_name = "PATH")]
+    frontdesk: Option<PathBuf>,
+    /// A second Frontdesk binary. It runs as a baseline before each selected Frontdesk system.
+    #[arg(long, value_name = "PATH")]
+    baseline_frontdesk: Option<PathBuf>,
+    /// The Centrifugo binary.
+    #[arg(long, value_name = "PATH", default_value = "centrifugo")]
+    centrifugo: PathBuf,
+    /// The NATS binary.
+    #[arg(long, value_name = "PATH", default_value = "nats-server")]
+    nats_server: PathBuf,
     /// Folder of the Node.js server.
     #[arg(long, default_value = "loadtest/rivals/node")]
     node: PathBuf,
@@ -114,11 +129,11 @@ async fn main() -> ExitCode {
 }
 
 async fn run_comparison(arguments: &ComparisonArgs) -> Result<ComparisonReport, ComparisonError> {
-    let binaries = std::env::current_exe()?.parent().map(Path::to_owned).unwrap_or_default();
-    let ComparisonArgs { systems, redis_adapter, .. } = arguments;
-    let (node, redis_adapter) = (arguments.node.clone(), *redis_adapter);
-    let program_locations =
-        ProgramLocations { binary_folder: binaries, node_server_folder: node, redis_adapter };
+    let program_locations = build_program_locations(arguments)?;
+    let systems = &match arguments.baseline_frontdesk {
+        Some(_) => compared_systems::with_baselines(&arguments.systems),
+        None => arguments.systems.clone(),
+    };
     let program_versions =
         program_versions::find_installed_program_versions(systems, &program_locations)?;
     let load = build_comparison_load(arguments);
@@ -138,7 +153,8 @@ async fn run_comparison(arguments: &ComparisonArgs) -> Result<ComparisonReport, 
         synced_write_us,
         versions: program_versions,
         load,
-        redis_adapter,
+        redis_adapter: arguments.redis_adapter,
+        centrifugo_commands: arguments.centrifugo_commands,
         system_results: rows,
         runs,
     };
@@ -147,6 +163,20 @@ async fn run_comparison(arguments: &ComparisonArgs) -> Result<ComparisonReport, 
         write_report(folder, &report)?;
     }
     Ok(report)
+}
+
+fn build_program_locations(arguments: &ComparisonArgs) -> io::Result<ProgramLocations> {
+    let binary_folder = std::env::current_exe()?.parent().map(Path::to_owned).unwrap_or_default();
+    Ok(ProgramLocations {
+        frontdesk: arguments.frontdesk.clone().unwrap_or_else(|| binary_folder.join("frontdesk")),
+        binary_folder,
+        baseline_frontdesk: arguments.baseline_frontdesk.clone(),
+        centrifugo: arguments.centrifugo.clone(),
+        nats_server: arguments.nats_server.clone(),
+        node_server_folder: arguments.node.clone(),
+        redis_adapter: arguments.redis_adapter,
+        centrifugo_commands: arguments.centrifugo_commands,
+    })
 }
 
 fn build_comparison_load(arguments: &ComparisonArgs) -> ComparisonLoad {

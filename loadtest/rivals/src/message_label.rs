@@ -42,6 +42,11 @@ impl MessageLabel {
         let is_complete = text.len() == length && padding.chars().all(|c| c == PADDING_CHAR);
         is_complete.then_some(Self { pair, side, message_number: number })
     }
+
+    /// Parses a text that a binary protocol has carried.
+    pub fn parse_message_bytes(bytes: &[u8], length: usize) -> Option<Self> {
+        Self::parse_message_text(std::str::from_utf8(bytes).ok()?, length)
+    }
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use tokio::process::{Child, ChildStdout, Command};
 
 /// On a busy machine the server needs a while to hash the passwords of many accounts.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 const STOP_TIMEOUT: Duration = Duration::from_secs(40);
 
 #[derive(Debug, thiserror::Error)]
@@ -18,6 +19,8 @@ pub enum ServerProcessError {
     Start(PathBuf, io::Error),
     #[error("{0} was not ready within {READY_TIMEOUT:?}")]
     NotReady(&'static str),
+    #[error("{0} ended before it was ready ({1})")]
+    Ended(&'static str, ExitStatus),
     #[error("cannot parse the output of {0}: {1}")]
     Unexpected(&'static str, serde_json::Error),
     #[error("cannot wait for {0}: {1}")]
@@ -62,6 +65,27 @@ impl ServerProcess {
             Ok(Ok(Some(line))) => Ok(line),
             Ok(Err(error)) => Err(ServerProcessError::Wait(self.name, error)),
             Ok(Ok(None)) | Err(_) => Err(ServerProcessError::NotReady(self.name)),
+        }
+    }
+
+    /// Repeats a check until it succeeds, for a server that prints no ready line.
+    pub(crate) async fn wait_until_ready(
+        &mut self,
+        is_ready: impl AsyncFn() -> bool,
+    ) -> Result<(), ServerProcessError> {
+        let ready = async {
+            while !is_ready().await {
+                tokio::time::sleep(READY_POLL_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            result = tokio::time::timeout(READY_TIMEOUT, ready) => {
+                result.map_err(|_| ServerProcessError::NotReady(self.name))
+            }
+            ended = self.child.wait() => Err(match ended {
+                Ok(status) => ServerProcessError::Ended(self.name, status),
+                Err(error) => ServerProcessError::Wait(self.name, error),
+            }),
         }
     }
 

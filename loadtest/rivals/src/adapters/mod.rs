@@ -2,12 +2,18 @@
 //! acknowledgements and deliveries. The driver knows nothing else about a system.
 
 mod batched_websocket;
+mod centrifugo;
 mod frontdesk;
+mod nats;
+mod recipient_name;
 mod relay;
 pub mod socketio;
 mod unanswered_messages;
 
+pub use centrifugo::{CentrifugoAdapter, CentrifugoCommandMode};
 pub use frontdesk::FrontdeskAdapter;
+pub(crate) use nats::NATS_STREAM_COUNT;
+pub use nats::NatsAdapter;
 pub use relay::RelayAdapter;
 pub use socketio::SocketIoAdapter;
 

@@ -90,9 +90,7 @@ impl SystemConnection for RelayConnection {
                 Some(RelayFrame::Message { sender: from, text, .. }) => {
                     AdapterEvent::MessageReceived {
                         pair: from.pair,
-                        label: std::str::from_utf8(text)
-                            .ok()
-                            .and_then(|t| MessageLabel::parse_message_text(t, self.message_bytes)),
+                        label: MessageLabel::parse_message_bytes(text, self.message_bytes),
                     }
                 }
                 None => return Err(SystemConnectionError::Protocol("unknown frame".into())),

@@ -9,6 +9,7 @@ use crate::load_driver::{self, ComparisonLoad};
 use crate::server_process::{ServerProcess, ServerProcessError};
 use frontdesk_loadtest::test_accounts::TestAccounts;
 use serde::Deserialize;
+use std::path::Path;
 use tokio::process::Command;
 
 /// The part of Frontdesk's ready message that is needed besides the accounts.
@@ -22,11 +23,12 @@ struct ReadyMessage {
 
 /// Runs `frontdesk dev`.
 pub(super) async fn measure_one_process(
+    program: &Path,
     locations: &ProgramLocations,
     load: &ComparisonLoad,
 ) -> Result<SystemMeasurement, ComparedSystemError> {
     let folder = create_data_folder(locations)?;
-    let mut command = frontdesk_command(locations);
+    let mut command = frontdesk_command(program);
     command.arg("dev").arg("--data").arg(folder.path().join("data"));
     command.args(["--listen", "127.0.0.1:0", "--log", "error"]);
     measure_frontdesk(command, load).await
@@ -35,11 +37,12 @@ pub(super) async fn measure_one_process(
 /// Runs `frontdesk cluster up`. Its CPU time includes all processes that it starts, also Redis and
 /// PostgreSQL.
 pub(super) async fn measure_cluster(
+    program: &Path,
     locations: &ProgramLocations,
     load: &ComparisonLoad,
 ) -> Result<SystemMeasurement, ComparedSystemError> {
     let folder = create_data_folder(locations)?;
-    let mut command = frontdesk_command(locations);
+    let mut command = frontdesk_command(program);
     command.args(["cluster", "up", "--base-port", "0", "--data"]).arg(folder.path());
     command.env("FRONTDESK_LOG__LEVEL", "error");
     measure_frontdesk(command, load).await
@@ -71,8 +74,8 @@ async fn measure_frontdesk(
 
 /// Default settings except that the limits are lifted: the generator does the work of hundreds of
 /// clients.
-fn frontdesk_command(locations: &ProgramLocations) -> Command {
-    let mut command = Command::new(locations.binary_folder.join("frontdesk"));
+fn frontdesk_command(program: &Path) -> Command {
+    let mut command = Command::new(program);
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("FRONTDESK_") {
             command.env_remove(name);
