@@ -232,6 +232,7 @@ ALL_SETTINGS = {
     "cluster": {"drain_seconds": 20, "node_ttl_seconds": 4},
     "postgres": {
         "append_connections": 5,
+        "commit_interval_ms": 9,
         "other_connections": 6,
         "connect_timeout_seconds": 7,
         "statement_timeout_ms": 8000,

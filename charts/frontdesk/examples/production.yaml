@@ -24,7 +24,7 @@ settings:
       bucket: example-frontdesk-files
       region: eu-central-1
   postgres:
-    append_connections: 8
+    append_connections: 2
   gateway:
     limits:
       network_connections: 200

@@ -275,8 +275,8 @@ pub trait Journal: Send + Sync + 'static {
         Ok(Vec::new())
     }
 
-    /// Replaces payloads and advances the conversation's pending erasure, all or nothing. Repeating
-    /// it is harmless, so it needs no epoch.
+    /// Replaces payloads. The conversation's pending erasure advances only when all are replaced.
+    /// Repeating it is harmless, so it needs no epoch.
     async fn replace_payloads(&self, _: PayloadReplacement) -> Result<(), JournalError> {
         Err(erasure_unsupported_error())
     }

@@ -16,6 +16,7 @@ pub mod desk;
 pub mod incoming_mail;
 pub mod journal;
 pub mod mail;
+mod packed_records;
 pub mod people;
 pub mod postgres;
 pub mod rule_counts;

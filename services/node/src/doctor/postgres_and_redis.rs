@@ -123,7 +123,7 @@ fn evaluate_postgres(examination: &PostgresExamination) -> Vec<DoctorFinding> {
         true => DoctorFinding::new(
             "postgres connections",
             DoctorVerdict::Warn,
-            format!("{usage}: raise max_connections, or lower postgres.append_connections"),
+            format!("{usage}: raise max_connections, or lower postgres.other_connections"),
         ),
         false => DoctorFinding::new_passed("postgres connections", usage),
     });
@@ -310,9 +310,9 @@ mod tests {
             _ => 0,
         };
         let settings = PostgresSettings::default();
-        // Four connections to append, two for long queries, four others, and four of the gateway.
-        assert_eq!(check_connection_pools(&settings, count, 24).verdict, DoctorVerdict::Ok);
-        assert_eq!(check_connection_pools(&settings, count, 23).verdict, DoctorVerdict::Warn);
+        // One connection to append, two for long queries, four others, and four of the gateway.
+        assert_eq!(check_connection_pools(&settings, count, 21).verdict, DoctorVerdict::Ok);
+        assert_eq!(check_connection_pools(&settings, count, 20).verdict, DoctorVerdict::Warn);
     }
 
     #[test]

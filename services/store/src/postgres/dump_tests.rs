@@ -148,7 +148,7 @@ async fn erased_text_is_in_no_table() {
     let sampled_columns = connection.query_rows(SELECT_SAMPLED_COLUMNS, &[]).await.unwrap();
     let sampled_columns: Vec<&str> = sampled_columns.iter().map(|row| row.get(0)).collect();
     assert!(sampled_columns.contains(&"site"), "{sampled_columns:?}");
-    for column in ["summary", "payload", "name", "bytes"] {
+    for column in ["summary", "payload", "records", "name", "bytes"] {
         assert!(!sampled_columns.contains(&column), "values of {column} are kept");
     }
 }

@@ -1,24 +1,32 @@
--- The journal. All rows of a conversation are in the partition of its shard.
+-- The journal. Every key contains the shard, so that a distributed database can split the tables
+-- by it.
 
 CREATE TABLE shards (
     shard smallint PRIMARY KEY,
     epoch bigint NOT NULL
 );
 
+-- A row has the records from first_seq to seq. journal/event_rows.rs describes key_hashes and
+-- records. Two concurrent appends after the same head have the same key, so one of them fails.
 CREATE TABLE events (
+    conversation uuid NOT NULL,
+    first_seq bigint NOT NULL,
+    seq bigint NOT NULL,
     shard smallint NOT NULL,
+    has_public_record boolean NOT NULL,
+    key_hashes bytea NOT NULL,
+    records bytea NOT NULL,
+    PRIMARY KEY (conversation, first_seq, shard)
+) WITH (toast_tuple_target = 4080);
+
+-- The keys of messages in very long conversations. journal/key_index.rs handles the earlier keys.
+CREATE TABLE late_keys (
     conversation uuid NOT NULL,
     seq bigint NOT NULL,
-    prev_public bigint NOT NULL,
-    internal boolean NOT NULL,
-    sender uuid,
-    client_msg_id text,
-    payload bytea NOT NULL,
-    PRIMARY KEY (conversation, seq, shard)
-) PARTITION BY HASH (shard);
-
-CREATE UNIQUE INDEX events_once ON events (conversation, sender, client_msg_id, shard)
-    WHERE client_msg_id IS NOT NULL;
+    shard smallint NOT NULL,
+    key_hash bytea NOT NULL,
+    PRIMARY KEY (conversation, key_hash, shard)
+);
 
 -- Summaries for lists of conversations.
 CREATE TABLE conversations (
@@ -36,7 +44,7 @@ CREATE TABLE conversations (
     due_at bigint,
     summary text NOT NULL,
     PRIMARY KEY (id, shard)
-) PARTITION BY HASH (shard);
+);
 
 CREATE INDEX conversations_of_site ON conversations (site, updated_at);
 CREATE INDEX conversations_of_visitor ON conversations (site, visitor, updated_at);
@@ -61,7 +69,7 @@ CREATE TABLE snapshots (
     seq bigint NOT NULL,
     payload bytea NOT NULL,
     PRIMARY KEY (conversation, shard)
-) PARTITION BY HASH (shard);
+);
 
 CREATE TABLE read_cursors (
     shard smallint NOT NULL,
@@ -69,7 +77,7 @@ CREATE TABLE read_cursors (
     visitor bigint NOT NULL,
     agent bigint NOT NULL,
     PRIMARY KEY (conversation, shard)
-) PARTITION BY HASH (shard);
+);
 
 -- Conversations whose erasure is not finished. The events up to erased_up_to have no content.
 CREATE TABLE pending_erasures (
@@ -78,20 +86,6 @@ CREATE TABLE pending_erasures (
     reason text NOT NULL,
     erased_up_to bigint NOT NULL
 );
-
-DO $$
-BEGIN
-    FOR n IN 0..7 LOOP
-        EXECUTE format('CREATE TABLE events_%s PARTITION OF events
-            FOR VALUES WITH (MODULUS 8, REMAINDER %s)', n, n);
-        EXECUTE format('CREATE TABLE conversations_%s PARTITION OF conversations
-            FOR VALUES WITH (MODULUS 8, REMAINDER %s)', n, n);
-        EXECUTE format('CREATE TABLE snapshots_%s PARTITION OF snapshots
-            FOR VALUES WITH (MODULUS 8, REMAINDER %s)', n, n);
-        EXECUTE format('CREATE TABLE read_cursors_%s PARTITION OF read_cursors
-            FOR VALUES WITH (MODULUS 8, REMAINDER %s)', n, n);
-    END LOOP;
-END $$;
 
 -- Raises the epochs of shards, all or none. If a shard already has a higher epoch, returns the
 -- first such shard and that epoch. The lock waits for running appends. Later appends see the new
@@ -116,68 +110,73 @@ BEGIN
     ON CONFLICT (shard) DO UPDATE SET epoch = excluded.epoch WHERE o.epoch < excluded.epoch;
 END $$;
 
--- Appends a group of batches. Each batch (b_…) has one conversation, its records (r_…) and perhaps
--- its summary (s_…). r_batch and s_batch contain the number of the batch, from 1.
+-- Appends a group of batches. Each batch (b_…) has one conversation and its rows of events (e_…).
+-- It may have late keys (k_…) and a summary (s_…). e_batch, k_batch and s_batch contain the number
+-- of the batch, from 1.
 --
 -- Either all batches are appended and no rows are returned, or nothing is appended and each refused
--- batch is returned. The kind is 1 if the shard has a higher epoch, 2 if the conversation has
--- another head, 3 if a message is already stored. The detail is that epoch, that head, or the seq
--- of that message.
+-- batch is returned, with the epoch of its shard and the head of its conversation. A batch is
+-- refused if that epoch is higher, if that head differs, or if the caller has found a key conflict.
+-- It is also refused if a late key is already stored; duplicate_of is then the seq of that message.
+--
+-- Planning would cost more than executing, so the plans are made once. They must use the indexes
+-- even if the tables are still small then.
 CREATE FUNCTION append_group(
+    locked_shards smallint[],
     b_shard smallint[], b_epoch bigint[], b_conversation uuid[], b_head bigint[],
-    r_batch integer[], r_seq bigint[], r_prev bigint[], r_internal boolean[],
-    r_sender uuid[], r_key text[], r_payload bytea[],
+    b_key_conflict boolean[],
+    e_batch integer[], e_first bigint[], e_last bigint[], e_public boolean[],
+    e_key_hashes bytea[], e_records bytea[],
+    k_batch integer[], k_hash bytea[], k_seq bigint[],
     s_batch integer[], s_site text[], s_visitor uuid[], s_queue text[], s_phase smallint[],
     s_agent uuid[], s_last_agent uuid[], s_waiting bigint[], s_updated bigint[], s_summary text[],
     s_timer bigint[], s_due bigint[]
-) RETURNS TABLE (batch integer, kind smallint, detail bigint) LANGUAGE plpgsql AS $$
+) RETURNS TABLE (batch integer, owner_epoch bigint, head bigint, duplicate_of bigint)
+LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 BEGIN
-    PERFORM pg_advisory_xact_lock_shared(17491, s)
-    FROM (SELECT DISTINCT unnest(b_shard)::integer AS s ORDER BY 1) held;
+    PERFORM pg_advisory_xact_lock_shared(17491, s) FROM unnest(locked_shards) s;
 
     RETURN QUERY
-        SELECT b.n::integer, 1::smallint, o.epoch
-        FROM unnest(b_shard, b_epoch) WITH ORDINALITY AS b (shard, epoch, n)
-        JOIN shards o ON o.shard = b.shard
-        WHERE o.epoch > b.epoch;
+        SELECT b.n::integer, stored.epoch, stored.head, NULL::bigint
+        FROM unnest(b_shard, b_epoch, b_conversation, b_head, b_key_conflict)
+            WITH ORDINALITY AS b (shard, epoch, id, head, key_conflict, n),
+        LATERAL (
+            SELECT coalesce((SELECT o.epoch FROM shards o WHERE o.shard = b.shard), 0) AS epoch,
+                coalesce((SELECT e.seq FROM events e
+                    WHERE e.shard = b.shard AND e.conversation = b.id
+                    ORDER BY e.first_seq DESC LIMIT 1), 0) AS head
+            OFFSET 0
+        ) stored
+        WHERE stored.epoch > b.epoch OR stored.head <> b.head OR b.key_conflict;
     IF FOUND THEN
         RETURN;
     END IF;
 
-    RETURN QUERY
-        SELECT b.n::integer, 2::smallint, coalesce(h.seq, 0)
-        FROM unnest(b_shard, b_conversation, b_head) WITH ORDINALITY AS b (shard, id, head, n)
-        LEFT JOIN LATERAL (
-            SELECT e.seq FROM events e
-            WHERE e.shard = b.shard AND e.conversation = b.id
-            ORDER BY e.seq DESC LIMIT 1
-        ) h ON true
-        WHERE coalesce(h.seq, 0) <> b.head;
-    IF FOUND THEN
-        RETURN;
+    IF cardinality(k_batch) > 0 THEN
+        RETURN QUERY
+            SELECT DISTINCT ON (k.batch) k.batch, b_epoch[k.batch], b_head[k.batch], stored.seq
+            FROM unnest(k_batch, k_hash, k_seq) AS k (batch, key_hash, seq),
+            LATERAL (
+                SELECT l.seq FROM late_keys l
+                WHERE l.shard = b_shard[k.batch] AND l.conversation = b_conversation[k.batch]
+                    AND l.key_hash = k.key_hash
+                LIMIT 1
+            ) stored
+            ORDER BY k.batch, k.seq;
+        IF FOUND THEN
+            RETURN;
+        END IF;
+        INSERT INTO late_keys (shard, conversation, key_hash, seq)
+        SELECT b_shard[k.batch], b_conversation[k.batch], k.key_hash, k.seq
+        FROM unnest(k_batch, k_hash, k_seq) AS k (batch, key_hash, seq);
     END IF;
 
-    RETURN QUERY
-        SELECT DISTINCT ON (r.batch) r.batch, 3::smallint, d.seq
-        FROM unnest(r_batch, r_seq, r_sender, r_key) AS r (batch, seq, sender, key)
-        CROSS JOIN LATERAL (
-            SELECT e.seq FROM events e
-            WHERE e.shard = b_shard[r.batch] AND e.conversation = b_conversation[r.batch]
-                AND e.sender = r.sender AND e.client_msg_id = r.key
-            LIMIT 1
-        ) d
-        WHERE r.key IS NOT NULL
-        ORDER BY r.batch, r.seq;
-    IF FOUND THEN
-        RETURN;
-    END IF;
-
-    INSERT INTO events
-        (shard, conversation, seq, prev_public, internal, sender, client_msg_id, payload)
-    SELECT b_shard[r.batch], b_conversation[r.batch],
-        r.seq, r.prev, r.internal, r.sender, r.key, r.payload
-    FROM unnest(r_batch, r_seq, r_prev, r_internal, r_sender, r_key, r_payload)
-        AS r (batch, seq, prev, internal, sender, key, payload);
+    INSERT INTO events (shard, conversation, first_seq, seq, has_public_record, key_hashes, records)
+    SELECT b_shard[e.batch], b_conversation[e.batch],
+        e.first_seq, e.seq, e.has_public_record, e.key_hashes, e.records
+    FROM unnest(e_batch, e_first, e_last, e_public, e_key_hashes, e_records)
+        AS e (batch, first_seq, seq, has_public_record, key_hashes, records);
 
     IF cardinality(s_batch) > 0 THEN
         INSERT INTO conversations (shard, id, site, visitor, queue, phase, agent, last_agent,
@@ -456,7 +455,7 @@ ALTER TABLE audit ENABLE ALWAYS TRIGGER audit_entries_are_immutable;
 -- ANALYZE copies sample values of columns into the planner's statistics, where they remain after a
 -- row is erased. These columns contain messages, names or files, so they are not sampled.
 ALTER TABLE conversations ALTER COLUMN summary SET STATISTICS 0;
-ALTER TABLE events ALTER COLUMN payload SET STATISTICS 0;
+ALTER TABLE events ALTER COLUMN records SET STATISTICS 0;
 ALTER TABLE snapshots ALTER COLUMN payload SET STATISTICS 0;
 ALTER TABLE attachments ALTER COLUMN name SET STATISTICS 0;
 ALTER TABLE attachment_bytes ALTER COLUMN bytes SET STATISTICS 0;

@@ -35,6 +35,9 @@ pub struct PostgresSettings {
     pub client_key: Option<PathBuf>,
     /// Connections for appends. The shards are spread over them.
     pub append_connections: u8,
+    /// The minimum time between two commits on one of these connections. Appends that arrive
+    /// meanwhile share a commit. An append after a longer pause does not wait.
+    pub commit_interval_ms: u8,
     /// Connections for everything else.
     pub other_connections: u8,
     /// How long an attempt to connect may take.
@@ -50,7 +53,8 @@ impl Default for PostgresSettings {
             ca: None,
             client_cert: None,
             client_key: None,
-            append_connections: 4,
+            append_connections: 1,
+            commit_interval_ms: 5,
             other_connections: 4,
             connect_timeout_seconds: 3,
             statement_timeout_ms: 3_000,
@@ -82,6 +86,10 @@ impl PostgresSettings {
             .keepalives_interval(KEEP_ALIVE_INTERVAL)
             .keepalives_retries(KEEP_ALIVE_PROBES);
         Ok(ConnectionTarget { config, tls })
+    }
+
+    pub(super) fn commit_interval(&self) -> Duration {
+        Duration::from_millis(self.commit_interval_ms.into())
     }
 
     pub(super) fn connect_timeout(&self) -> Duration {

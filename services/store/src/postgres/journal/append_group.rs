@@ -1,7 +1,8 @@
 //! Groups appends for one statement. Consecutive appends of one conversation form a batch. This
 //! module does no I/O.
 
-use super::append_statement::{ConversationBatch, RefusedBatch};
+use super::append_batch::ConversationBatch;
+use super::append_statement::RefusedBatch;
 use super::append_worker::QueuedAppend;
 use crate::commit_spans::GroupCommitSpans;
 use crate::journal::{Append, AppendOutcome};

@@ -6,12 +6,14 @@ use super::append_worker::QueuedAppend;
 use frontdesk_core::fair_queue::FairQueue;
 use frontdesk_core::ids::SiteId;
 use parking_lot::Mutex;
+use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
-/// Appends that may wait for one worker. At 10,000 a second, this is 0.4 s.
-pub(super) const MAX_QUEUED_APPENDS: usize = 4 * 1024;
+/// Appends that may wait for one worker. At 40,000 a second, this is 0.4 s.
+pub(super) const MAX_QUEUED_APPENDS: usize = 16 * 1024;
 /// For one group. A larger one gains little, and every caller waits for the whole group.
-const MAX_GROUP_APPENDS: usize = 512;
+pub(super) const MAX_GROUP_APPENDS: usize = 1024;
 /// Payload bytes of one group.
 const MAX_GROUP_BYTES: usize = 4 * 1024 * 1024;
 
@@ -19,18 +21,22 @@ pub(super) struct AppendQueue {
     state: Mutex<AppendQueueState>,
     /// Notified when the worker has something to do.
     changed: Notify,
+    /// The minimum time between two groups that are not full.
+    commit_interval: Duration,
 }
 
 struct AppendQueueState {
     waiting_appends: FairQueue<SiteId, QueuedAppend>,
     is_closed: bool,
+    next_group_at: Instant,
 }
 
 impl AppendQueue {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(commit_interval: Duration) -> Self {
         let waiting_appends = FairQueue::new(MAX_QUEUED_APPENDS);
-        let state = Mutex::new(AppendQueueState { waiting_appends, is_closed: false });
-        Self { state, changed: Notify::new() }
+        let state =
+            AppendQueueState { waiting_appends, is_closed: false, next_group_at: Instant::now() };
+        Self { state: Mutex::new(state), changed: Notify::new(), commit_interval }
     }
 
     pub(super) fn push_append(&self, queued_append: QueuedAppend) -> Result<(), String> {
@@ -42,8 +48,12 @@ impl AppendQueue {
         if state.waiting_appends.try_push(site, queued_append, 1).is_err() {
             return Err("too many appends wait for the journal".into());
         }
+        // Between these two lengths the worker waits for its timer.
+        let must_wake_worker = [1, MAX_GROUP_APPENDS].contains(&state.waiting_appends.len());
         drop(state);
-        self.changed.notify_one();
+        if must_wake_worker {
+            self.changed.notify_one();
+        }
         Ok(())
     }
 
@@ -53,19 +63,29 @@ impl AppendQueue {
         self.changed.notify_one();
     }
 
-    /// `None` once the queue is closed and empty.
+    /// Waits for appends, and then until the commit interval is over or the group is full. `None`
+    /// once the queue is closed and empty.
     pub(super) async fn wait_and_take_group(&self) -> Option<AppendGroup> {
         loop {
-            {
-                let mut state = self.state.lock();
-                if !state.waiting_appends.is_empty() {
-                    return Some(state.take_group());
+            let due_at = {
+                let (mut state, now) = (self.state.lock(), Instant::now());
+                let is_due = state.is_closed || now >= state.next_group_at;
+                match state.waiting_appends.len() {
+                    0 if state.is_closed => return None,
+                    0 => None,
+                    waiting if is_due || waiting >= MAX_GROUP_APPENDS => {
+                        state.next_group_at = now + self.commit_interval;
+                        return Some(state.take_group());
+                    }
+                    _ => Some(state.next_group_at),
                 }
-                if state.is_closed {
-                    return None;
+            };
+            match due_at {
+                Some(due_at) => {
+                    drop(tokio::time::timeout_at(due_at, self.changed.notified()).await)
                 }
+                None => self.changed.notified().await,
             }
-            self.changed.notified().await;
         }
     }
 }

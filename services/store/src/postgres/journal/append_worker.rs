@@ -1,8 +1,9 @@
 //! An append worker. It takes waiting appends, commits them as a group, answers them, and repeats.
 
+use super::append_batch::ConversationBatch;
 use super::append_group::{AppendGroup, AppendGroupSplit};
 use super::append_queue::AppendQueue;
-use super::append_statement::{BatchAppender, ConversationBatch};
+use super::append_statement::BatchAppender;
 use crate::journal::{Append, AppendOutcome};
 use crate::postgres::connection_pool::PostgresPool;
 use frontdesk_core::shard::ShardId;
@@ -52,7 +53,7 @@ impl AppendWorker {
     }
 
     /// Runs until the queue is closed and everything is answered.
-    pub(super) async fn run_append_loop(self, queue: Arc<AppendQueue>) {
+    pub(super) async fn run_append_loop(mut self, queue: Arc<AppendQueue>) {
         while let Some(group) = queue.wait_and_take_group().await {
             self.commit_group(group).await;
         }
@@ -60,7 +61,7 @@ impl AppendWorker {
 
     /// Appends a group without its refused batches. Then it tries each of their appends alone,
     /// because its result depends on the appends before it.
-    async fn commit_group(&self, mut group: AppendGroup) {
+    async fn commit_group(&mut self, mut group: AppendGroup) {
         let started_at = Instant::now();
         let (spans, mut outcome) = (group.start_commit_spans(), Ok(()));
         let appends = group.append_count();

@@ -1,5 +1,6 @@
 //! The statements of an erasure. None of them locks a shard, so appends never wait for them.
 
+use super::event_rows::unpack_event_row;
 use super::{seq_from_column, shard_column_of_conversation};
 use crate::journal::PayloadReplacement;
 use crate::postgres::connection_pool::PostgresPool;
@@ -17,13 +18,26 @@ const INSERT_PENDING_ERASURES: &str =
 const SELECT_PENDING_ERASURES: &str = "SELECT conversation, site, reason, erased_up_to
     FROM pending_erasures WHERE conversation > $1 ORDER BY conversation LIMIT $2";
 const DELETE_PENDING_ERASURES: &str = "DELETE FROM pending_erasures WHERE conversation = ANY($1)";
-/// The range of `seq` keeps the planner from reading the whole conversation.
-const REPLACE_PAYLOADS: &str = "WITH replaced AS (
-        UPDATE events e SET payload = p.payload
-        FROM unnest($5::bytea[]) WITH ORDINALITY AS p (payload, n)
-        WHERE e.shard = $1 AND e.conversation = $2 AND e.seq > $3 AND e.seq <= $4
-            AND e.seq = $3 + p.n AND e.payload <> p.payload)
-    UPDATE pending_erasures SET erased_up_to = greatest(erased_up_to, $4) WHERE conversation = $2";
+/// The rows with the records after `$3` up to `$4`.
+const SELECT_ROWS_IN_RANGE: &str = "SELECT first_seq, records FROM events
+    WHERE shard = $1 AND conversation = $2 AND seq > $3 AND first_seq <= $4
+        AND first_seq >= coalesce((SELECT first_seq FROM events
+            WHERE shard = $1 AND conversation = $2 AND first_seq <= $3
+            ORDER BY first_seq DESC LIMIT 1), 0)";
+/// Changes a row only if it is still as it was read. Otherwise this step could bring back a payload
+/// that a concurrent step has erased. Returns whether all rows were changed.
+const REPLACE_ROWS: &str = "WITH replaced AS (
+        UPDATE events e SET records = r.new_records
+        FROM unnest($4::bigint[], $5::bytea[], $6::bytea[]) AS r (first_seq, old_records, new_records)
+        WHERE e.shard = $1 AND e.conversation = $2 AND e.first_seq = ANY($4)
+            AND e.first_seq = r.first_seq AND e.records = r.old_records
+        RETURNING 1),
+    result AS (SELECT count(*) = cardinality($4) AS is_complete FROM replaced),
+    advanced AS (UPDATE pending_erasures SET erased_up_to = greatest(erased_up_to, $3)
+        WHERE conversation = $2 AND (SELECT is_complete FROM result))
+    SELECT is_complete FROM result";
+/// Attempts of one step while other steps change the same rows.
+const MAX_REPLACE_ATTEMPTS: usize = 4;
 
 pub(super) async fn add_pending_erasures(
     pool: &PostgresPool,
@@ -60,12 +74,50 @@ pub(super) async fn replace_payloads(
     pool: &PostgresPool,
     replacement: &PayloadReplacement,
 ) -> Result<(), StatementError> {
+    for _ in 0..MAX_REPLACE_ATTEMPTS {
+        if try_replace_payloads(pool, replacement).await? {
+            return Ok(());
+        }
+    }
+    Err(StatementError::NotApplied("another erasure changes the same events".into()))
+}
+
+/// Returns `false` if a row has changed meanwhile.
+async fn try_replace_payloads(
+    pool: &PostgresPool,
+    replacement: &PayloadReplacement,
+) -> Result<bool, StatementError> {
     let conversation = replacement.conversation;
     let (shard, id) = (shard_column_of_conversation(conversation), conversation.as_uuid());
     let (after, last) =
         (i64::from(replacement.after.get()), i64::from(replacement.last_seq().get()));
-    let payloads: Vec<&[u8]> = replacement.payloads.iter().map(|payload| &payload[..]).collect();
-    pool.query_rows(REPLACE_PAYLOADS, &[&shard, &id, &after, &last, &payloads]).await.map(drop)
+    let rows = pool.query_rows(SELECT_ROWS_IN_RANGE, &[&shard, &id, &after, &last]).await?;
+    let (mut first_seqs, mut old_rows, mut new_rows) = (Vec::new(), Vec::new(), Vec::new());
+    for row in &rows {
+        let (old_records, new_records): (&[u8], _) = (row.get(1), repack_row(row, replacement)?);
+        if new_records != old_records {
+            first_seqs.push(row.get::<_, i64>(0));
+            old_rows.push(old_records);
+            new_rows.push(new_records);
+        }
+    }
+    let result = pool
+        .query_row(REPLACE_ROWS, &[&shard, &id, &last, &first_seqs, &old_rows, &new_rows])
+        .await?;
+    Ok(result.is_some_and(|row| row.get(0)))
+}
+
+/// The records of a row with their new payloads.
+fn repack_row(row: &Row, replacement: &PayloadReplacement) -> Result<Vec<u8>, StatementError> {
+    let mut packed = Vec::new();
+    for (seq, record) in unpack_event_row(row)? {
+        let index = (seq.get() as usize).checked_sub(replacement.after.get() as usize + 1);
+        match index.and_then(|index| replacement.payloads.get(index)) {
+            Some(payload) => record.pack_with_payload(&mut packed, payload),
+            None => packed.extend_from_slice(record.bytes),
+        }
+    }
+    Ok(packed)
 }
 
 pub(super) async fn remove_pending_erasures(

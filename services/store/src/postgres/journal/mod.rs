@@ -2,14 +2,18 @@
 //!
 //! Each shard belongs to one worker, which is a task with a connection of its own. The worker
 //! takes waiting appends as a group and appends them with one statement in one round trip. Appends
-//! of a conversation are thus stored in the order of the calls, and workers share the flushes of
-//! the server's log.
+//! of a conversation are thus stored in the order of the calls. A commit costs as much as a hundred
+//! messages, so a worker keeps a minimum interval between its commits.
 
+mod append_batch;
+mod append_columns;
 mod append_group;
 mod append_queue;
 mod append_statement;
 mod append_worker;
 mod erase_statements;
+mod event_rows;
+mod key_index;
 mod read_queries;
 #[cfg(test)]
 mod tests;
@@ -49,8 +53,8 @@ const CLAIM_SHARDS: &str = "SELECT lost_shard, owner_epoch FROM claim_shards($1,
 /// After a failover, the owner may save the state of events that the database has lost. Such a
 /// snapshot is dropped. Otherwise it would become valid once other events have taken their numbers.
 const UPSERT_SNAPSHOT: &str = "INSERT INTO snapshots AS s (shard, conversation, seq, payload)
-    SELECT shard, conversation, seq, $4::bytea FROM events
-    WHERE shard = $1 AND conversation = $2 AND seq = $3
+    SELECT $1::smallint, $2::uuid, $3::bigint, $4::bytea WHERE $3 <= (SELECT seq FROM events
+        WHERE shard = $1 AND conversation = $2 ORDER BY first_seq DESC LIMIT 1)
     ON CONFLICT (conversation, shard) DO UPDATE SET seq = excluded.seq, payload = excluded.payload
     WHERE s.seq < excluded.seq";
 const UPSERT_READ_CURSORS: &str =
@@ -78,7 +82,7 @@ impl PostgresJournal {
         let append_pool = PostgresPool::new(settings, settings.append_connections)?;
         let (mut append_queues, mut worker_tasks) = (Vec::new(), Vec::new());
         for worker_number in 0..append_pool.pool_size() {
-            let queue = Arc::new(AppendQueue::new());
+            let queue = Arc::new(AppendQueue::new(settings.commit_interval()));
             append_queues.push(queue.clone());
             // The task ends when its queue is closed.
             worker_tasks.push(tasks::spawn(

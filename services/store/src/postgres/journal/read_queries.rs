@@ -1,8 +1,10 @@
 //! Reads pages, summaries, lists and the state of a conversation.
 
+use super::event_rows::{KeyHash, unpack_event_row};
+use super::key_index::LAST_EARLY_SEQ;
 use super::{seq_from_column, shard_column_of_conversation};
 use crate::journal::{
-    ConversationListQuery, DedupKey, ReadCursors, Record, RecordPage, RecordPageQuery, Snapshot,
+    ConversationListQuery, DedupKey, ReadCursors, RecordPage, RecordPageQuery, Snapshot,
     StoredConversation,
 };
 use crate::postgres::connection_pool::PostgresPool;
@@ -20,29 +22,34 @@ use uuid::Uuid;
 const MAX_LOAD_RECORDS: u32 = 512;
 /// Bytes of that page.
 const MAX_LOAD_BYTES: usize = 1024 * 1024;
-/// Records per query. A page that ends at its byte limit thus reads few unneeded records.
-const MAX_ROWS_PER_QUERY: i64 = 256;
+/// Rows per query. A page that ends at its byte limit thus reads few unneeded records.
+const MAX_ROWS_PER_QUERY: usize = 256;
 
-const SELECT_RECORDS_FORWARD: &str =
-    "SELECT seq, prev_public, internal, sender, client_msg_id, payload FROM events
-    WHERE shard = $1 AND conversation = $2 AND seq > $3 AND (NOT internal OR $4)
-    ORDER BY seq LIMIT $5";
-const SELECT_RECORDS_BACKWARD: &str =
-    "SELECT seq, prev_public, internal, sender, client_msg_id, payload FROM events
-    WHERE shard = $1 AND conversation = $2 AND seq < $3 AND (NOT internal OR $4)
-    ORDER BY seq DESC LIMIT $5";
+/// Begins with the row that contains the record after `$3`.
+const SELECT_ROWS_FORWARD: &str = "SELECT first_seq, records FROM events
+    WHERE shard = $1 AND conversation = $2 AND seq > $3 AND (has_public_record OR $4)
+        AND first_seq >= coalesce((SELECT first_seq FROM events
+            WHERE shard = $1 AND conversation = $2 AND first_seq <= $3
+            ORDER BY first_seq DESC LIMIT 1), 0)
+    ORDER BY first_seq LIMIT $5";
+const SELECT_ROWS_BACKWARD: &str = "SELECT first_seq, records FROM events
+    WHERE shard = $1 AND conversation = $2 AND first_seq < $3 AND (has_public_record OR $4)
+    ORDER BY first_seq DESC LIMIT $5";
 /// Ignores a snapshot that is ahead of the events, because the memory must never be ahead of the
 /// journal.
 const SELECT_SNAPSHOT: &str = "SELECT seq, payload FROM snapshots s
-    WHERE shard = $1 AND conversation = $2 AND EXISTS (SELECT 1 FROM events e
-        WHERE e.shard = $1 AND e.conversation = $2 AND e.seq = s.seq)";
+    WHERE shard = $1 AND conversation = $2 AND s.seq <= (SELECT e.seq FROM events e
+        WHERE e.shard = $1 AND e.conversation = $2 ORDER BY e.first_seq DESC LIMIT 1)";
 const SELECT_READ_CURSORS: &str =
     "SELECT conversation, visitor, agent FROM read_cursors WHERE conversation = ANY($1)";
-const SELECT_SEQ_BY_DEDUP_KEY: &str =
-    "SELECT seq FROM events WHERE shard = $1 AND conversation = $2
-    AND sender = $3 AND client_msg_id = $4";
+/// Reads backwards from the record of a late key, or else from the last early record `$4`.
+const SELECT_ROW_BY_KEY_HASH: &str = "SELECT first_seq, records FROM events
+    WHERE shard = $1 AND conversation = $2 AND position($3::bytea IN key_hashes) > 0
+        AND first_seq <= coalesce((SELECT seq FROM late_keys
+            WHERE shard = $1 AND conversation = $2 AND key_hash = $3), $4)
+    ORDER BY first_seq DESC LIMIT 1";
 const SELECT_HEADS: &str = "SELECT coalesce((SELECT e.seq FROM events e
-        WHERE e.shard = c.shard AND e.conversation = c.id ORDER BY e.seq DESC LIMIT 1), 0)
+        WHERE e.shard = c.shard AND e.conversation = c.id ORDER BY e.first_seq DESC LIMIT 1), 0)
     FROM unnest($1::smallint[], $2::uuid[]) WITH ORDINALITY AS c (shard, id, n) ORDER BY c.n";
 const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1 AND id = $2";
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
@@ -136,28 +143,38 @@ pub(super) async fn read_record_page(
         (true, Seq::ZERO) => i64::MAX,
         (_, after) => i64::from(after.get()),
     };
-    let sql = if query.backwards { SELECT_RECORDS_BACKWARD } else { SELECT_RECORDS_FORWARD };
-    'pages: loop {
-        let wanted_rows = i64::from(query.limit) - page.records.len() as i64 + 1;
+    let sql = if query.backwards { SELECT_ROWS_BACKWARD } else { SELECT_ROWS_FORWARD };
+    'queries: loop {
+        // One record more than the limit shows whether there are more.
+        let wanted_rows = (query.limit as usize - page.records.len() + 1).min(MAX_ROWS_PER_QUERY);
         let rows = pool
-            .query_rows(
-                sql,
-                &[&shard, &id, &bound, &includes_internal, &wanted_rows.min(MAX_ROWS_PER_QUERY)],
-            )
+            .query_rows(sql, &[&shard, &id, &bound, &includes_internal, &(wanted_rows as i64)])
             .await?;
-        let is_last = (rows.len() as i64) < wanted_rows.min(MAX_ROWS_PER_QUERY);
         for row in &rows {
-            let is_full = page.records.len() >= query.limit as usize || bytes > query.max_bytes;
-            if is_full {
-                page.has_more = true;
-                break 'pages;
+            let mut records = unpack_event_row(row)?;
+            if query.backwards {
+                records.reverse();
             }
-            let record = record_from_row(row)?;
-            bytes += record.payload.len();
-            bound = i64::from(record.seq.get());
-            page.records.push(record);
+            for (seq, packed) in records {
+                let position = i64::from(seq.get());
+                let is_passed = if query.backwards { position >= bound } else { position <= bound };
+                if is_passed {
+                    continue;
+                }
+                bound = position;
+                if packed.audience == Audience::Internal && !includes_internal {
+                    continue;
+                }
+                if page.records.len() >= query.limit as usize || bytes > query.max_bytes {
+                    page.has_more = true;
+                    break 'queries;
+                }
+                let record = packed.to_record(seq);
+                bytes += record.payload.len();
+                page.records.push(record);
+            }
         }
-        if is_last {
+        if rows.len() < wanted_rows {
             break;
         }
     }
@@ -167,19 +184,6 @@ pub(super) async fn read_record_page(
     Ok(page)
 }
 
-fn record_from_row(row: &Row) -> Result<Record, StatementError> {
-    let (sender, key): (Option<Uuid>, Option<&str>) = (row.get(3), row.get(4));
-    let dedup =
-        sender.zip(key).map(|(sender, key)| DedupKey { sender, client_msg_id: Arc::from(key) });
-    Ok(Record {
-        seq: seq_from_column(row.get(0)),
-        previous_public_seq: seq_from_column(row.get(1)),
-        audience: if row.get(2) { Audience::Internal } else { Audience::Public },
-        dedup_key: dedup,
-        payload: Bytes::copy_from_slice(row.get(5)),
-    })
-}
-
 /// The `seq` of the record with this key.
 pub(super) async fn find_seq_by_dedup_key(
     pool: &PostgresPool,
@@ -187,10 +191,13 @@ pub(super) async fn find_seq_by_dedup_key(
     key: &DedupKey,
 ) -> Result<Option<Seq>, StatementError> {
     let (shard, id) = (shard_column_of_conversation(conversation), conversation.as_uuid());
+    let (hash, last_early_seq) = (KeyHash::of_key(key), i64::from(LAST_EARLY_SEQ.get()));
     let found = pool
-        .query_row(SELECT_SEQ_BY_DEDUP_KEY, &[&shard, &id, &key.sender, &&*key.client_msg_id])
+        .query_row(SELECT_ROW_BY_KEY_HASH, &[&shard, &id, &hash.as_bytes(), &last_early_seq])
         .await?;
-    Ok(found.map(|row| seq_from_column(row.get(0))))
+    let Some(row) = found else { return Ok(None) };
+    let mut records = unpack_event_row(&row)?.into_iter();
+    Ok(records.find(|(_, record)| record.matches_dedup_key(key)).map(|(seq, _)| seq))
 }
 
 /// The conversation as the lists show it.

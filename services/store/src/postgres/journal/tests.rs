@@ -1,11 +1,13 @@
 //! Runs the conformance suite on a real server, and tests what only PostgreSQL does.
 
 use super::PostgresJournal;
-use super::append_queue::{AppendQueue, MAX_QUEUED_APPENDS};
+use super::append_queue::{AppendQueue, MAX_GROUP_APPENDS, MAX_QUEUED_APPENDS};
 use super::append_worker::QueuedAppend;
+use super::key_index::LAST_EARLY_SEQ;
 use crate::conformance::{JournalShutdown, JournalSubject};
 use crate::journal::{
-    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, Record, Snapshot,
+    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, PayloadReplacement, Record,
+    Snapshot,
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::schema_migration::migrate_schema;
@@ -20,6 +22,7 @@ use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 use uuid::Uuid;
 
 /// One server for all tests of this process. It ends with the process.
@@ -41,7 +44,7 @@ fn create_empty_database(server: &TestPostgresServer) -> PostgresSettings {
             let connection = loop {
                 match pool.get_or_open_any_connection().await {
                     Ok(connection) => break connection,
-                    Err(_) => tokio::time::sleep(std::time::Duration::from_millis(50)).await,
+                    Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
                 }
             };
             connection.execute_sql_batch(&sql).await.expect("a database");
@@ -123,11 +126,12 @@ fn new_conversation_id() -> ConversationId {
 async fn refused_value_fails_only_its_own_append() {
     let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
     let journal = open_journal(&PostgresSettings { append_connections: 1, ..settings }).await;
+    let refuse = "ALTER TABLE events ADD CHECK (position('refused' IN records) = 0)";
+    journal.pool.query_rows(refuse, &[]).await.unwrap();
     for has_bystander in [true, false] {
         let id = new_conversation_id();
         let mut refused = single_record_append(id, 1, 1);
-        let key = DedupKey { sender: Uuid::nil(), client_msg_id: "a\0b".into() };
-        refused.records[0].dedup_key = Some(key);
+        refused.records[0].payload = Bytes::from_static(b"refused");
         let mut appends = vec![single_record_append(id, 1, 0), refused];
         appends.extend(has_bystander.then(|| single_record_append(new_conversation_id(), 1, 0)));
         let mut outcomes = join_all(appends.into_iter().map(|append| journal.append(append))).await;
@@ -167,7 +171,7 @@ async fn long_queries_have_their_own_connections() {
 
 #[tokio::test]
 async fn quiet_site_is_in_the_next_group_although_another_fills_the_queue() {
-    let queue = AppendQueue::new();
+    let queue = AppendQueue::new(Duration::ZERO);
     let push_append = |site: &str| {
         let append = single_record_append(new_conversation_id(), 1, 0);
         let append = Append { site: site.parse().unwrap(), ..append };
@@ -177,6 +181,87 @@ async fn quiet_site_is_in_the_next_group_although_another_fills_the_queue() {
     assert_eq!(push_append("quiet"), Ok(()));
     let group = queue.wait_and_take_group().await.unwrap();
     assert!(group.into_appends().any(|queued| queued.append.site.as_str() == "quiet"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn group_waits_only_if_it_is_small_and_follows_another() {
+    let interval = Duration::from_millis(5);
+    let queue = AppendQueue::new(interval);
+    let time_until_group_of = async |count: usize| {
+        for _ in 0..count {
+            let append = single_record_append(new_conversation_id(), 1, 0);
+            let reply = tokio::sync::oneshot::channel().0;
+            queue.push_append(QueuedAppend::new(append, reply).unwrap()).unwrap();
+        }
+        let started_at = tokio::time::Instant::now();
+        assert_eq!(queue.wait_and_take_group().await.unwrap().append_count(), count);
+        started_at.elapsed()
+    };
+    assert_eq!(time_until_group_of(1).await, Duration::ZERO);
+    assert_eq!(time_until_group_of(2).await, interval);
+    assert_eq!(time_until_group_of(MAX_GROUP_APPENDS).await, Duration::ZERO);
+    tokio::time::advance(interval).await;
+    assert_eq!(time_until_group_of(1).await, Duration::ZERO);
+}
+
+fn message_append(conversation: ConversationId, epoch: u64, head: u32, id: &str) -> Append {
+    let mut append = single_record_append(conversation, epoch, head);
+    append.records[0].dedup_key = Some(DedupKey { sender: Uuid::nil(), client_msg_id: id.into() });
+    append
+}
+
+/// The head is the same again, but a failover has replaced the last message with another one.
+#[tokio::test]
+async fn duplicates_are_found_by_stored_keys_after_a_loss() {
+    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let (first, second) = (open_journal(&settings).await, open_journal(&settings).await);
+    let id = new_conversation_id();
+    assert_eq!(first.append(message_append(id, 1, 0, "kept")).await, AppendOutcome::Ok);
+    assert_eq!(first.append(message_append(id, 1, 1, "lost")).await, AppendOutcome::Ok);
+    first.pool.query_rows("DELETE FROM events WHERE seq > 1", &[]).await.unwrap();
+    assert_eq!(second.append(message_append(id, 2, 1, "new")).await, AppendOutcome::Ok);
+    let repeated = first.append(message_append(id, 3, 2, "new")).await;
+    assert_eq!(repeated, AppendOutcome::Duplicate(Seq::new(2)));
+    assert_eq!(first.append(message_append(id, 3, 2, "lost")).await, AppendOutcome::Ok);
+}
+
+#[tokio::test]
+async fn early_and_late_keys_of_a_long_conversation_are_found() {
+    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let (writer, successor) = (open_journal(&settings).await, open_journal(&settings).await);
+    let (id, last_early) = (new_conversation_id(), LAST_EARLY_SEQ.get());
+    let head = last_early + 200;
+    let message = |head, seq: u32| message_append(id, 1, head, &seq.to_string());
+    let outcomes = join_all((0..head).map(|head| writer.append(message(head, head + 1)))).await;
+    assert!(outcomes.iter().all(|outcome| *outcome == AppendOutcome::Ok));
+    for journal in [&writer, &successor] {
+        for seq in [1, last_early, last_early + 1, head] {
+            let repeated = message(head, seq);
+            let key = repeated.records[0].dedup_key.clone().unwrap();
+            assert_eq!(journal.append(repeated).await, AppendOutcome::Duplicate(Seq::new(seq)));
+            assert_eq!(journal.find_seq_by_dedup_key(id, &key).await, Ok(Some(Seq::new(seq))));
+        }
+    }
+    assert_eq!(successor.append(message(head, head + 1)).await, AppendOutcome::Ok);
+}
+
+#[tokio::test]
+async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
+    let journal = open_journal(&create_empty_database(&SHARED_POSTGRES_SERVER)).await;
+    let conversation = new_conversation_id();
+    join_all((0..2).map(|head| journal.append(single_record_append(conversation, 1, head)))).await;
+    assert_eq!(journal.pool.query_rows("SELECT 1 FROM events", &[]).await.unwrap().len(), 1);
+    for round in 0..10 {
+        let payload = Bytes::from(format!("erased {round}"));
+        let steps = (0..2).map(|after| {
+            let (after, payloads) = (Seq::new(after), vec![payload.clone()]);
+            journal.replace_payloads(PayloadReplacement { conversation, after, payloads })
+        });
+        assert!(join_all(steps).await.iter().all(Result::is_ok));
+        let query = crate::conformance::all_records_query(conversation);
+        let page = journal.read_record_page(query).await.unwrap();
+        assert!(page.records.iter().all(|record| record.payload == payload), "{page:?}");
+    }
 }
 
 #[tokio::test]
@@ -245,7 +330,7 @@ async fn server_crash_keeps_acknowledged_appends() {
         // Lets the appends begin, so that the server dies in the middle.
         tokio::task::yield_now().await;
         let outcomes = tokio::spawn(join_all(pending_appends));
-        tokio::time::sleep(std::time::Duration::from_millis(15)).await;
+        tokio::time::sleep(Duration::from_millis(15)).await;
         server.kill_server();
         let outcomes = outcomes.await.unwrap();
         server.restart_server().unwrap();
@@ -281,7 +366,7 @@ async fn read_head_until_available(journal: &PostgresJournal, id: ConversationId
     loop {
         match journal.read_record_page(query.clone()).await {
             Ok(page) => return page.records.last().map_or(0, |record| record.seq.get()),
-            Err(_) => tokio::time::sleep(std::time::Duration::from_millis(50)).await,
+            Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
         }
     }
 }

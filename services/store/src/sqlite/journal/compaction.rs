@@ -6,9 +6,9 @@
 //! payloads have left both tables. After a crash both are read again, and records that are already
 //! in `segments` are skipped.
 
-use super::packed_records;
 use super::segments::{self, MAX_SEGMENT_BYTES, MAX_SEGMENT_RECORDS};
 use super::tail_cache::TailCache;
+use crate::packed_records;
 use crate::sqlite::error::invalid_column_error;
 use frontdesk_core::ids::{ConversationId, Seq};
 use rusqlite::Connection;

@@ -1,8 +1,8 @@
 //! Fuzzing of the data in the journal's file. See `crate::sqlite::fuzzing`.
 
-use super::packed_records::{fingerprint_dedup_key, pack_record, unpack_group, unpack_segment};
 use super::writer_jobs::{parse_summary, summary_to_json};
 use crate::journal::{DedupKey, Record};
+use crate::packed_records::{fingerprint_dedup_key, pack_record, unpack_group, unpack_segment};
 use crate::sql_common::MAX_CLIENT_MSG_ID_BYTES;
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};

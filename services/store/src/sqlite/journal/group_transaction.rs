@@ -5,11 +5,11 @@
 
 use super::dedup_filter::{DedupKeyFilter, KeyFingerprints};
 use super::erase;
-use super::packed_records;
 use super::segments;
 use super::tail_cache::{TailBounds, TailCache};
 use super::writer_jobs::{AppendJob, NonAppendWrite, WriterJob};
 use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Snapshot};
+use crate::packed_records;
 use crate::sql_common::{phase_code, ticket_columns};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};

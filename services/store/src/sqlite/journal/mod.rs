@@ -11,7 +11,6 @@ mod file_shrinking;
 #[cfg(feature = "fuzzing")]
 pub(in crate::sqlite) mod fuzzing;
 mod group_transaction;
-mod packed_records;
 mod read_queries;
 mod schema;
 mod segments;

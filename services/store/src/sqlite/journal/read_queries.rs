@@ -1,7 +1,6 @@
 //! Reads from the tail, and from the file on a reader's connection. Every statement is prepared
 //! once for each connection.
 
-use super::packed_records::{PackedRecord, RecordUnpackError};
 use super::segments;
 use super::tail_cache::{SharedTailCache, TailMatches};
 use super::writer_jobs::parse_summary;
@@ -9,6 +8,7 @@ use crate::journal::{
     ConversationListQuery, ReadCursors, Record, RecordPage, RecordPageQuery, Snapshot,
     StoredConversation,
 };
+use crate::packed_records::{PackedRecord, RecordUnpackError};
 use crate::sqlite::error::invalid_column_error;
 use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;

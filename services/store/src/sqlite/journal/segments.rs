@@ -1,9 +1,9 @@
 //! The rows of `segments`. Each contains consecutive records of one conversation in packed form,
 //! and the fingerprints of their keys.
 
-use super::packed_records::{self, PackedRecord, RecordUnpackError};
 use super::tail_cache::NewSegment;
 use crate::journal::DedupKey;
+use crate::packed_records::{self, PackedRecord, RecordUnpackError};
 use crate::sqlite::error::invalid_column_error;
 use frontdesk_core::ids::{ConversationId, Seq};
 use rusqlite::{Connection, OptionalExtension, params};

@@ -5,8 +5,8 @@
 //! tail first and the file afterwards. It may then see a record twice that was moved in between,
 //! but it never misses one.
 
-use super::packed_records::{self, PackedRecord};
 use crate::journal::{DedupKey, Record, RecordPageQuery};
+use crate::packed_records::{self, PackedRecord};
 use frontdesk_core::ids::{ConversationId, Seq};
 use parking_lot::RwLock;
 use std::collections::{HashMap, VecDeque};

@@ -1,5 +1,6 @@
-//! Packs records into one blob. Groups and rows of `segments` have this format. It is part of the
-//! stored format, and all numbers are little-endian.
+//! Packs records into one blob. A segment has consecutive records of one conversation: a row of
+//! `segments` in SQLite, or of `events` in PostgreSQL. A group has the records of one commit in
+//! SQLite. This is a stored format, and all numbers are little-endian.
 //!
 //! A record contains the `seq` of the previous public event (4 bytes), the fingerprint of its key
 //! or 0 (4), and whether it is internal (1). A record with a key then has the sender (16), and the
@@ -15,10 +16,10 @@ use uuid::Uuid;
 /// The bytes are not packed records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("packed records are cut short or malformed")]
-pub(super) struct RecordUnpackError;
+pub(crate) struct RecordUnpackError;
 
 /// A few bits of a key. Different keys mostly have different fingerprints. Never 0.
-pub(super) fn fingerprint_dedup_key(key: &DedupKey) -> u32 {
+pub(crate) fn fingerprint_dedup_key(key: &DedupKey) -> u32 {
     const FACTOR: u64 = 0x9E37_79B9_7F4A_7C15;
     let mix = |hash: u64, word: u64| {
         let mixed = (hash ^ word).wrapping_mul(FACTOR);
@@ -36,7 +37,7 @@ pub(super) fn fingerprint_dedup_key(key: &DedupKey) -> u32 {
 }
 
 /// Packs a record of a group. `fingerprint` is that of its key, or 0 without a key.
-pub(super) fn pack_record(
+pub(crate) fn pack_record(
     out: &mut Vec<u8>,
     conversation: ConversationId,
     record: &Record,
@@ -44,6 +45,18 @@ pub(super) fn pack_record(
 ) {
     out.extend_from_slice(conversation.as_bytes());
     out.extend_from_slice(&record.seq.get().to_le_bytes());
+    pack_record_fields(out, record, fingerprint);
+}
+
+/// Packs a record of a segment.
+pub(crate) fn pack_segment_record(out: &mut Vec<u8>, record: &Record) {
+    /// All fields besides the payload, with a `client_msg_id` of the usual length.
+    const FIELD_BYTES: usize = 72;
+    out.reserve(FIELD_BYTES + record.payload.len());
+    pack_record_fields(out, record, record.dedup_key.as_ref().map_or(0, fingerprint_dedup_key));
+}
+
+fn pack_record_fields(out: &mut Vec<u8>, record: &Record, fingerprint: u32) {
     out.extend_from_slice(&record.previous_public_seq.get().to_le_bytes());
     out.extend_from_slice(&fingerprint.to_le_bytes());
     out.push(u8::from(record.audience == Audience::Internal));
@@ -62,15 +75,15 @@ pub(super) fn pack_record(
 
 /// A packed record, without a copy. Its `seq` follows from its position.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct PackedRecord<'a> {
+pub(crate) struct PackedRecord<'a> {
     previous_public_seq: Seq,
     /// The fingerprint of its key; 0 without a key.
-    pub(super) fingerprint: u32,
-    pub(super) audience: Audience,
+    pub(crate) fingerprint: u32,
+    pub(crate) audience: Audience,
     key: Option<(Uuid, &'a str)>,
     payload: &'a [u8],
     /// The whole record, as stored in a segment.
-    pub(super) bytes: &'a [u8],
+    pub(crate) bytes: &'a [u8],
 }
 
 impl<'a> PackedRecord<'a> {
@@ -96,12 +109,12 @@ impl<'a> PackedRecord<'a> {
         Ok(Self { previous_public_seq, fingerprint, audience, key, payload, bytes })
     }
 
-    pub(super) fn matches_dedup_key(&self, key: &DedupKey) -> bool {
+    pub(crate) fn matches_dedup_key(&self, key: &DedupKey) -> bool {
         self.key.is_some_and(|(sender, id)| sender == key.sender && *id == *key.client_msg_id)
     }
 
     /// Adds the record to a segment, with another payload.
-    pub(super) fn pack_with_payload(&self, segment: &mut Vec<u8>, payload: &[u8]) {
+    pub(crate) fn pack_with_payload(&self, segment: &mut Vec<u8>, payload: &[u8]) {
         let payload_field_bytes = size_of::<u32>() + self.payload.len();
         segment.extend_from_slice(&self.bytes[..self.bytes.len() - payload_field_bytes]);
         segment.extend_from_slice(&(payload.len() as u32).to_le_bytes());
@@ -109,7 +122,7 @@ impl<'a> PackedRecord<'a> {
     }
 
     /// Copies the record.
-    pub(super) fn to_record(self, seq: Seq) -> Record {
+    pub(crate) fn to_record(self, seq: Seq) -> Record {
         Record {
             seq,
             previous_public_seq: self.previous_public_seq,
@@ -121,7 +134,7 @@ impl<'a> PackedRecord<'a> {
 }
 
 /// The records of a segment, in order.
-pub(super) fn unpack_segment(
+pub(crate) fn unpack_segment(
     mut bytes: &[u8],
 ) -> impl Iterator<Item = Result<PackedRecord<'_>, RecordUnpackError>> {
     std::iter::from_fn(move || {
@@ -131,7 +144,7 @@ pub(super) fn unpack_segment(
 }
 
 /// The records of a group with their positions, in the order of packing.
-pub(super) fn unpack_group(
+pub(crate) fn unpack_group(
     mut bytes: &[u8],
 ) -> impl Iterator<Item = Result<(ConversationId, Seq, PackedRecord<'_>), RecordUnpackError>> {
     let decode_next = move |bytes: &mut _| {
