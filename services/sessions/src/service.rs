@@ -105,6 +105,7 @@ impl SessionsService {
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
                 site_rules: rules_reader,
+                sweep_origin: tokio::time::Instant::now(),
             };
             let tasks =
                 SessionsTasks { notifier_task: Some(notifier_task), ..SessionsTasks::default() };

@@ -83,6 +83,8 @@ pub(crate) struct ShardDeps {
     pub(crate) metrics: SessionsMetrics,
     pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,
     pub(crate) site_rules: SiteRulesReader,
+    /// The sweeps of all shards count their times from this one.
+    pub(crate) sweep_origin: Instant,
 }
 
 pub(crate) struct Shard {
@@ -231,7 +233,7 @@ impl Shard {
             self.submit_events_and_publish();
             if !timer_runs && self.needs_sweep() {
                 timer_runs = true;
-                timer.as_mut().reset(self.turn_started_at + sweep::SWEEP_INTERVAL);
+                timer.as_mut().reset(self.next_sweep_time());
             }
         }
         self.finish_pending_work().await;

@@ -13,10 +13,14 @@ use frontdesk_store::journal::{JournalError, ReadCursors};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::time::Duration;
+use tokio::time::Instant;
 use tracing::warn;
 
 /// The interval between sweeps.
-pub(super) const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+/// Sweeps run only at multiples of this time. Many shards then share one wake-up of a thread, and
+/// their beacons share one message to each gateway.
+const SWEEP_GRID_MILLIS: u128 = 250;
 /// The number of searches for idle conversations within the idle time. A search visits every
 /// conversation.
 const EVICTION_CHECKS_PER_IDLE_TIME: u32 = 8;
@@ -34,6 +38,13 @@ impl Shard {
             || !self.unpublished_after.is_empty()
             || !self.remaining_beacons.is_empty()
             || self.reported_mailbox_depth > 0
+    }
+
+    /// The last time on the grid that is at most one interval away.
+    pub(super) fn next_sweep_time(&self) -> Instant {
+        let latest = (self.turn_started_at + SWEEP_INTERVAL) - self.deps.sweep_origin;
+        let millis = latest.as_millis() / SWEEP_GRID_MILLIS * SWEEP_GRID_MILLIS;
+        self.deps.sweep_origin + Duration::from_millis(millis as u64)
     }
 
     pub(super) fn run_periodic_sweep(&mut self) {
