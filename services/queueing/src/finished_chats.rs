@@ -63,7 +63,10 @@ impl FinishedChatReader {
             after_id: None,
         };
         let page_start = self.next_page.unwrap_or_else(first_page);
-        let call = sessions.list_statistics_records(&self.site, page_start, RECORDS_PER_PAGE);
+        // A page does not end with its day. After a day without chats, a whole page would read
+        // those of later days again.
+        let limit = if self.next_page.is_some() { RECORDS_PER_PAGE } else { 1 };
+        let call = sessions.list_statistics_records(&self.site, page_start, limit);
         let page = call_with_deadline("sessions.records", call).await?;
         self.pages_read += 1;
         page.records.iter().for_each(|record| self.add_chats_of_record(record));
