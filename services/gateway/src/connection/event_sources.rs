@@ -2,12 +2,17 @@
 
 use super::{ClientConnection, ConnectionEnd, ConnectionEvent, ConnectionStage};
 use crate::transports::ClientTransport;
+use frontdesk_core::principal::UserRole;
+use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use std::task::{Context, Poll};
 use tokio::time::Instant;
 
 /// Requests of one connection that run at the same time. No more are read until some are answered.
 const MAX_RUNNING_REQUESTS: usize = 64;
+/// The same limit for messages of the staff, whose answers are small. A bot carries hundreds of
+/// conversations on one connection, and their messages can then share commits.
+const MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE: usize = 256;
 /// Events that are handled before the waiting output is written.
 const MAX_EVENTS_BEFORE_WRITE: u32 = 64;
 
@@ -88,7 +93,7 @@ impl<C: ClientTransport> ClientConnection<C> {
     /// Reads requests while the connection has room for them.
     fn poll_client_request(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionEvent> {
         let busy = self.ordered_request.is_some()
-            || self.running_requests.len() >= MAX_RUNNING_REQUESTS
+            || self.running_requests.len() >= self.max_running_requests()
             || !self.outbox.has_room();
         if busy {
             return Poll::Pending;
@@ -107,6 +112,20 @@ impl<C: ClientTransport> ClientConnection<C> {
             Err(refusal) => {
                 Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Refused(Box::new(refusal))))
             }
+        }
+    }
+
+    /// The limit that applies to the next request.
+    fn max_running_requests(&self) -> usize {
+        let is_staff = matches!(&self.stage, ConnectionStage::Open(open)
+            if open.client.principal().role != UserRole::Visitor);
+        let may_be_message = self
+            .backlog
+            .front()
+            .is_none_or(|frame| matches!(frame.request, Some(Request::Send(_))));
+        match is_staff && may_be_message {
+            true => MAX_RUNNING_REQUESTS_BEFORE_STAFF_MESSAGE,
+            false => MAX_RUNNING_REQUESTS,
         }
     }
 
