@@ -4,7 +4,7 @@
 use super::error::PresenceStartError;
 use super::metrics::{self, ProposalOutcome};
 use super::{agent_metrics, expiry, placement_loop, settings::PresenceSettings};
-use crate::raft::{GroupSettings, PresenceGroup, RaftTransport, VoterDisk};
+use crate::raft::{PresenceGroup, RaftTransport, VoterDisk};
 use async_trait::async_trait;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{
@@ -70,7 +70,7 @@ impl PresenceService {
     ) -> BoxFuture<'_, Result<Arc<Self>, PresenceStartError>> {
         async move {
             let group = PresenceGroup::open_voter(
-                GroupSettings::default(),
+                settings.group_settings(),
                 disk,
                 settings.voter_id,
                 settings.founder_addresses(),

@@ -1,6 +1,6 @@
 //! The settings of the presence role.
 
-use crate::VoterAddress;
+use crate::{GroupSettings, VoterAddress};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -46,6 +46,16 @@ impl PresenceSettings {
             .iter()
             .map(|m| VoterAddress { id: m.id, address: m.address.clone() })
             .collect()
+    }
+
+    /// The consensus library wakes up five times per heartbeat. The only voter of a single process
+    /// has no followers, so it gets the longest interval that the election timeout allows.
+    pub(crate) fn group_settings(&self) -> GroupSettings {
+        let mut settings = GroupSettings::default();
+        if self.founders.len() == 1 && self.node_ttl().is_none() {
+            settings.heartbeat_interval = Duration::from_millis(550);
+        }
+        settings
     }
 
     /// `None` if nodes are not monitored.

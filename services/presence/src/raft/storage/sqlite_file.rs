@@ -12,8 +12,9 @@ use std::path::Path;
 const FILE_FORMAT_VERSION: i32 = 1;
 /// Entries loaded into memory at the start; see `log_store::MAX_CACHED_ENTRIES`.
 const MAX_PRELOADED_ENTRIES: u64 = super::log_store::MAX_CACHED_ENTRIES as u64;
-/// Rows deleted in one transaction after a purge, so that no transaction takes long.
-const MAX_PURGED_ROWS_PER_COMMIT: u64 = 1_000;
+/// After a purge, each transaction deletes this many rows more than it appends. Every waiting
+/// proposal is delayed by that work, so the steps are small.
+const EXTRA_PURGED_ROWS_PER_COMMIT: u64 = 64;
 
 const SCHEMA: &str = "
     CREATE TABLE log (idx INTEGER PRIMARY KEY, entry BLOB NOT NULL);
@@ -134,14 +135,20 @@ impl RaftFile {
     ) -> io::Result<()> {
         let transaction = self.db.transaction().map_err(sqlite_to_io_error)?;
         let mut rows_to_purge_upto = self.rows_to_purge_upto;
+        let mut max_purged_rows = EXTRA_PURGED_ROWS_PER_COMMIT;
         for change in changes {
-            if let StorageChange::Purged(id) = change {
-                rows_to_purge_upto = rows_to_purge_upto.max(Some(id.index));
+            match change {
+                StorageChange::Purged(id) => {
+                    rows_to_purge_upto = rows_to_purge_upto.max(Some(id.index));
+                }
+                StorageChange::Append(entries) => max_purged_rows += entries.len() as u64,
+                _ => {}
             }
             write_change(&transaction, change)?;
         }
         if let Some(upto) = rows_to_purge_upto {
-            let deleted = delete_purged_rows(&transaction, upto).map_err(sqlite_to_io_error)?;
+            let deleted = delete_purged_rows(&transaction, upto, max_purged_rows)
+                .map_err(sqlite_to_io_error)?;
             rows_to_purge_upto = (deleted > 0).then_some(upto);
         }
         transaction.commit().map_err(sqlite_to_io_error)?;
@@ -212,12 +219,9 @@ fn write_meta(db: &Connection, key: &str, value: &[u8]) -> io::Result<()> {
         .map_err(sqlite_to_io_error)
 }
 
-fn delete_purged_rows(db: &Connection, upto: u64) -> rusqlite::Result<usize> {
+fn delete_purged_rows(db: &Connection, upto: u64, max_rows: u64) -> rusqlite::Result<usize> {
     db.prepare_cached("DELETE FROM log WHERE idx <= ?1 AND idx < (SELECT MIN(idx) FROM log) + ?2")?
-        .execute(params![
-            index_to_sql_integer(upto),
-            index_to_sql_integer(MAX_PURGED_ROWS_PER_COMMIT)
-        ])
+        .execute(params![index_to_sql_integer(upto), index_to_sql_integer(max_rows)])
 }
 
 /// SQLite's integers are signed. A log always has fewer than 2^63 entries.
@@ -300,8 +304,8 @@ mod tests {
         let purged = LogId { leader_id, index: 2_199 };
         file.commit_changes([StorageChange::Purged(purged)].iter())
             .expect("cannot write the changes");
-        assert_eq!(count_log_rows(&file), 1_500);
-        for _ in 0..3 {
+        assert_eq!(count_log_rows(&file), 2_436);
+        for _ in 0..35 {
             file.commit_changes([].iter()).expect("cannot write the changes");
         }
         assert_eq!((count_log_rows(&file), file.rows_to_purge_upto), (300, None));
