@@ -1,6 +1,7 @@
 //! The `frontdesk` binary: settings, the start and stop of roles, and the terminal commands.
 //! Everything else is in the role crates.
 
+mod allocator;
 mod announcement;
 mod chat;
 mod cli;
@@ -25,10 +26,6 @@ use clap::Parser as _;
 use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterArgs, LocalClusterCommand, RoleProcessArgs};
 use cluster::ProcessRole;
 use std::process::ExitCode;
-
-/// The system's allocator needed a sixth of the CPU time of each message. This one needs less.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Exit code for incorrect usage or settings, as in most command-line programs.
 const EXIT_USAGE: u8 = 2;

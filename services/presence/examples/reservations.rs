@@ -20,6 +20,10 @@ use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 use uuid::Uuid;
 
+/// As in the `frontdesk` binary.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 const VOTER_COUNT: u64 = 3;
 const AGENT_COUNT: u128 = 500;
 const MEASURED_TIME: Duration = Duration::from_secs(10);
@@ -31,7 +35,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let node = build_node_id("bench", 1)?;
     create_online_agents(&groups[0], &node).await?;
     println!("callers  reservations/s  p50 ms  p99 ms");
-    for callers in [1, 16, 64, 256] {
+    for callers in [1, 16, 32, 64, 256] {
         let mut durations = measure_reservation_times(&groups, callers).await;
         durations.sort_unstable();
         let percentile_ms = |share: f64| {

@@ -159,7 +159,10 @@ impl RoleProcess {
         let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
         loop {
             tokio::select! {
-                _ = metrics_upkeep.tick() => self.metrics.drain_histogram_samples(),
+                _ = metrics_upkeep.tick() => {
+                    self.metrics.drain_histogram_samples();
+                    crate::allocator::return_freed_memory();
+                }
                 _ = self.interrupt.recv() => break,
                 _ = self.terminate.recv() => break,
             }

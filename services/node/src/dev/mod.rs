@@ -181,7 +181,10 @@ pub(crate) async fn run_dev(
     let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
     loop {
         tokio::select! {
-            _ = metrics_upkeep.tick() => metrics.drain_histogram_samples(),
+            _ = metrics_upkeep.tick() => {
+                metrics.drain_histogram_samples();
+                crate::allocator::return_freed_memory();
+            }
             _ = interrupt.recv() => break,
             _ = terminate.recv() => break,
         }
