@@ -227,7 +227,9 @@ test("the widget fills a phone's screen in dark mode", async () => {
     reducedMotion: "reduce",
   });
   await openWidget(guest, frontdesk.demo);
-  const panel = await guest.page.getByRole("dialog").boundingBox();
+  const dialog = guest.page.getByRole("dialog");
+  assert.equal(await dialog.evaluate((element) => getComputedStyle(element).animationName), "none");
+  const panel = await dialog.boundingBox();
   assert.deepEqual(panel, { x: 0, y: 0, width: 390, height: 780 });
   await saveScreenshot(guest.page, "widget-phone-dark");
   assert.deepEqual(guest.problems, []);
