@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench webhook-bench click-bench search-bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench cost-bench webhook-bench click-bench search-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -80,6 +80,10 @@ bad-day: pages ## Fill disks, fail over, move clocks, all under load: make bad-d
 
 bench: pages ## Measure the CPU time per message, the latency and the memory per connection.
 	loadtest/bench.sh
+
+cost-bench: pages ## Measure CPU time at low rates and idle memory: make cost-bench BASELINE=../old/target/release
+	cargo build --release --locked --bins --example reservations -p frontdesk-node -p frontdesk-loadtest -p frontdesk-presence
+	python3 -B loadtest/cost_bench.py $(ARGS) $(BASELINE) target/release
 
 webhook-bench: pages ## Measure the webhooks per second to a receiver that answers in 50 ms.
 	cargo build --release --locked -p frontdesk-node
