@@ -246,14 +246,19 @@ struct DriverReading {
 
 impl DriverReading {
     fn take_reading(server_pids: &[u32], counters: &DriverCounters) -> io::Result<Self> {
+        let (taken_at, received_messages) =
+            (Instant::now(), counters.received_messages.load(Relaxed));
+        let server_cpu: Vec<Duration> = server_pids
+            .iter()
+            .map(|pid| resource_usage::process_tree_cpu_time(*pid))
+            .collect::<Result<_, _>>()?;
+        // The servers are children of this process.
+        let all_cpu = resource_usage::process_tree_cpu_time(std::process::id())?;
         Ok(Self {
-            taken_at: Instant::now(),
-            received_messages: counters.received_messages.load(Relaxed),
-            server_cpu: server_pids
-                .iter()
-                .map(|pid| resource_usage::process_tree_cpu_time(*pid))
-                .collect::<Result<_, _>>()?,
-            generator_cpu: resource_usage::process_tree_cpu_time(std::process::id())?,
+            taken_at,
+            received_messages,
+            generator_cpu: all_cpu.saturating_sub(server_cpu.iter().sum()),
+            server_cpu,
             machine_cpu: MachineCpuTime::read_current()?,
         })
     }
