@@ -63,8 +63,8 @@ impl FinishedChatReader {
             after_id: None,
         };
         let page_start = self.next_page.unwrap_or_else(first_page);
-        // A page does not end with its day. After a day without chats, a whole page would read
-        // those of later days again.
+        // A page can run into later days. The first one has a single record, so that a day without
+        // chats does not load those days again.
         let limit = if self.next_page.is_some() { RECORDS_PER_PAGE } else { 1 };
         let call = sessions.list_statistics_records(&self.site, page_start, limit);
         let page = call_with_deadline("sessions.records", call).await?;

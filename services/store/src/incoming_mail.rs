@@ -17,12 +17,12 @@ pub struct IncomingMailRecord {
     pub is_appended: bool,
 }
 
-/// A mail behind the mailbox's cursor that waits until its site's limit allows it.
+/// A mail that the cursor has passed. It waits until its site is below its limit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PostponedMail {
     pub uid: u32,
     pub site: SiteId,
-    /// From the cursor before this mail. It finds the mail again after a renumbering.
+    /// The cursor's time before this mail. After a renumbering, reading resumes from this time.
     pub handled_until: Timestamp,
 }
 

@@ -65,7 +65,7 @@ async fn check_answer_keeps_address(
     }
 }
 
-/// Fails for an event that does not exist yet, because it could turn out to be any question.
+/// Fails if the event does not exist yet, because it could later become an e-mail question.
 async fn load_question_kind(
     client: &ConnectedClient,
     conversation: ConversationId,

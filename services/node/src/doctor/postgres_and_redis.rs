@@ -151,10 +151,7 @@ pub(super) fn check_connection_pools(
         false => DoctorFinding::new(
             "postgres pools",
             DoctorVerdict::Warn,
-            format!(
-                "{usage}: raise max_connections, or lower postgres.append_connections and \
-                 postgres.other_connections"
-            ),
+            format!("{usage}: raise max_connections, or lower postgres.other_connections"),
         ),
     }
 }

@@ -28,7 +28,8 @@ const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(30);
 const DESCRIBED_AT_ONCE: usize = 200;
 /// For one site in one round, so that new mails get their turn.
 const RETRIED_AT_ONCE: u32 = 200;
-/// The shortest time between two rounds. Each fetches one mail in vain for a site at its limit.
+/// The shortest time between two retries of postponed mails. Each retry downloads one mail per site,
+/// even if the site is still at its limit.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// After so many failures that only this mail explains, only its beginning is read.
 const FAULTS_BEFORE_SHORTENING: u32 = 6;
@@ -138,8 +139,9 @@ impl<'a> MailboxReader<'a> {
         let poll_time = Duration::from_secs(self.receiver.context.settings.imap_poll_secs.max(1));
         loop {
             if Instant::now() >= self.next_retry_at {
-                self.retry_postponed_mails(&mut connection).await?;
+                // Set first, so that a failing round does not hold up new mails.
                 self.next_retry_at = Instant::now() + RETRY_INTERVAL;
+                self.retry_postponed_mails(&mut connection).await?;
             }
             let uids = connection.list_uids_after(cursor.last_uid).await?;
             for uids in uids.chunks(DESCRIBED_AT_ONCE) {

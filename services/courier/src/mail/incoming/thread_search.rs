@@ -72,8 +72,8 @@ impl MailReceiver {
         key: &MailKey,
     ) -> Result<Vec<FoundThread>, ApiError> {
         let by_id = mail.references.iter().filter_map(|id| key.parse_message_id(id));
-        // The reader of somebody else's transcript could forge `From` and pass as verified. A mail
-        // server's report never becomes a message.
+        // Ignores the Message-ID of a transcript for a third party, who could forge `From` and pass
+        // as verified. Bounces may use it, because they never become messages.
         let by_id = by_id.filter(|reference| {
             reference.recipient == MailRecipient::Visitor || mail.author == MailAuthor::MailServer
         });

@@ -38,7 +38,7 @@ impl ConversationMails<'_> {
         };
         let to = to.ok_or(MailFailure::Impossible(MailProblem::NoAddress))?;
         let mut draft = self.draft_mail(mail).await?;
-        // A transcript for another address must not let its reader write as the visitor.
+        // A transcript for another address must not let its reader write as the verified visitor.
         let is_for_visitor = own_address.as_ref() == Some(&to);
         let recipient =
             if is_for_visitor { MailRecipient::Visitor } else { MailRecipient::ThirdParty };

@@ -29,8 +29,8 @@ const MAX_WAITING_RESETS: usize = 256;
 
 pub(crate) struct OutgoingMailService {
     mailer: Arc<Mailer>,
-    /// A restart loses them, and the person asks again. The caller must not wait for the mail,
-    /// because the time would reveal whether an account exists.
+    /// A restart loses these requests. The caller must not wait for the mail, because the delay
+    /// would reveal whether an account exists.
     waiting_resets: Mutex<VecDeque<PasswordResetRequest>>,
     reset_added: Notify,
 }

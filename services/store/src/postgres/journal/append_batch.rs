@@ -56,7 +56,7 @@ impl<'a> ConversationBatch<'a> {
             _ if head != self.position.head => AppendOutcome::SeqConflict { head },
             Some(KeyConflict::Duplicate(seq)) => AppendOutcome::Duplicate(seq),
             Some(KeyConflict::KeysUnknown) | None => {
-                AppendOutcome::Unavailable("cannot read the keys of the earlier messages".into())
+                AppendOutcome::Unavailable("cannot check for duplicate messages".into())
             }
         }
     }

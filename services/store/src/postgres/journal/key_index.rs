@@ -11,8 +11,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The keys up to this `seq` are early. Later ones are in the table `late_keys`, which has an index.
-/// No query therefore reads more rows than this to find keys. This is part of the stored format.
+/// Keys up to this `seq` are called early and are checked in memory. Later keys are checked in the
+/// table `late_keys`, so no search for keys reads more rows than this. Part of the stored format.
 pub(super) const LAST_EARLY_SEQ: Seq = Seq::new(2_048);
 /// Keys of one append worker: about 40 MiB.
 const MAX_KEYS: usize = 2 * 1024 * 1024;
@@ -115,8 +115,8 @@ impl KeyIndex {
         self.conversations.get(&position.conversation).filter(|entry| entry.position == position)
     }
 
-    /// Must be called if the conversation may have got records that the entry lacks. After a
-    /// failover, these could lead to the entry's head again.
+    /// Must be called when an append's outcome is unknown. Otherwise a failover could return the
+    /// conversation to the entry's head with other keys.
     pub(super) fn remove_entry(&mut self, conversation: ConversationId) {
         if let Some(entry) = self.conversations.remove(&conversation) {
             self.key_count -= entry.seqs.len() + CONVERSATION_OVERHEAD_KEYS;
