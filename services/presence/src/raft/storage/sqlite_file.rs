@@ -220,7 +220,8 @@ fn write_meta(db: &Connection, key: &str, value: &[u8]) -> io::Result<()> {
 }
 
 fn delete_purged_rows(db: &Connection, upto: u64, max_rows: u64) -> rusqlite::Result<usize> {
-    db.prepare_cached("DELETE FROM log WHERE idx <= ?1 AND idx < (SELECT MIN(idx) FROM log) + ?2")?
+    // With two upper bounds, SQLite would read all rows up to the first one.
+    db.prepare_cached("DELETE FROM log WHERE idx <= min(?1, (SELECT MIN(idx) FROM log) + ?2 - 1)")?
         .execute(params![index_to_sql_integer(upto), index_to_sql_integer(max_rows)])
 }
 
