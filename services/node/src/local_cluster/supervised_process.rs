@@ -25,12 +25,6 @@ const HEALTH_REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// Limit for an answer. A metrics page has some tens of thousands of bytes.
 const MAX_ANSWER_BYTES: u64 = 4 * 1024 * 1024;
 
-/// Sets the number of a process's threads for async work. The default is one for each core.
-const THREADS_VARIABLE: &str = "TOKIO_WORKER_THREADS";
-/// The gateways and owners of a usual cluster share the machine's cores. Threads beyond a process's
-/// share only wake each other, which costs a fifth of the CPU time.
-const BUSY_PROCESSES: usize = 4;
-
 /// How to run a process.
 #[derive(Debug, Clone)]
 pub(super) struct ProcessSpec {
@@ -151,10 +145,6 @@ impl SupervisedProcess {
 fn spawn_process(spec: &ProcessSpec) -> Result<tokio::process::Child, LocalClusterError> {
     let log = OpenOptions::new().create(true).append(true).open(&spec.log)?;
     let mut command = build_command(spec);
-    if std::env::var_os(THREADS_VARIABLE).is_none() {
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        command.env(THREADS_VARIABLE, cores.div_ceil(BUSY_PROCESSES).to_string());
-    }
     command
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
