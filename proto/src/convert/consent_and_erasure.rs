@@ -3,7 +3,7 @@
 use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{Consent, ErasedReason};
-use frontdesk_core::privacy::ConsentText;
+use frontdesk_core::site::privacy::ConsentText;
 
 /// To the wire.
 pub(crate) fn consent_to_proto(consent: &Consent) -> v1::Consent {

@@ -3,7 +3,7 @@
 use super::*;
 use frontdesk_core::conversation::{Consent, ErasedReason, ReleasedReason, UnservedReason};
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
-use frontdesk_core::skills::{SkillLevel, Skills};
+use frontdesk_core::matching::skills::{SkillLevel, Skills};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 

@@ -10,11 +10,11 @@ use super::field_encoding::{
 use super::{participant_kind_to_proto, timestamp_to_proto};
 use crate::{protobuf_time, v1};
 use bytes::{BufMut, BytesMut};
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::trace_context::TraceContext;
 use prost::Message as _;
 use uuid::Uuid;
 use uuid::fmt::Hyphenated;

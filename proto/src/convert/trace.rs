@@ -1,7 +1,7 @@
 //! Traces on the wire between roles: only of work that is recorded.
 
 use crate::internal;
-use frontdesk_core::trace_context::TraceContext;
+use frontdesk_core::cluster::trace_context::TraceContext;
 
 /// For the wire.
 pub fn trace_context_to_proto(trace: TraceContext) -> internal::TraceContext {

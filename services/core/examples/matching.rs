@@ -6,14 +6,16 @@
 
 use frontdesk_core::conversation::{ContactStatus, QueueArrival, QueuedReason};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq};
-use frontdesk_core::language::Language;
+use frontdesk_core::matching::skills::{
+    SkillLevel, SkillRequirementStep, SkillRequirements, Skills,
+};
 use frontdesk_core::matching::{
     AgentCandidate, LanguageRequirement, MatchOutcome, MatchRequest, MatchingRules,
     SelectionPolicy, run_limited_matching_round,
 };
 use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
 use frontdesk_core::queue::WaitingConversation;
-use frontdesk_core::skills::{SkillLevel, SkillRequirementStep, SkillRequirements, Skills};
+use frontdesk_core::site::language::Language;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -56,7 +56,7 @@ impl Default for CourierSettings {
             imap_poll_secs: 30,
             trust_authentication_results: false,
             limits: LimitSettings::default(),
-            attachment_max_bytes: frontdesk_core::incoming_mail::MAX_MAIL_BYTES,
+            attachment_max_bytes: frontdesk_core::mail::incoming::MAX_MAIL_BYTES,
             dev_url: None,
             webhook_allowed_networks: None,
             webhook_proxy_url: None,

@@ -8,7 +8,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::statistics::RecordBuilder;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_to_proto;

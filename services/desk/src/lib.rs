@@ -4,46 +4,35 @@
 
 mod accounts;
 mod api_keys;
-mod attachment_sweep;
-mod audit_log;
-mod config_document;
+mod attachments;
+mod audit;
+mod blocks;
+mod configuration;
 mod conversation_links;
-mod dev_site;
 mod error;
 mod expiring_cache;
 #[cfg(test)]
 mod fake_sessions;
 mod identity_secrets;
-mod known_networks;
-mod login_throttle;
+mod images;
 mod metrics;
-mod own_account;
-mod password;
-mod password_links;
-mod password_sign_in;
-mod provider_sign_in;
-mod refused_sign_ins;
 mod service;
 mod service_state;
 mod settings;
-mod sign_in_settings;
-mod site_images;
-mod site_rules;
-mod siteless_sign_in;
+mod sign_in;
 mod statistics;
 #[cfg(test)]
 mod tests;
 mod validate;
-mod visitor_blocks;
 mod visitor_data;
-mod webhook_secrets;
+mod webhooks;
 
+pub use accounts::password::Password;
 pub use accounts::{CreatedAgentWithPassword, NewAgent};
-pub use attachment_sweep::AttachmentSweep;
-pub use config_document::{ConfigPreview, preview_config};
-pub use dev_site::{DevAccount, DevSite};
+pub use attachments::sweep::AttachmentSweep;
+pub use configuration::dev_site::{DevAccount, DevSite};
+pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
-pub use password::Password;
 pub use service::DeskService;
 pub use settings::{DeskSettings, PasswordCost};
 pub use statistics::StatisticsService;

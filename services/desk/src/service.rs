@@ -2,19 +2,21 @@
 
 pub use crate::service_state::DeskService;
 
+use crate::blocks::MAX_LISTED_BLOCKS;
 use crate::error::DeskError;
 use crate::validate;
-use crate::visitor_blocks::MAX_LISTED_BLOCKS;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
-use frontdesk_core::conversation_link::ConversationLink;
+use frontdesk_core::identity::conversation_link::ConversationLink;
+use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
+use frontdesk_core::identity::sign_in_settings::{
+    ApiKeyId, ApiKeyRevocations, IdentitySecretRecord,
+};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
-use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
-use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
-use frontdesk_core::site_images::{ImageId, ImageKey};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
+use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_block::VisitorBlockRecord;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplyOptions, ApplySiteConfigResult,

@@ -1,16 +1,16 @@
 //! The store, the caches and the helpers that all calls of the desk share.
 
-use crate::config_document::DocumentWorker;
+use crate::accounts::password::PasswordChecker;
+use crate::configuration::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
-use crate::known_networks::KnownNetworks;
-use crate::login_throttle::AccountLoginThrottle;
-use crate::password::PasswordChecker;
-use crate::refused_sign_ins::RefusedSignInLog;
 use crate::settings::DeskSettings;
-use crate::siteless_sign_in::SiteTitles;
+use crate::sign_in::known_networks::KnownNetworks;
+use crate::sign_in::refusals::RefusedSignInLog;
+use crate::sign_in::throttle::AccountLoginThrottle;
+use crate::sign_in::without_site::SiteTitles;
+use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::sign_in_settings::ApiKeyRevocations;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
 use frontdesk_store::desk::{DeskStore, Versioned};
 use std::collections::BTreeMap;

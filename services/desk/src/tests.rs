@@ -2,8 +2,8 @@
 
 use crate::{DeskError, DeskService, DeskSettings, NewAgent, PasswordCost};
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
-use frontdesk_core::page_origins::OriginRule;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};

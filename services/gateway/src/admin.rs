@@ -27,8 +27,8 @@ use crate::visitor_blocks::{block_visitor, lift_visitor_block, list_visitor_bloc
 use crate::{api_keys, identity_secrets};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::convert::{agent_view_to_agent_state, summary_to_conversation_state};

@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::http::HeaderMap;
 use axum::middleware::Next;
 use axum::response::Response;
-use frontdesk_core::trace_context::TraceContext;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use std::time::SystemTime;
 use tonic::{Code, Status};

@@ -9,10 +9,10 @@ use crate::open_requests;
 use crate::registry::{AgentConnection, DeliveryResult, LiveEvent};
 use bytes::Bytes;
 use frontdesk_bus::{Subscription, SubscriptionItem};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{
     ReadAccessChange, agent_view_to_agent_state, build_offer_push, timestamp_from_proto,

@@ -2,8 +2,10 @@
 //! lengthen the wait. People in an office share an address, so successful sign-ins do not count.
 //! Each gateway counts for itself. `desk` counts the failures per account for all gateways.
 
-use frontdesk_core::failure_throttle::{FailureThrottle as Failures, FailureThrottleLimits};
 use frontdesk_core::limits::Network;
+use frontdesk_core::limits::failure_throttle::{
+    FailureThrottle as Failures, FailureThrottleLimits,
+};
 use parking_lot::{Mutex, MutexGuard};
 use std::net::IpAddr;
 use std::time::Duration;

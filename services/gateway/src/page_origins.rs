@@ -2,8 +2,8 @@
 
 use crate::gateway_state::GatewayState;
 use axum::http::{HeaderMap, header};
+use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::page_origins::PageOrigin;
 use frontdesk_rpc::{ApiError, SiteConfig};
 use parking_lot::Mutex;
 use std::collections::HashMap;

@@ -64,8 +64,8 @@ mod tests {
     use crate::tokens::TokenContent;
     use base64::Engine as _;
     use base64::engine::general_purpose::STANDARD;
+    use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
     use frontdesk_core::principal::UserRole;
-    use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyScope};
     use frontdesk_core::time::Millis;
     use frontdesk_proto::v1::client_frame::Request;
     use frontdesk_proto::v1::server_frame::Frame;

@@ -2,7 +2,7 @@
 
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use frontdesk_core::principal::Principal;
-use frontdesk_core::queue_routes::{self, VisitContext};
+use frontdesk_core::queue::routes::{self, VisitContext};
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;

@@ -3,7 +3,7 @@
 
 use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rule_counts::{RuleCount, RuleCountKey};
+use frontdesk_core::rules::counts::{RuleCount, RuleCountKey};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -71,7 +71,7 @@ async fn flush_rule_counts(shared: &GatewayState) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::rule_counts::CountedStep;
+    use frontdesk_core::rules::counts::CountedStep;
 
     fn shown_key(number: usize) -> RuleCountKey {
         RuleCountKey { rule: number.to_string(), variant: "a".into(), step: CountedStep::Shown }

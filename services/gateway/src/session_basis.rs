@@ -3,8 +3,8 @@
 
 use crate::request_handlers::request_conversation_id;
 use frontdesk_core::conversation::Customer;
+use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};

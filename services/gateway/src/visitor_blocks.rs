@@ -6,11 +6,11 @@ use crate::peer_address::PeerAddress;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::time::Millis;
-use frontdesk_core::visitor_block::{
+use frontdesk_core::limits::visitor_block::{
     BLOCK_DURATIONS, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
 };
+use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter};

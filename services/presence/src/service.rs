@@ -6,12 +6,12 @@ use super::metrics::{self, ProposalOutcome};
 use super::{agent_metrics, expiry, placement_loop, settings::PresenceSettings};
 use crate::raft::{PresenceGroup, RaftTransport, VoterDisk};
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{
     AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply, RequestId, RoleShard,
     ShardPlacement,
 };
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{ApiError, Clock, PresenceBackend, PresenceChange};
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;

@@ -4,8 +4,8 @@
 use crate::calls::call_with_deadline;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ConversationSummary};
-use frontdesk_core::fair_slots::FairSlots;
 use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::queue::DueAction;
 use frontdesk_rpc::{ApiError, CommandEnvelope, Sessions};

@@ -4,8 +4,8 @@
 use crate::calls::call_with_deadline;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, UnservedAction, UnservedReason};
-use frontdesk_core::fair_slots::FairSlots;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
+use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{CommandEnvelope, Sessions};

@@ -7,10 +7,10 @@ use crate::settings::QueueingSettings;
 use crate::site_configs::SiteConfigCache;
 use crate::site_group::{MAILBOX_CAPACITY, SiteGroup, SiteGroupMessage};
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_core::queue::WaitingConversation;
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, QueueChange,
     QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, Sessions, ShardHost,

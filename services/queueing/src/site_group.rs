@@ -9,11 +9,11 @@ use crate::position_updates;
 use crate::service::QueueingDeps;
 use crate::site_configs::queue_priority_and_weight;
 use crate::site_state::SiteState;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{OfferState, SiteQueues, WaitingConversation};
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
     Clock, FairReceiver, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership,

@@ -5,12 +5,12 @@ use crate::overflow::UnservedConversation;
 use crate::position_updates::{self, PositionUpdateFilter};
 use crate::wait_estimates::SiteWaitEstimator;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
-use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{
     AlarmRule, AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
     WaitEstimate,
 };
+use frontdesk_core::site::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{QueueConfig, QueueKey, QueuePosition, QueueView, SiteConfig};
 use std::collections::HashMap;

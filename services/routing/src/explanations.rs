@@ -60,8 +60,8 @@ impl RecentExplanations {
 mod tests {
     use super::*;
     use frontdesk_core::ids::AgentId;
+    use frontdesk_core::matching::skills::Skills;
     use frontdesk_core::matching::{AgentVerdict, MatchTrace};
-    use frontdesk_core::skills::Skills;
     use frontdesk_core::time::Timestamp;
     use uuid::Uuid;
 

@@ -7,10 +7,10 @@ use crate::router::{MAILBOX_CAPACITY, Router, RouterMessage};
 use crate::settings::RoutingSettings;
 use async_trait::async_trait;
 use frontdesk_bus::Bus;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, SiteId};
 use frontdesk_core::principal::Principal;
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, Queueing,
     Routing, RoutingExplanation, Sessions, ShardHost, ShardOwnership, fair_channel,

@@ -1,7 +1,7 @@
 //! The current time for the roles. `core` never reads a clock: each command carries its time.
 
 use async_trait::async_trait;
-use frontdesk_core::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
+use frontdesk_core::cluster::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
 use frontdesk_core::time::{Millis, Timestamp};
 use parking_lot::RwLock;
 use std::sync::Arc;

@@ -4,9 +4,9 @@ use crate::{
     AgentAccount, ApplySiteConfigResult, QueueView, RoutingExplanation, SiteConfigProblem,
 };
 use frontdesk_core::ids::{QueueId, SiteId};
+use frontdesk_core::matching::skills::Skills;
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::skills::Skills;
 use frontdesk_proto::convert::{ConvertError, millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use std::collections::HashMap;

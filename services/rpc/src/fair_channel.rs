@@ -1,8 +1,8 @@
 //! A bounded channel in which the sites take turns. Each site's messages keep their order, and the
 //! backlog of one site neither delays nor crowds out the others.
 
-use frontdesk_core::fair_queue::FairQueue;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::fair_queue::FairQueue;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::mpsc::{self, error::TrySendError};

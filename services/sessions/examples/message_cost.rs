@@ -11,11 +11,11 @@
 
 use async_trait::async_trait;
 use frontdesk_bus::{Bus as _, LocalBus};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ConversationSummary, StartRequest};
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{
     ApiError, CommandEnvelope, ConversationOwner as _, Desk, GatewayAttachRequest, RulesOfSite,
     SiteRulesUpdate, SystemClock,

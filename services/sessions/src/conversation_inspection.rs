@@ -3,8 +3,8 @@
 use crate::service::SessionsService;
 use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::ConversationView;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::ApiError;
 use std::time::Duration;
 use tokio::time::timeout;

@@ -1,9 +1,9 @@
 //! The mailboxes of a node's shards. Each is bounded and keeps the order of the requests for one
 //! conversation. The sites take turns, so the backlog of one does not delay or crowd out another.
 
-use frontdesk_core::fair_queue::FairQueue;
+use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::shard::{SHARD_COUNT, ShardId};
+use frontdesk_core::limits::fair_queue::FairQueue;
 use parking_lot::{Mutex, RwLock};
 use std::collections::hash_map::{Entry, HashMap};
 use std::future::poll_fn;

@@ -4,11 +4,11 @@ use crate::conversation_lists::list_query_from_filter;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::SessionsService;
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_rpc::{
     ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,

@@ -16,11 +16,11 @@ use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::Bus;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
 use frontdesk_core::principal::Principal;
-use frontdesk_core::shard::ShardId;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationObserver,
     ConversationOwner, Courier, Desk, EventPage, EventPageQuery, GatewayAttachReply,

@@ -1,7 +1,7 @@
 //! The epoch under which this node owns each shard. It is read for every command.
 
+use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::shard::{SHARD_COUNT, ShardId};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// One epoch per shard; 0 when this node does not own it.

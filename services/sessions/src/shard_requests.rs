@@ -3,11 +3,11 @@
 use crate::mailboxes::MailboxRequest;
 use crate::shard_statistics::ConversationView;
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{CommandError, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
 use frontdesk_core::principal::{Origin, Principal};
-use frontdesk_core::shard::ShardId;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{ApiError, CommandEnvelope, GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_store::journal::DedupKey;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind};

@@ -6,9 +6,9 @@
 //! whole process per record.
 
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::shard::ShardId;
 use frontdesk_store::journal::{Append, AppendOutcome, DedupKey, Journal, Record};
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use futures::StreamExt;

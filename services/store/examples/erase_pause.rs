@@ -7,9 +7,9 @@
 //! before and during it.
 
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::shard::ShardId;
 use frontdesk_store::journal::{
     Append, AppendOutcome, Journal, JournalError, PayloadReplacement, Record,
 };

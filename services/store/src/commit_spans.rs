@@ -38,9 +38,9 @@ impl GroupCommitSpans {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_core::cluster::shard::ShardId;
+    use frontdesk_core::cluster::trace_context::TraceContext;
     use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-    use frontdesk_core::shard::ShardId;
-    use frontdesk_core::trace_context::TraceContext;
     use frontdesk_telemetry::traces::capture_spans;
     use uuid::Uuid;
 

@@ -2,8 +2,8 @@
 
 use crate::desk::DeskStoreError;
 use async_trait::async_trait;
-use frontdesk_core::conversation_link::ConversationLink;
-use frontdesk_core::password_link::LinkTokenHash;
+use frontdesk_core::identity::conversation_link::ConversationLink;
+use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::time::Timestamp;
 
 /// Each new link removes at most this many expired ones, so that no call takes long.

@@ -6,7 +6,7 @@
 use crate::desk::DeskStoreError;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
-use frontdesk_core::incoming_mail::MailboxCursor;
+use frontdesk_core::mail::incoming::MailboxCursor;
 use frontdesk_core::time::Timestamp;
 use std::ops::RangeInclusive;
 
@@ -82,5 +82,5 @@ pub trait IncomingMailStore {
 
 /// Records from before this time are removed, in milliseconds.
 pub(crate) fn oldest_remembered_millis(now: Timestamp) -> i64 {
-    now.as_millis().saturating_sub(frontdesk_core::incoming_mail::MAIL_MEMORY.get()).cast_signed()
+    now.as_millis().saturating_sub(frontdesk_core::mail::incoming::MAIL_MEMORY.get()).cast_signed()
 }

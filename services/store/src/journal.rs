@@ -6,14 +6,14 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::trace_context::TraceContext;
 use futures::future::BoxFuture;
 use std::sync::Arc;
 use uuid::Uuid;

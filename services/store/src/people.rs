@@ -2,11 +2,11 @@
 
 use crate::desk::DeskStoreError;
 use async_trait::async_trait;
+use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_core::password_link::{LinkTokenHash, PasswordLinkRecord};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::site::AgentAccount;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_block::VisitorBlockRecord;
 
 #[async_trait]
 pub trait OwnAccountStore {

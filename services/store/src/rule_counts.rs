@@ -3,7 +3,7 @@
 use crate::desk::DeskStoreError;
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rule_counts::{RuleCount, UtcDay};
+use frontdesk_core::rules::counts::{RuleCount, UtcDay};
 
 #[async_trait]
 pub trait RuleCountStore {

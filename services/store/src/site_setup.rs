@@ -3,10 +3,10 @@
 
 use crate::desk::{DeskStoreError, Versioned};
 use async_trait::async_trait;
-use frontdesk_core::config_history::ConfigVersion;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::history::ConfigVersion;
+use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::site::{AgentAccount, SiteConfig};
-use frontdesk_core::site_images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 
 /// A version with its whole document.

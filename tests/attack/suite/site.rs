@@ -2,7 +2,7 @@
 
 use crate::clients::{NetworkClient, new_chat_request};
 use frontdesk_client::{Transport, connect_admin_client};
-use frontdesk_core::queue_routes::MAX_ROUTES;
+use frontdesk_core::queue::routes::MAX_ROUTES;
 use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest, StartConversation};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::ready_message::StaffAccount;

@@ -5,7 +5,7 @@ use crate::round_trip::{fuzz_json, fuzz_text, parse_bytes};
 use crate::{FuzzTarget, new_fuzz_target};
 use frontdesk_bus::RedisSettings;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::opening_hours::{OpeningHours, OpeningShift};
+use frontdesk_core::site::opening_hours::{OpeningHours, OpeningShift};
 use frontdesk_core::statistics::Dimension;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::NetworkRange;

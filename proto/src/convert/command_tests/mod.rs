@@ -12,9 +12,9 @@ use frontdesk_core::ids::{
     AgentId, AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, VisitorId,
 };
 use frontdesk_core::mail::{MailKind, MailStatus};
+use frontdesk_core::matching::skills::{SkillLevel, Skills};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::rules::{RuleAction, RuleActionKind};
-use frontdesk_core::skills::{SkillLevel, Skills};
 use frontdesk_core::tickets::{DueTime, Target};
 use proptest::prelude::*;
 use prost::Message as _;

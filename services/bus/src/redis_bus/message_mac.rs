@@ -5,7 +5,7 @@
 //! name of the channel.
 
 use bytes::Bytes;
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use ring::hmac;
 use std::sync::Arc;

@@ -8,7 +8,7 @@ use super::message_mac::{ChannelMacKey, FindDeliveryKeyFn};
 use super::settings::RedisConnectionPlan;
 use crate::{GatewayRouteStatus, PublishOutcome};
 use bytes::Bytes;
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use parking_lot::Mutex;

@@ -8,10 +8,10 @@ use super::event::{Event, EventBody};
 use super::parking::{WakeReason, WakesOn};
 use super::state::Conversation;
 use crate::ids::QueueId;
-use crate::opening_hours::OpeningHours;
 use crate::principal::Participant;
 use crate::queue::open_time_since;
 use crate::rules::RuleEngine;
+use crate::site::opening_hours::OpeningHours;
 use crate::tickets::{DueTime, QueueTargets, Target};
 use crate::time::{Millis, Timestamp};
 

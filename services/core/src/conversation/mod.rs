@@ -20,6 +20,7 @@ mod input_checks;
 mod limits;
 mod mail_log;
 mod openings;
+pub mod page_input;
 mod parking;
 mod permissions;
 mod questions;

@@ -5,7 +5,7 @@ use super::event::{Attachment, ContactDetails, Event, EventBody};
 use super::input_checks::{check_contact_details, check_message_content};
 use super::state::Conversation;
 use crate::ids::ClientMsgId;
-use crate::incoming_mail::MAX_UNANSWERED_MAILS;
+use crate::mail::incoming::MAX_UNANSWERED_MAILS;
 use crate::principal::ParticipantKind;
 use crate::rules::RuleAction;
 use std::sync::Arc;

@@ -4,8 +4,8 @@ use super::command::{CommandError, TransferTarget};
 use super::event::{EventBody, QueuedReason, ReleasedReason};
 use super::limits::{MAX_GUESTS, MAX_TRANSFER_NOTE_BYTES, MAX_TRANSFER_SKILLS};
 use super::state::{Conversation, ConversationPhase};
+use crate::matching::skills::Skills;
 use crate::principal::{Participant, Principal};
-use crate::skills::Skills;
 use std::sync::Arc;
 
 impl Conversation {

@@ -7,11 +7,16 @@
 mod activity;
 mod budgets;
 mod catalog;
+pub mod failure_throttle;
+pub mod fair_queue;
+pub mod fair_slots;
 #[cfg(test)]
 mod proptests;
+pub mod repeat_filter;
 mod requester;
 #[cfg(test)]
 mod tests;
+pub mod visitor_block;
 
 pub use activity::{BusyRequester, RecentActivity, RequestCounts};
 pub use budgets::{HeldBudgets, LimitExceeded, RateBudgets};

@@ -2,6 +2,7 @@
 //! anything that the visitor may not see.
 
 mod address;
+pub mod incoming;
 mod limits;
 mod plan;
 mod settings;

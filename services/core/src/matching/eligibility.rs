@@ -4,10 +4,10 @@
 use super::MatchingRules;
 use super::requirements::{ConversationRequirements, CurrentRequirements, current_requirements};
 use crate::ids::QueueId;
-use crate::language::Language;
+use crate::matching::skills::Skills;
 use crate::presence::{AgentStatus, AgentView};
 use crate::queue::{QueueChatSlots, WaitEstimate, WaitingConversation};
-use crate::skills::Skills;
+use crate::site::language::Language;
 use crate::time::{Millis, Timestamp};
 use std::collections::HashMap;
 

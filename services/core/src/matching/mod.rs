@@ -13,16 +13,17 @@ mod requirements;
 mod round;
 #[cfg(test)]
 mod round_proptests;
+pub mod skills;
 #[cfg(test)]
 mod tests;
 
 pub use eligibility::{EligibilityCache, EligibilityStep, RequirementKey, estimate_wait};
 
 use crate::ids::{AgentId, ConversationId, QueueId};
-use crate::language::Language;
+use crate::matching::skills::{SkillRequirements, Skills};
 use crate::presence::AgentView;
 use crate::queue::WaitingConversation;
-use crate::skills::{SkillRequirements, Skills};
+use crate::site::language::Language;
 use crate::time::{Millis, Timestamp};
 use requirements::ConversationRequirements;
 use serde::{Deserialize, Serialize};

@@ -3,8 +3,8 @@
 
 use super::tests::*;
 use super::*;
+use crate::matching::skills::SkillRequirementStep;
 use crate::presence::{AgentQueueLimit, Reservation, ReservationState};
-use crate::skills::SkillRequirementStep;
 use proptest::prelude::*;
 use std::collections::HashMap;
 

@@ -3,10 +3,10 @@
 //! agent who is suitable now must also be suitable later.
 
 use super::{AgentRejection, MatchRequest, MatchingRules};
-use crate::language::Language;
+use crate::matching::skills::Skills;
 use crate::presence::AgentView;
 use crate::queue::WaitingConversation;
-use crate::skills::Skills;
+use crate::site::language::Language;
 use crate::time::Millis;
 
 /// All possible requirements of a conversation.

@@ -3,9 +3,9 @@
 use super::*;
 use crate::conversation::{ContactStatus, QueueArrival, QueuedReason};
 use crate::ids::Seq;
+use crate::matching::skills::SkillRequirementStep;
 use crate::presence::AgentProfile;
 pub(super) use crate::presence::AgentStatus;
-use crate::skills::SkillRequirementStep;
 use uuid::Uuid;
 
 pub(super) fn at_secs(secs: u64) -> Timestamp {

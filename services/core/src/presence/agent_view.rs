@@ -3,8 +3,8 @@
 
 use super::agent_queue_limit::AgentQueueLimit;
 use crate::ids::{AgentId, ConversationId, NodeId, QueueId, SiteId};
-use crate::language::Language;
-use crate::skills::Skills;
+use crate::matching::skills::Skills;
+use crate::site::language::Language;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

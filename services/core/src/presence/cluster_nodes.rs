@@ -4,7 +4,7 @@
 
 use super::command::PresenceRefusal;
 use super::limits::{MAX_ADDRESS_BYTES, MAX_FORMER_NODES, MAX_NODES};
-use crate::delivery_key::DeliveryKey;
+use crate::cluster::delivery_key::DeliveryKey;
 use crate::ids::{InvalidId, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -39,7 +39,7 @@ pub const MAX_ADDRESS_BYTES: usize = 260;
 pub const SHARD_RELEASE_TIMEOUT: Millis = Millis::from_secs(10);
 /// Shards of a role that may move at once. With a tenth, nine in ten conversations are not affected
 /// by a rebalance.
-pub const MAX_MOVING_SHARDS: usize = crate::shard::SHARD_COUNT as usize / 10;
+pub const MAX_MOVING_SHARDS: usize = crate::cluster::shard::SHARD_COUNT as usize / 10;
 
 /// Expired reservations that are remembered for each agent, so that a late confirmation knows their
 /// weight. An agent has no more offers than this at once in practice.

@@ -5,8 +5,8 @@
 
 use super::cluster_nodes::{ClusterNodes, NodeRole};
 use super::command::PresenceRefusal;
+use crate::cluster::shard::ShardId;
 use crate::ids::{Epoch, NodeId};
-use crate::shard::ShardId;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -7,8 +7,8 @@ use super::command::PresenceAction;
 use super::limits::{MAX_MOVING_SHARDS, SHARD_RELEASE_TIMEOUT};
 use super::placement::{PlacedBy, RoleShard, ShardPlacement};
 use super::state::PresenceState;
+use crate::cluster::shard::{SHARD_COUNT, ShardId};
 use crate::ids::NodeId;
-use crate::shard::{SHARD_COUNT, ShardId};
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
 

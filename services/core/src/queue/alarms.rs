@@ -8,8 +8,8 @@ use crate::conversation::{
     QuickReplyHold, VisitorConnection,
 };
 use crate::ids::{AgentId, QueueId};
-use crate::opening_hours::{OpeningHours, OpeningState};
 use crate::rules::RuleAction;
+use crate::site::opening_hours::{OpeningHours, OpeningState};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 

@@ -8,9 +8,9 @@ use crate::conversation::{
     RaisedAlarmWithTime, VisitorConnection,
 };
 use crate::ids::{AgentId, ConversationId, Seq};
-use crate::opening_hours::OpeningHours;
 use crate::principal::Participant;
 use crate::rules::RuleAction;
+use crate::site::opening_hours::OpeningHours;
 use crate::time::{Millis, Timestamp};
 use proptest::prelude::*;
 use uuid::Uuid;

@@ -15,6 +15,7 @@ mod order_statistic_set;
 mod queue_limits;
 #[cfg(test)]
 mod queue_limits_tests;
+pub mod routes;
 mod shared_capacity;
 #[cfg(test)]
 mod shared_capacity_tests;

@@ -6,7 +6,7 @@ use super::site_queues::{OfferState, SiteQueues};
 use super::waiting_conversation::WaitingConversation;
 use crate::conversation::{ContactStatus, QueuedReason, UnservedAction, UnservedReason};
 use crate::ids::{ConversationId, QueueId};
-use crate::opening_hours::{OpeningHours, OpeningState};
+use crate::site::opening_hours::{OpeningHours, OpeningState};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::HashSet;

@@ -7,7 +7,7 @@ use crate::conversation::{
     ContactStatus, ConversationPhase, ConversationSummary, QueueArrival, QueuedReason,
     UnservedAction, UnservedReason,
 };
-use crate::opening_hours::OpeningHours;
+use crate::site::opening_hours::OpeningHours;
 use crate::time::Millis;
 use proptest::prelude::*;
 

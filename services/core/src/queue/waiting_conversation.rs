@@ -3,8 +3,8 @@
 use super::site_queues::PriorityAndWeight;
 use crate::conversation::{ContactStatus, ConversationSummary, QueueArrival, QueuedReason};
 use crate::ids::{AgentId, ConversationId, Seq};
-use crate::language::Language;
-use crate::skills::Skills;
+use crate::matching::skills::Skills;
+use crate::site::language::Language;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 

@@ -3,9 +3,9 @@
 use super::{MAX_RULES_PER_CAUSE, Rule, RuleTrigger};
 use crate::conversation::{AlarmKind, ClosedReason, Event, EventBody, GivenAnswer, QuestionPart};
 use crate::ids::{CalendarId, QuestionId, QueueId};
-use crate::opening_hours::OpeningHours;
 use crate::principal::ParticipantKind;
-use crate::queue_routes::{RouteConditions, VisitContext, WordIndex};
+use crate::queue::routes::{RouteConditions, VisitContext, WordIndex};
+use crate::site::opening_hours::OpeningHours;
 use crate::tickets::Target;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,7 @@
 use super::{Rule, RuleTrigger, SiteRules};
 use crate::conversation::LocalizedText;
 use crate::ids::CalendarId;
-use crate::opening_hours::OpeningHours;
+use crate::site::opening_hours::OpeningHours;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -6,6 +6,7 @@
 
 mod action;
 mod conditions;
+pub mod counts;
 mod delay;
 mod engine;
 mod invitation;

@@ -1,6 +1,6 @@
 //! Puts the visitor's name into a text, and holds the two texts that Frontdesk adds to questions.
 
-use crate::queue_routes::matches_language;
+use crate::queue::routes::matches_language;
 use std::sync::Arc;
 
 const NAME_PLACEHOLDER: &str = "{name}";

@@ -7,7 +7,7 @@ use super::definitions::{
 };
 use super::record::ConversationRecord;
 use crate::ids::AgentId;
-use crate::opening_hours::TIME_ZONES;
+use crate::site::opening_hours::TIME_ZONES;
 use crate::time::{Millis, Timestamp};
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet, HashSet};

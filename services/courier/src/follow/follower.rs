@@ -8,8 +8,8 @@ use super::subscriptions::follow_site;
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::{
     AcquireError, ApiError, COURIER_SINGLETON_SHARD, Courier, HeadNotice, ShardHost, ShardOwnership,

@@ -13,7 +13,7 @@ mod today_counts;
 use crate::service::DeskService;
 use async_trait::async_trait;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::rule_counts::RuleCount;
+use frontdesk_core::rules::counts::RuleCount;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::{protobuf_time, v1};

@@ -2,7 +2,7 @@
 
 use super::{RECORDS_PER_PAGE, StatisticsService};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::queue_routes::{self, VisitContext};
+use frontdesk_core::queue::routes::{self, VisitContext};
 use frontdesk_core::statistics::{ConversationRecord, Episode};
 use frontdesk_proto::convert::conversation_record_to_proto;
 use frontdesk_proto::v1;

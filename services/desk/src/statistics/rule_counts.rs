@@ -4,7 +4,7 @@ use super::StatisticsService;
 use super::report::saturate_to_u32;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rule_counts::{
+use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RateInterval, RuleCount, UtcDay, VariantCounts,
     VariantResult, compare_variants,
 };

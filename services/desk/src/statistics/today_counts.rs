@@ -5,7 +5,7 @@
 use super::statistics_config::SiteStatisticsConfig;
 use super::{RECORDS_PER_PAGE, StatisticsService};
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
-use frontdesk_core::opening_hours::day_bounds;
+use frontdesk_core::site::opening_hours::day_bounds;
 use frontdesk_core::statistics::{
     ConversationRecord, CountStatistic, Dimension, StatisticsConfig, StatisticsRow, StatisticsTable,
 };

@@ -1,11 +1,11 @@
 //! Erases a visitor's data on request, and deletes files.
 
 use super::{MAX_FAILURES, VisitorDataService};
-use crate::audit_log;
+use crate::audit;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
 use frontdesk_store::attachments::measure_file_operation;

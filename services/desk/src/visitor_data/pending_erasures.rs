@@ -11,7 +11,7 @@ use crate::error::DeskError;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::principal::Origin;
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use std::time::Duration;
 use tokio::time::sleep;

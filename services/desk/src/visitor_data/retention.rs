@@ -5,7 +5,7 @@ use super::VisitorDataService;
 use crate::metrics;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::privacy::{PendingErasure, RetentionPeriods};
+use frontdesk_core::site::privacy::{PendingErasure, RetentionPeriods};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _, SiteConfig};
 use frontdesk_store::people::VisitorBlockRemoval;

@@ -5,9 +5,9 @@ use super::{GrpcAdminService, bearer_token_of_request, peer_of_request};
 use crate::connection_table::ConnectionCredentials;
 use crate::{audit, auth};
 use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use tonic::{Request, Status};
 

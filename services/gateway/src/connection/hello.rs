@@ -21,11 +21,11 @@ use crate::token_lifetimes::TokenTimes;
 use crate::tokens::{ClientTokenError, VerifiedToken};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, build_offer_push, consent_text_to_proto, duration_to_proto,

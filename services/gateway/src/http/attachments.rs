@@ -14,10 +14,10 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::file_name::clean_file_name;
+use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -142,7 +142,7 @@ pub(super) fn content_disposition(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::file_name::MAX_FILE_NAME_BYTES;
+    use frontdesk_core::files::file_name::MAX_FILE_NAME_BYTES;
 
     fn parse_raw_file_name(raw: &str) -> Result<String, ApiError> {
         let mut headers = HeaderMap::new();

@@ -6,7 +6,7 @@ use super::{frames, oidc, websocket_upgrade};
 use crate::connection::HttpMode;
 use crate::peer_address::PeerAddress;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
-use frontdesk_core::file_type;
+use frontdesk_core::files::file_type;
 use frontdesk_proto::v1;
 use frontdesk_rpc::NetworkRange;
 use serde::Serialize;

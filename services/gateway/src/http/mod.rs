@@ -52,8 +52,8 @@ use axum::http::{HeaderMap, HeaderValue, Method, header};
 use axum::middleware::{from_fn, from_fn_with_state, map_request};
 use axum::routing::{MethodFilter, on};
 use error::HttpError;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::principal::Principal;
-use frontdesk_core::sign_in_settings::ApiKeyScope;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 

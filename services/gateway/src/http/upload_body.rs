@@ -6,7 +6,7 @@ use crate::gateway_state::GatewayState;
 use axum::body::{Body, BodyDataStream};
 use axum::http::{HeaderMap, StatusCode, header};
 use bytes::Bytes;
-use frontdesk_core::file_type::FileTypeDetector;
+use frontdesk_core::files::file_type::FileTypeDetector;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::ApiError;
 use futures::StreamExt as _;

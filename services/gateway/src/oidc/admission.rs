@@ -4,8 +4,8 @@
 use super::refusal::{SignInProblem, SignInRefusal};
 use super::settings::{OidcSettings, SiteAccessGrant};
 use frontdesk_core::conversation::MAX_NAME_CHARS;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ProviderSignIn;
 use serde_json::{Map, Value};

@@ -11,7 +11,7 @@ use axum::http::Uri;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::conversation::MAX_NAME_CHARS;
-use frontdesk_core::oidc_identity::OidcIdentity;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::time::Timestamp;
 use jsonwebtoken::jwk::Jwk;
 use ring::signature::{Ed25519KeyPair, KeyPair as _};

@@ -12,12 +12,12 @@ use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::history_budget::read_page_within_budget;
 use crate::reader_cursor::ReaderCursor;
 use frontdesk_core::audit::AuditAction;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     Attachment, Command, CommandOutcome, ConversationPhase, MAX_ATTACHMENTS,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Origin;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{

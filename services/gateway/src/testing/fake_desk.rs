@@ -3,10 +3,10 @@
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRevocations, SignInSettings};
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, SignInSettings};
 use frontdesk_rpc::{
     AgentAccount, ApiError, AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk,
     PasswordSignIn, ProviderSignIn, QueueConfig, SiteConfig, Statistics, VisitorData,

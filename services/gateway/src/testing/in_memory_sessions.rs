@@ -3,13 +3,13 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::{Bus, LocalBus};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandOutcome, Conversation, ConversationOpening, ConversationPhase,
     ConversationSummary, Event, EventBody, StartRequest, has_room_to_open,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{encode_event, event_to_proto};
 use frontdesk_proto::internal::{

@@ -28,8 +28,8 @@ pub(crate) use webhooks::WebhooksCommand;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_client::{GatewayAddress, GatewayAddressError, TlsServerName};
+use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::page_origins::OriginRule;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -121,7 +121,7 @@ pub(super) fn check_all_shards_owned(
     role: NodeRole,
 ) -> Result<(), String> {
     let view = cluster.watch_cluster_view().borrow().clone();
-    let shards = frontdesk_core::shard::ShardId::all();
+    let shards = frontdesk_core::cluster::shard::ShardId::all();
     let ownerless_count = shards.filter(|shard| view.shard_owner(role, *shard).is_none()).count();
     if ownerless_count == 0 {
         Ok(())

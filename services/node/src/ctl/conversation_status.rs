@@ -5,9 +5,9 @@ use super::health_requests::fetch_rows_of_role;
 use super::{CtlError, print_json, table};
 use crate::cli::{HealthListenerArgs, OutputFormat};
 use crate::health_listener::format_cell;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 

@@ -1,9 +1,9 @@
 //! Working hours for new agents in a replay. They have no recorded presence, so each is assumed to
 //! work whenever one of its queues is open.
 
-use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
+use frontdesk_core::planning::simulator::SimulatedAgent;
 use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::simulator::SimulatedAgent;
+use frontdesk_core::site::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::statistics::TimeRange;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::SiteConfig;

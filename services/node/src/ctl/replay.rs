@@ -8,12 +8,12 @@ use super::statistics::{find_time_zone, parse_date_time_or_age};
 use super::{AdminClient, CtlError, new_agent_shifts, print_json, table};
 use crate::cli::{OutputFormat, ReplayArgs};
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::queue_routes::{self, VisitContext};
-use frontdesk_core::simulator::{
+use frontdesk_core::planning::simulator::{
     ConcurrencySlowdown, QueueResult, RecordedArrival, RoutingStrategy, SimulatedAgent,
     SimulatedCentre, SimulatedQueue, SimulationResult, prepare_replay, results_by_queue,
 };
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::queue::routes::{self, VisitContext};
 use frontdesk_core::statistics::{AgentActivity, AgentConcurrency, ConversationRecord, TimeRange};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk::{ConfigPreview, preview_config};

@@ -4,8 +4,8 @@
 use super::statistics::{duration_in_seconds, fetch_statistics, statistics_request_for_period};
 use super::{AdminClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, StaffingArgs};
-use frontdesk_core::simulator::ConcurrencySlowdown;
-use frontdesk_core::staffing::{ChatLoad, StaffingGoal, StaffingPlan, WebsiteTraffic};
+use frontdesk_core::planning::simulator::ConcurrencySlowdown;
+use frontdesk_core::planning::staffing::{ChatLoad, StaffingGoal, StaffingPlan, WebsiteTraffic};
 use frontdesk_proto::v1::{GetStatisticsRequest, HandlingTimeByConcurrency, StatisticsRow};
 use serde::Serialize;
 

@@ -3,7 +3,7 @@
 use super::finding::{DoctorFinding, DoctorVerdict};
 use crate::ctl::now;
 use frontdesk_bus::{Bus as _, RedisBus, RedisServerStatus, RedisSettings, read_redis_status};
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_store::postgres::{PostgresExamination, PostgresSettings, examine_postgres};

@@ -2,8 +2,8 @@
 
 use super::finding::{DoctorFinding, DoctorVerdict};
 use crate::ctl::{ClusterLink, now};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::{NodeRole, node_name};
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, ClusterView, PresenceGroupStatus, Voter as _};
 use futures::future::join_all;

@@ -8,10 +8,10 @@ use frontdesk_core::conversation::{
     VisitorConnection,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
-use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
 use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
 use frontdesk_core::queue::{AlarmRule, QueueLimits};
+use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::statistics::{ConversationRecord, RecordBuilder};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::v1::QueuePosition;

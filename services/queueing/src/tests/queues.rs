@@ -2,8 +2,8 @@
 
 use super::fixture::*;
 use crate::site_group::SiteGroupMessage;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{
     ApiError, ConversationObserver, Desk as _, QueueChangeSource as _, Queueing, ShardHost as _,

@@ -4,8 +4,8 @@
 use super::fixture::*;
 use crate::site_group::SiteGroupMessage;
 use frontdesk_core::conversation::{ContactStatus, ConversationPhase, ConversationSummary};
-use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::queue::{QueueLimits, UnservedPolicy};
+use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ConversationObserver, Desk as _, Queueing, ShardOwnership, SiteConfig};
 use std::sync::Arc;

@@ -2,8 +2,8 @@
 //! gateway; only their hashes do.
 
 use super::SignInTimeAndAddress;
+use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord, ApiKeyScope};
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRecord, ApiKeyScope};
 use frontdesk_core::site::AgentAccount;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

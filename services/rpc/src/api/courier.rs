@@ -3,9 +3,9 @@
 use super::{IncomingMail, OutgoingMail, Search, Webhooks};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteCourier;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;

@@ -8,18 +8,20 @@ use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
-use frontdesk_core::conversation_link::ConversationLink;
+use frontdesk_core::identity::conversation_link::ConversationLink;
+use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
+use frontdesk_core::identity::sign_in_settings::{
+    ApiKeyId, ApiKeyRevocations, IdentitySecretRecord,
+};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
-use frontdesk_core::opening_hours::OpeningHours;
-use frontdesk_core::password_link::{LinkPurpose, LinkTokenHash};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::rules::SiteRules;
-use frontdesk_core::sign_in_settings::{ApiKeyId, ApiKeyRevocations, IdentitySecretRecord};
+use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
-use frontdesk_core::site_images::{ImageId, ImageKey};
 use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_block::VisitorBlockRecord;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

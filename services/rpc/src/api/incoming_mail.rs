@@ -6,7 +6,7 @@ use crate::remote::RemoteCourier;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::incoming_mail::{MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES};
+use frontdesk_core::mail::incoming::{MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::time::Duration;
 

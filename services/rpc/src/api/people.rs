@@ -1,8 +1,8 @@
 //! Arguments and answers of the desk's calls about people's own accounts.
 
 use super::SignInTimeAndAddress;
+use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::site::AgentAccount;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -6,6 +6,8 @@ use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::commands::RemoteSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary,
 };
@@ -14,13 +16,11 @@ use frontdesk_core::ids::{
 };
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::rules::{MAX_COUNTED_CHATS, count_chats_up_to};
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::statistics::ConversationRecord;
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::v1;
 use futures::future::{BoxFuture, FutureExt as _};
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! Requests and results of signing in, which gateways send to the desk.
 
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,7 @@ use super::desk::any_desk_route;
 use crate::calls::role_calls;
 use crate::remote::RemoteDesk;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::rule_counts::RuleCount;
+use frontdesk_core::rules::counts::RuleCount;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;

@@ -1,8 +1,8 @@
 //! Selects the process that receives a call, and the call's deadline.
 
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use std::time::Duration;
 
 /// Covers all attempts of a call.

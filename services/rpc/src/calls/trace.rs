@@ -3,7 +3,7 @@
 //! The `traceparent` of a recorded trace travels as metadata. It is trusted only here, on internal
 //! ports.
 
-use frontdesk_core::trace_context::TraceContext;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_proto::convert::error_from_rpc_status;
 use frontdesk_telemetry::traces::{self, Span};
 use std::time::Duration;

@@ -4,7 +4,7 @@
 use super::voter_clocks::VoterClocks;
 use super::voters::VoterClient;
 use crate::Voter as _;
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{
     NodeRole, PresenceAction, PresenceRefusal, PresenceReply, RequestId,

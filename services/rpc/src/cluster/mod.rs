@@ -18,7 +18,7 @@ pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
 use crate::{PresenceChange, SteadyClock};
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
 use frontdesk_proto::ApiError;

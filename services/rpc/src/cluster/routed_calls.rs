@@ -4,8 +4,8 @@
 use super::ClusterClient;
 use crate::calls::{CallRoute, CallTarget, RpcMethod, call_once, decode_json, encode_json};
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use frontdesk_proto::ApiError;
 use futures::future::join_all;
 use rand::RngExt as _;

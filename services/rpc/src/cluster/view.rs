@@ -1,9 +1,9 @@
 //! The nodes and shard owners that this process knows. The view may be outdated; this only costs an
 //! extra attempt, never correctness.
 
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{ClusterNode, NodeRole, RoleShard, ShardPlacement};
-use frontdesk_core::shard::ShardId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

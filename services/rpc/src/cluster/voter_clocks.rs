@@ -5,7 +5,7 @@ use super::channels::ChannelPool;
 use super::voters::{VoterClient, VoterTarget};
 use crate::clock::{COMPARISON_INTERVAL, read_system_time};
 use crate::{SteadyClock, Voter as _};
-use frontdesk_core::steady_time::median_of_voter_times;
+use frontdesk_core::cluster::steady_time::median_of_voter_times;
 use futures::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;

@@ -5,9 +5,9 @@
 use super::link::{self, LinkSenders};
 use super::shard_queue::{LinkId, OwnerRoute, ShardQueues};
 use crate::{ClusterClient, ClusterView};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use frontdesk_telemetry::tasks;
 use std::collections::HashMap;
 use std::sync::Arc;

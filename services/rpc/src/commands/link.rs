@@ -6,7 +6,7 @@
 use super::queued_call::QueuedCall;
 use super::shard_queue::{LinkId, RoutedCall, ShardQueues};
 use crate::ApiError;
-use frontdesk_core::shard::{SHARD_COUNT, ShardId};
+use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_proto::convert::{error_from_rpc_status, trace_context_to_proto};
 use frontdesk_proto::internal::command_service_client::CommandServiceClient;
 use frontdesk_proto::internal::{OwnerReply, OwnerReplyBatch, OwnerRequest, OwnerRequestBatch};

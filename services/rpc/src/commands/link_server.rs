@@ -5,10 +5,10 @@ use super::messages;
 use crate::calls::{MAX_MESSAGE_BYTES, answer_traced_call};
 use crate::{ApiError, Sessions};
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::{ConversationId, Epoch};
-use frontdesk_core::shard::ShardId;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::{
     decode_command_envelope, error_to_failure, error_to_rpc_status, trace_context_from_proto,
 };

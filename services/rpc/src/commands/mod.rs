@@ -23,10 +23,10 @@ use crate::{
 };
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::{encode_command_envelope, error_from_rpc_status};
 use frontdesk_proto::internal::command_service_client::CommandServiceClient;
 use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint};

@@ -3,11 +3,11 @@
 use super::MAX_OWNER_WAIT;
 use crate::ApiError;
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::Seq;
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::error_from_failure;
 use frontdesk_proto::internal::{
     GatewayAttachReply, GatewayAttachRequest, GatewayDetachRequest, OwnerHint, owner_reply,

@@ -4,8 +4,8 @@
 use super::queued_call::QueuedCall;
 use crate::ApiError;
 use crate::metrics::{CommandRefusal, count_refused_command};
+use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::shard::{SHARD_COUNT, ShardId};
 use frontdesk_telemetry::slow_steps::MessageStep;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;

@@ -4,9 +4,9 @@
 use super::{AcquireError, ShardHost};
 use crate::metrics::{ShardMoveStep, record_shard_move};
 use crate::{ClusterClient, ClusterView};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
-use frontdesk_core::shard::ShardId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The shards that a role with derived state owns. Such a role processes a shard's conversations as
 //! soon as it owns the shard, but answers queries only when it knows all of them.
 
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::cluster::shard::ShardId;
 use parking_lot::RwLock;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! The interface of a role whose shards the cluster places on nodes.
 
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::shard::ShardId;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AcquireError {

@@ -4,9 +4,9 @@
 use crate::calls::{CallRoute, RoleService, RpcMethod, decode_json, encode_json};
 use crate::{ApiError, ClusterClient, ConversationObserver};
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -3,9 +3,9 @@
 use super::trace_spans;
 use crate::shard_requests::{DeferredReply, ShardRequest};
 use bytes::{Bytes, BytesMut};
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{Conversation, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, Seq, VisitorId};
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_proto::convert::{ReadAccessChange, encode_event_into};
 use frontdesk_store::journal::{DedupKey, Record};
 use frontdesk_telemetry::traces::Span;

@@ -33,8 +33,8 @@ use active_conversation::{
     ActiveConversation, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
 };
 use frontdesk_bus::Bus;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{ApiError, Clock};
 use frontdesk_store::journal::{Journal, ReadCursors};
 use futures::future::BoxFuture;

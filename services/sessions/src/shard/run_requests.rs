@@ -9,6 +9,7 @@ use crate::actor_map::{ActorState, TooManyWaiting};
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use crate::site_rules::SiteRulesReader;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     AlarmKind, AppliedCommand, Command, CommandError, CommandOutcome, Conversation,
     ConversationSummary, DueQueueAlarm, EventBody,
@@ -16,7 +17,6 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
 use std::collections::VecDeque;
 

@@ -1,8 +1,8 @@
 //! The trace spans between mailbox and bus. Unrecorded traces cost no work and no allocation here.
 
 use super::active_conversation::EncodedEvent;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::trace_context::TraceContext;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind};
 
 /// Starts the commit spans of an append: one in the trace of each recorded event. Each is linked to

@@ -2,9 +2,9 @@
 //! journal's contract.
 
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::shard::ShardId;
 use frontdesk_store::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, ReadCursors,
     Record, RecordPage, RecordPageQuery, Snapshot, StoredConversation,

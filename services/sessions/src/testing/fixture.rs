@@ -2,10 +2,10 @@
 
 use super::{FakeJournal, RecordingBus, RecordingObserver};
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, CommandOutcome, Conversation, StartRequest};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, OfferId, Seq, VisitorId};
 use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::{

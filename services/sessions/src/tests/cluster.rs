@@ -6,8 +6,8 @@ use crate::testing::{
     SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, start_command,
     test_visitor,
 };
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{ApiError, ConversationOwner as _, ShardHost as _};
 use std::collections::BTreeSet;
 use std::time::Duration;

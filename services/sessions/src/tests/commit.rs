@@ -5,10 +5,10 @@ use crate::testing::{
     SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, start_command,
     test_agent, test_visitor,
 };
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Origin, Principal};
-use frontdesk_core::shard::ShardId;
 use frontdesk_rpc::{ApiError, Sessions as _};
 use futures::FutureExt as _;
 

@@ -6,11 +6,11 @@ use crate::testing::{
 };
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_bus::{Bus as _, LocalBus, Subscription, SubscriptionItem};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary, ErasedReason};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal};
-use frontdesk_core::privacy::PendingErasure;
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_rpc::{

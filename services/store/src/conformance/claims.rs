@@ -5,8 +5,8 @@ use super::sample_data::{
     build_append_after_head, new_conversation_id, public_record, read_all_seqs,
 };
 use crate::journal::{Append, AppendOutcome, JournalError};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch};
-use frontdesk_core::shard::ShardId;
 use futures::future::join_all;
 
 fn shard_id(n: u16) -> ShardId {

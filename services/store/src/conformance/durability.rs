@@ -7,8 +7,8 @@ use super::sample_data::{
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{AppendOutcome, JournalError, ReadCursors, Snapshot};
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, Seq};
-use frontdesk_core::shard::ShardId;
 use futures::future::join_all;
 use std::sync::Arc;
 

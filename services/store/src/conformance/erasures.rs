@@ -10,7 +10,7 @@ use crate::journal::{AppendOutcome, PayloadReplacement, Record};
 use bytes::Bytes;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::privacy::PendingErasure;
+use frontdesk_core::site::privacy::PendingErasure;
 use std::ops::RangeInclusive;
 
 fn blank_payload(seq: u32) -> Bytes {

@@ -3,9 +3,9 @@
 use super::sample_data::{self, dedup_key, internal_record, public_record, read_page, sender_id};
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, Record, RecordPageQuery};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::shard::ShardId;
 use futures::future::{BoxFuture, join_all};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};

@@ -4,13 +4,13 @@ use crate::journal::{
     Append, AppendOutcome, DedupKey, Journal, Record, RecordPage, RecordPageQuery,
 };
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, ContactStatus, ConversationPhase,
     ConversationSummary, Offer, QueueArrival, QueuedReason,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Participant};
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;

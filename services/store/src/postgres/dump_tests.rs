@@ -9,10 +9,10 @@ use crate::journal::{
     Append, AppendOutcome, Journal, PayloadReplacement, Record, RecordPageQuery, Snapshot,
 };
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ContactStatus, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Participant};
-use frontdesk_core::shard::ShardId;
 use std::sync::Arc;
 use uuid::Uuid;
 

@@ -3,7 +3,7 @@
 
 use super::export::SpanQueue;
 use super::{TRACER, Tracer};
-use frontdesk_core::trace_context::TraceContext;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use opentelemetry::trace::Status;
 use opentelemetry_sdk::trace::SpanData;
 use parking_lot::Mutex;

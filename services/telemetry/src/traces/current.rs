@@ -3,7 +3,7 @@
 //! reads.
 
 use super::{Span, TRACER, TraceSpanKind};
-use frontdesk_core::trace_context::TraceContext;
+use frontdesk_core::cluster::trace_context::TraceContext;
 
 tokio::task_local! {
     static CURRENT_CONTEXT: TraceContext;

@@ -25,7 +25,7 @@ pub use settings::{TraceSettings, TracesError};
 pub use span::{Span, TraceSpanKind};
 
 use export::SpanQueue;
-use frontdesk_core::trace_context::TraceContext;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use std::sync::OnceLock;
 
 static TRACER: OnceLock<Tracer> = OnceLock::new();

@@ -4,9 +4,9 @@
 use super::simulated_time_and_randomness::elapsed_ms;
 use super::simulation_plan::SimulatedBug;
 use async_trait::async_trait;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::shard::ShardId;
 use frontdesk_store::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, ReadCursors,
     Record, RecordPage, RecordPageQuery, Snapshot, StoredConversation,

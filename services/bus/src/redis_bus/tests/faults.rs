@@ -5,7 +5,7 @@ use crate::redis_bus::message_mac::ChannelMacKey;
 use crate::testing::RedisServer;
 use crate::{Bus, PublishOutcome, SubscriptionItem};
 use bytes::Bytes;
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use std::time::{Duration, Instant};
 
 /// Checks that the gateway receives `Lagged` and then new batches.

@@ -8,7 +8,7 @@ mod tls;
 use super::{RedisBus, RedisSettings};
 use crate::{Bus, PublishOutcome, Subscription, SubscriptionItem};
 use bytes::Bytes;
-use frontdesk_core::delivery_key::DeliveryKey;
+use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use std::sync::Arc;
 use std::time::Duration;

@@ -27,9 +27,9 @@ mod unserved;
 
 use super::*;
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, VisitorId};
+use crate::matching::skills::{SkillLevel, Skills};
 use crate::principal::{Origin, Participant, ParticipantKind, Principal, UserRole};
 use crate::rules::{RuleAction, RuleActionKind};
-use crate::skills::{SkillLevel, Skills};
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -3,8 +3,8 @@
 use super::random_commands::any_command_sequence;
 use super::rule_fixture::*;
 use super::*;
-use crate::opening_hours::OpeningHours;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
+use crate::site::opening_hours::OpeningHours;
 use crate::tickets::{QueueTargets, Target, TicketPolicy};
 use crate::time::Millis;
 use proptest::prelude::*;

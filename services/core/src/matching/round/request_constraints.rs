@@ -4,13 +4,13 @@ use super::agent_rejections::requirement_mismatch_reason;
 use super::{MatchingRound, RequestConstraints};
 use crate::conversation::QueuedReason;
 use crate::ids::AgentId;
-use crate::language::Language;
 use crate::matching::request_classes::{CandidateIndex, RequestClassKey};
 use crate::matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
 use crate::matching::{MatchRequest, MatchingRules};
 use crate::presence::AgentStatus;
+use crate::site::language::Language;
 
 impl<'a> MatchingRound<'a> {
     pub(super) fn determine_constraints(

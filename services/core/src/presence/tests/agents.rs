@@ -202,7 +202,7 @@ fn shard_epoch_is_its_assignment_index() {
             delivery_key: None,
         },
     );
-    let shards = crate::shard::ShardId::all().collect();
+    let shards = crate::cluster::shard::ShardId::all().collect();
     let assigned = log.apply_action(
         0,
         PresenceAction::AssignShards { role: NodeRole::Sessions, shards, node: node.clone() },

@@ -1,8 +1,8 @@
 //! Tests which node gets which shard when nodes join, leave or are slow.
 
 use super::*;
+use crate::cluster::shard::ShardId;
 use crate::ids::Epoch;
-use crate::shard::ShardId;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 

@@ -6,9 +6,9 @@ use frontdesk_core::conversation::{
     StartRequest,
 };
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::incoming_mail::{MAX_UNANSWERED_MAILS, has_unanswered_starts};
+use frontdesk_core::mail::incoming::{MAX_UNANSWERED_MAILS, has_unanswered_starts};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::queue_routes::{VisitContext, choose_route};
+use frontdesk_core::queue::routes::{VisitContext, choose_route};
 use frontdesk_core::site::AttachmentState;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, MailReceipt, with_deadline};

@@ -8,7 +8,7 @@ use super::mail_files::FileNeed;
 use super::postponed_mails::{postpone_mail, rewind_to_postponed_mails};
 use super::receiver::{MailReceiver, ReceiveError};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::incoming_mail::{
+use frontdesk_core::mail::incoming::{
     MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES, MailboxCursor, reconnect_delay,
 };
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail};

@@ -5,14 +5,14 @@ use super::html_text::html_to_text;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, MailOmission};
-use frontdesk_core::file_name::clean_file_name;
-use frontdesk_core::file_type::FileTypeDetector;
-use frontdesk_core::incoming_mail::{
+use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_core::files::file_type::FileTypeDetector;
+use frontdesk_core::mail::incoming::{
     MailAuthor, MailHeaders, classify_mail_author, clean_mail_line, clean_mail_text,
     cut_quoted_history, find_permanent_failure,
 };
-use frontdesk_core::language::Language;
 use frontdesk_core::mail::{MailAddress, is_reply_marker_line};
+use frontdesk_core::site::language::Language;
 use frontdesk_rpc::RawMail;
 use mail_parser::{Message, MimeHeaders as _};
 use sha2::{Digest as _, Sha256};
@@ -196,6 +196,6 @@ pub fn fuzz_incoming_mail(bytes: &[u8]) -> bool {
     }
     assert!(mail.files.len() <= MAX_ATTACHMENTS);
     assert!(mail.files.iter().all(|file| !file.name.is_empty() && !file.name.contains('/')));
-    frontdesk_core::incoming_mail::check_sender(&mail.headers, "customer.example", true);
+    frontdesk_core::mail::incoming::check_sender(&mail.headers, "customer.example", true);
     mail.from.is_some()
 }

@@ -2,7 +2,7 @@
 //! such a mail only after it is stored here, and a renumbering must not lose it.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::incoming_mail::MailboxCursor;
+use frontdesk_core::mail::incoming::MailboxCursor;
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::{DeskStore, DeskStoreError};
 use frontdesk_store::incoming_mail::PostponedMail;

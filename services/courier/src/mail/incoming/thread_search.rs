@@ -1,5 +1,5 @@
 //! Finds the site of a mail and the conversations to which it refers. Finding one gives the sender
-//! no right: `frontdesk_core::incoming_mail` decides that.
+//! no right: `frontdesk_core::mail::incoming` decides that.
 
 use super::mail_identity::mail_id_of_sender;
 use super::parsed_mail::ParsedMail;
@@ -9,8 +9,8 @@ use crate::mail::outgoing::{MailKey, MailRecipient};
 use crate::search::find_conversations_by_reference;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::incoming_mail::{MailAuthor, ThreadCandidate, ThreadEvidence};
 use frontdesk_core::mail::MailAddress;
+use frontdesk_core::mail::incoming::{MailAuthor, ThreadCandidate, ThreadEvidence};
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use std::sync::Arc;

@@ -12,10 +12,10 @@ use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::{
     MailAddress, MailClass, MailKind, MailProblem, PlannedContent, PlannedMail,
 };
-use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::fill_in_name;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_core::site::opening_hours::NamedTimeZone;
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
 

@@ -31,7 +31,7 @@ async fn sign_in_works_across_gateways() {
         &two.gateway.shared,
         Default::default(),
         token.body["token"].as_str().unwrap(),
-        frontdesk_core::sign_in_settings::ApiKeyScope::Read,
+        frontdesk_core::identity::sign_in_settings::ApiKeyScope::Read,
     );
     assert_eq!(authenticated.await.unwrap().0.id, test_agent_id().as_uuid());
     assert_eq!(browser.fetch_token(&one).await.status, StatusCode::UNAUTHORIZED);

@@ -1,10 +1,10 @@
 //! Builds the rows of the debug pages from the state that the roles report. It may hold locks only
 //! as long as copying numbers takes.
 
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::BusyRequester;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_gateway::ConnectionInspector;
 use frontdesk_rpc::{ApiError, ClusterClient, PresenceGroupStatus, QueueView, Queueing};

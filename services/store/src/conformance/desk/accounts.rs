@@ -4,11 +4,11 @@ use super::{
     DeskSubject, HARD_TO_ENCODE_TEXTS, add_account, add_sites, agent_id, sample_account, site_id,
 };
 use crate::desk::DeskStoreError;
-use frontdesk_core::language::Language;
+use frontdesk_core::matching::skills::SkillLevel;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::AgentAccount;
-use frontdesk_core::skills::SkillLevel;
+use frontdesk_core::site::language::Language;
 use futures::future::join_all;
 use std::collections::BTreeMap;
 

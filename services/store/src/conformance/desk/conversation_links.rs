@@ -3,7 +3,7 @@
 use super::{DeskSubject, add_sites, site_id};
 use crate::conformance::sample_data::new_conversation_id;
 use crate::desk::DeskStoreError;
-use frontdesk_core::conversation_link::ConversationLink;
+use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::time::Timestamp;
 
 pub async fn new_conversation_link_removes_only_expired_ones(subject: &mut dyn DeskSubject) {

@@ -3,7 +3,7 @@
 
 use super::{DeskSubject, add_sites, agent_id, sample_account, site_id};
 use crate::desk::{DeskStore, DeskStoreError};
-use frontdesk_core::oidc_identity::OidcIdentity;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::site::AgentAccount;
 use futures::future::join_all;
 

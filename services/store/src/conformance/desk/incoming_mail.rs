@@ -4,7 +4,7 @@ use super::{DeskSubject, add_sites, site_id};
 use crate::desk::DeskStoreError;
 use crate::incoming_mail::{IncomingMailRecord, PostponedMail};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
-use frontdesk_core::incoming_mail::{MAIL_MEMORY, MailboxCursor};
+use frontdesk_core::mail::incoming::{MAIL_MEMORY, MailboxCursor};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 

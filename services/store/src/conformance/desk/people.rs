@@ -3,11 +3,11 @@
 use super::{DeskSubject, add_account, add_sites, agent_id, sample_account, site_id};
 use crate::desk::DeskStoreError::Missing;
 use crate::people::VisitorBlockRemoval;
+use frontdesk_core::identity::password_link::{LinkPurpose, PasswordLinkRecord};
 use frontdesk_core::ids::{ConversationId, VisitorId};
-use frontdesk_core::password_link::{LinkPurpose, PasswordLinkRecord};
+use frontdesk_core::limits::visitor_block::{VisitorBlockDetails, VisitorBlockRecord};
 use frontdesk_core::site::AgentAccount;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_block::{VisitorBlockDetails, VisitorBlockRecord};
 use uuid::Uuid;
 
 const EMAIL: &str = "zoe@example.com";

@@ -2,8 +2,8 @@
 
 use super::{DeskSubject, sample_account, sample_attachment_record, sample_site, site_id};
 use crate::desk::{DeskStoreError, Versioned};
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, SiteConfig};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};

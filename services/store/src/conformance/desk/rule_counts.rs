@@ -2,7 +2,7 @@
 
 use super::{DeskSubject, add_sites, site_id};
 use crate::desk::{DeskStore, DeskStoreError};
-use frontdesk_core::rule_counts::{
+use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RuleCount, RuleCountKey, UtcDay,
 };
 

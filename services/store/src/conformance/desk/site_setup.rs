@@ -6,10 +6,10 @@ use super::{
 };
 use crate::desk::{DeskStore, DeskStoreError, Versioned};
 use crate::site_setup::{ConfigChange, StoredConfigVersion};
-use frontdesk_core::config_history::ConfigVersion;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::site::history::ConfigVersion;
+use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::site::{AgentAccount, SiteConfig};
-use frontdesk_core::site_images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 
 /// Change `number` of the site `one`. Its document has 10 bytes.

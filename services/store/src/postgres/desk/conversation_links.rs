@@ -6,9 +6,9 @@ use crate::conversation_links::{ConversationLinkStore, MAX_REMOVED_LINKS};
 use crate::desk::DeskStoreError;
 use crate::postgres::connection_pool::QueryParams;
 use async_trait::async_trait;
-use frontdesk_core::conversation_link::ConversationLink;
+use frontdesk_core::identity::conversation_link::ConversationLink;
+use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::password_link::LinkTokenHash;
 use frontdesk_core::time::Timestamp;
 
 const ADD_LINK: &str = "WITH removed AS (DELETE FROM conversation_links WHERE secret_hash IN

@@ -4,8 +4,8 @@ use super::{PostgresDesk, has_no_nul, row_decoding, statement_error_to_desk_erro
 use crate::desk::DeskStoreError;
 use crate::postgres::connection_pool::QueryParams;
 use crate::postgres::error::StatementError;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::site::AgentAccount;
 use tokio_postgres::Row;
 

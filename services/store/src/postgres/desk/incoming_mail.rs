@@ -9,7 +9,7 @@ use crate::incoming_mail::{
 use crate::postgres::connection_pool::QueryParams;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
-use frontdesk_core::incoming_mail::MailboxCursor;
+use frontdesk_core::mail::incoming::MailboxCursor;
 use frontdesk_core::time::Timestamp;
 use std::ops::RangeInclusive;
 use tokio_postgres::Row;

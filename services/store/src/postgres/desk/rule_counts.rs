@@ -6,7 +6,7 @@ use crate::postgres::connection_pool::QueryParams;
 use crate::rule_counts::RuleCountStore;
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rule_counts::{
+use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RuleCount, RuleCountKey, UtcDay,
 };
 use tokio_postgres::Row;

@@ -10,10 +10,10 @@ use crate::site_setup::{
 };
 use crate::sql_common::role_name;
 use async_trait::async_trait;
-use frontdesk_core::config_history::ConfigVersion;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::AgentAccount;
-use frontdesk_core::site_images::{ImageId, ImageKey};
+use frontdesk_core::site::history::ConfigVersion;
+use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 use serde_json::{Value, json};
 use tokio_postgres::Row;

@@ -9,8 +9,8 @@ use crate::postgres::test_database::{
 };
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, AttachmentId, AuditId, ConversationId};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};

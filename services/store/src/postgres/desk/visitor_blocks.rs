@@ -7,8 +7,8 @@ use crate::people::{VisitorBlockRemoval, VisitorBlockStore};
 use crate::postgres::connection_pool::QueryParams;
 use async_trait::async_trait;
 use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_block::VisitorBlockRecord;
 use tokio_postgres::Row;
 
 const PUT_BLOCK: &str = "INSERT INTO visitor_blocks (site, visitor, created_at, ends_at, details)

@@ -3,8 +3,8 @@
 
 use super::append_group::AppendGroup;
 use super::append_worker::QueuedAppend;
-use frontdesk_core::fair_queue::FairQueue;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::fair_queue::FairQueue;
 use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::sync::Notify;

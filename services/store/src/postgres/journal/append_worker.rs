@@ -6,7 +6,7 @@ use super::append_queue::AppendQueue;
 use super::append_statement::BatchAppender;
 use crate::journal::{Append, AppendOutcome};
 use crate::postgres::connection_pool::PostgresPool;
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::cluster::shard::ShardId;
 use metrics::{counter, histogram};
 use std::sync::Arc;
 use tokio::sync::oneshot;

@@ -7,7 +7,7 @@ use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
 use crate::sql_common::{erased_reason_from_name, erased_reason_name};
 use frontdesk_core::ids::{ConversationId, InvalidId};
-use frontdesk_core::privacy::PendingErasure;
+use frontdesk_core::site::privacy::PendingErasure;
 use tokio_postgres::Row;
 use uuid::Uuid;
 

@@ -3,8 +3,8 @@
 
 use super::{StatementResult, accounts};
 use crate::desk::DeskStoreError;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::site::AgentAccount;
 use rusqlite::{Connection, OptionalExtension, params};
 use uuid::Uuid;

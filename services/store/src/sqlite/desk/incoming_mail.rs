@@ -8,7 +8,7 @@ use crate::incoming_mail::{
 use crate::sqlite::error::invalid_column_error;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, InvalidId, SiteId};
-use frontdesk_core::incoming_mail::MailboxCursor;
+use frontdesk_core::mail::incoming::MailboxCursor;
 use frontdesk_core::time::Timestamp;
 use rusqlite::{OptionalExtension as _, Row, params};
 use std::ops::RangeInclusive;

@@ -31,8 +31,8 @@ use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool};
 use crate::desk::{AttachmentListQuery, DeskStore, DeskStoreError, Versioned};
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditEntry, AuditQuery};
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId};
-use frontdesk_core::oidc_identity::OidcIdentity;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use rusqlite::Connection;
 use rusqlite::ffi::{

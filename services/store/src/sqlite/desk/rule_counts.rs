@@ -5,7 +5,7 @@ use crate::desk::DeskStoreError;
 use crate::rule_counts::RuleCountStore;
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::rule_counts::{
+use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RuleCount, RuleCountKey, UtcDay,
 };
 use rusqlite::{Connection, params};

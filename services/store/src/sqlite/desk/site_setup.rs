@@ -7,9 +7,9 @@ use crate::site_setup::{
 };
 use crate::sqlite::error::invalid_column_error;
 use async_trait::async_trait;
-use frontdesk_core::config_history::ConfigVersion;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site_images::{ImageId, ImageKey};
+use frontdesk_core::site::history::ConfigVersion;
+use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 use rusqlite::{Connection, OptionalExtension, Params, Row, TransactionBehavior, params};
 

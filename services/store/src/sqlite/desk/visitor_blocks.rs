@@ -7,8 +7,8 @@ use crate::sqlite::database_file::{retry_wal_truncation, truncate_wal};
 use crate::sqlite::error::invalid_column_error;
 use async_trait::async_trait;
 use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_block::VisitorBlockRecord;
 use rusqlite::{OptionalExtension as _, Row, params};
 use uuid::Uuid;
 

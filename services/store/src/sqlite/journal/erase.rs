@@ -9,7 +9,7 @@ use crate::journal::PayloadReplacement;
 use crate::sql_common::{erased_reason_from_name, erased_reason_name};
 use crate::sqlite::error::invalid_column_error;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::privacy::PendingErasure;
+use frontdesk_core::site::privacy::PendingErasure;
 use rusqlite::{Connection, Row, params};
 use uuid::Uuid;
 

@@ -6,7 +6,7 @@ use crate::conformance::sample_summary;
 use crate::journal::{Append, AppendOutcome, Journal, PayloadReplacement, Record, Snapshot};
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
-use frontdesk_core::privacy::ErasedDataRemnants;
+use frontdesk_core::site::privacy::ErasedDataRemnants;
 use futures::future::join_all;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};

@@ -11,9 +11,9 @@ use super::writer_jobs::{AppendJob, NonAppendWrite, WriterJob};
 use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Snapshot};
 use crate::packed_records;
 use crate::sql_common::{phase_code, ticket_columns};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
-use frontdesk_core::shard::ShardId;
 use rusqlite::{Connection, OptionalExtension, params};
 use std::collections::HashMap;
 

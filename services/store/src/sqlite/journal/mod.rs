@@ -38,10 +38,10 @@ use crate::journal::{
 };
 use async_trait::async_trait;
 use checkpoint::{CheckpointLimits, CheckpointThread};
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use metrics::counter;

@@ -6,9 +6,9 @@ use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, Reco
 use crate::sqlite::{DataFolder, SqliteOpenError};
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::shard::ShardId;
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use rusqlite::Connection;

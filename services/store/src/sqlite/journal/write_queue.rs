@@ -2,8 +2,8 @@
 //! up to the size of a group. The sites take turns, so the backlog of one does not delay another.
 
 use super::writer_jobs::WriterJob;
-use frontdesk_core::fair_queue::FairQueue;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::fair_queue::FairQueue;
 use parking_lot::{Condvar, Mutex};
 use std::time::Duration;
 

@@ -326,10 +326,10 @@ mod tests {
     use crate::journal::{Append, Record};
     use crate::sqlite::database_file::{open_checkpoint_connection, open_writer_connection};
     use bytes::Bytes;
+    use frontdesk_core::cluster::shard::ShardId;
+    use frontdesk_core::cluster::trace_context::TraceContext;
     use frontdesk_core::ids::{ConversationId, Epoch, Seq};
     use frontdesk_core::principal::Audience;
-    use frontdesk_core::shard::ShardId;
-    use frontdesk_core::trace_context::TraceContext;
     use frontdesk_telemetry::traces::capture_spans;
     use tempfile::TempDir;
     use uuid::Uuid;

@@ -4,10 +4,10 @@ use crate::journal::{
     Append, AppendOutcome, JournalError, PayloadReplacement, ReadCursors, Record, Snapshot,
 };
 use crate::sql_common;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
-use frontdesk_core::privacy::PendingErasure;
-use frontdesk_core::shard::ShardId;
+use frontdesk_core::site::privacy::PendingErasure;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;

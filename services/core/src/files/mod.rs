@@ -1,0 +1,4 @@
+//! Names and types of uploaded files.
+
+pub mod file_name;
+pub mod file_type;

@@ -1,0 +1,7 @@
+//! How people, pages and programs prove who they are.
+
+pub mod conversation_link;
+pub mod oidc_identity;
+pub mod page_origins;
+pub mod password_link;
+pub mod sign_in_settings;

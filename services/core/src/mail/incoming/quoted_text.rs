@@ -1,0 +1,253 @@
+//! Cuts the quoted history and the signature from a reply. In doubt it keeps a line, because a
+//! lost question costs more than a repeated answer.
+
+use crate::files::file_name::changes_text_direction;
+
+/// One of these is in the line with which a mail program introduces a quotation.
+const ATTRIBUTION_WORDS: [&str; 14] = [
+    "wrote",
+    "schrieb",
+    "écrit",
+    "escribió",
+    "scritto",
+    "schreef",
+    "escreveu",
+    "napisał",
+    "skrev",
+    "писал",
+    "写道",
+    "寫道",
+    "작성",
+    "@",
+];
+const ORIGINAL_MESSAGE_TITLES: [&str; 8] = [
+    "original message",
+    "ursprüngliche nachricht",
+    "message d'origine",
+    "mensaje original",
+    "messaggio originale",
+    "oorspronkelijk bericht",
+    "原始邮件",
+    "邮件原件",
+];
+const FROM_LABELS: [&str; 9] = ["from", "von", "de", "da", "van", "od", "от", "发件人", "差出人"];
+const SUBJECT_LABELS: [&str; 10] = [
+    "subject",
+    "betreff",
+    "objet",
+    "asunto",
+    "oggetto",
+    "onderwerp",
+    "temat",
+    "тема",
+    "主题",
+    "件名",
+];
+/// Whole lines that phones add.
+const DEVICE_SIGNATURES: [&str; 9] = [
+    "sent from my iphone",
+    "sent from my ipad",
+    "von meinem iphone gesendet",
+    "von meinem ipad gesendet",
+    "envoyé de mon iphone",
+    "enviado desde mi iphone",
+    "发自我的iphone",
+    "get outlook for ios",
+    "get outlook for android",
+];
+const MAX_SIGNATURE_LINES: usize = 8;
+/// The header of a quoted mail has at most so many lines, with empty ones.
+const MAX_QUOTED_HEADER_LINES: usize = 10;
+/// The secret of a link to the portal follows one of these. Link scanners encode the path.
+const PORTAL_LINK_PATHS: [&str; 3] = ["/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
+
+/// Removes control characters, and the secrets of quoted links, which the staff must not get.
+pub fn clean_mail_text(text: &str) -> String {
+    let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
+    let text: String = text.chars().filter(is_kept).collect();
+    PORTAL_LINK_PATHS.into_iter().fold(text, remove_secrets_after).trim().to_owned()
+}
+
+fn remove_secrets_after(text: String, path: &str) -> String {
+    let is_in_secret = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
+    let mut pieces = text.split(path);
+    let mut cleaned = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        cleaned.extend([path, "…", piece.trim_start_matches(is_in_secret)]);
+    }
+    cleaned
+}
+
+/// One line of at most `max_bytes`, for a name or a subject.
+pub fn clean_mail_line(text: &str, max_bytes: usize) -> String {
+    let words = text.split(|c: char| c.is_control() || c.is_whitespace());
+    let mut line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+    line.retain(|c| !changes_text_direction(c));
+    line[..line.floor_char_boundary(max_bytes)].trim().to_owned()
+}
+
+/// The new words of a reply, or all of it if none would remain. `is_marker` recognises the first
+/// line of our own mails.
+pub fn cut_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> String {
+    let lines: Vec<&str> = text.lines().collect();
+    let own_lines = &lines[..find_unprefixed_history(&lines, is_marker).unwrap_or(lines.len())];
+    // Thunderbird puts the signature below the quotation, the others above it.
+    let own_lines = without_signature(without_final_quotation(without_signature(own_lines)));
+    let kept: Vec<&str> = own_lines.iter().copied().filter(|line| !is_marker(line)).collect();
+    match kept.join("\n").trim() {
+        "" => text.trim().to_owned(),
+        own_text => own_text.to_owned(),
+    }
+}
+
+fn is_quoted(line: &str) -> bool {
+    line.starts_with('>')
+}
+
+fn has_label(line: &str, labels: &[&str]) -> bool {
+    let label =
+        line.split_once([':', '：']).map(|(label, _)| label.trim_matches(['*', ' ', '\u{a0}']));
+    label.is_some_and(|label| labels.contains(&&*label.to_lowercase()))
+}
+
+/// Outlook appends the earlier mail without `>`. Returns its first line.
+fn find_unprefixed_history(lines: &[&str], is_marker: fn(&str) -> bool) -> Option<usize> {
+    let marker_at = lines.iter().position(|line| is_marker(line));
+    let begins_history = |&at: &usize| {
+        let title = lines[at].trim_matches(['-', ' ']).to_lowercase();
+        let mut header = lines[at..].iter().take(MAX_QUOTED_HEADER_LINES);
+        lines[at].starts_with("--") && ORIGINAL_MESSAGE_TITLES.contains(&&*title)
+            || has_label(lines[at], &FROM_LABELS)
+                && header.any(|line| has_label(line, &SUBJECT_LABELS))
+    };
+    match marker_at {
+        Some(at) if is_quoted(lines[at]) => None,
+        // A header far above our marker belongs to a mail that the sender wants to show.
+        Some(at) => {
+            let header_at = (at.saturating_sub(MAX_QUOTED_HEADER_LINES)..at).find(begins_history);
+            Some(header_at.unwrap_or_else(|| without_attribution(&lines[..at]).len()))
+        }
+        None => (0..lines.len()).find(begins_history).filter(|&at| {
+            // Lines such as "--- Forwarded message ---" or "Begin forwarded message:".
+            let above = without_empty_end(&lines[..at]).last().map_or("", |line| line.trim());
+            !above.starts_with("---") && !above.ends_with([':', '：'])
+        }),
+    }
+}
+
+/// Also removes the line that Outlook draws above a quotation.
+fn without_empty_end<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
+    let has_words = |line: &&str| !line.trim().chars().all(|c| c == '_');
+    &lines[..lines.iter().rposition(has_words).map_or(0, |last| last + 1)]
+}
+
+/// A quotation above or between the sender's words stays, because the words refer to it.
+fn without_final_quotation<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
+    let is_own = |line: &&str| !is_quoted(line) && !line.trim().is_empty();
+    let own_end = lines.iter().rposition(is_own).map_or(0, |last| last + 1);
+    let (own_lines, quotation) = lines.split_at(own_end);
+    // Apple Mail quotes its attribution too.
+    let is_introduced = quotation.iter().find(|line| is_quoted(line)).map(|l| is_attribution(l));
+    match (is_introduced, without_attribution(own_lines)) {
+        (Some(false), rest) if rest.len() < own_lines.len() => rest,
+        // The sender has introduced the quotation in their own words.
+        (Some(false), _) if own_lines.last().is_some_and(|l| l.trim().ends_with(':')) => lines,
+        _ => own_lines,
+    }
+}
+
+fn is_attribution(line: &str) -> bool {
+    line.trim_end().ends_with([':', '：'])
+        && line.contains(|c: char| c.is_ascii_digit())
+        && ATTRIBUTION_WORDS.iter().any(|word| line.contains(word))
+}
+
+/// Gmail wraps a long attribution over two lines.
+fn without_attribution<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
+    let lines = without_empty_end(lines);
+    match lines {
+        [rest @ .., empty, first, second]
+            if empty.trim().is_empty()
+                && first.contains(|c: char| c.is_ascii_digit())
+                && (first.trim_end().ends_with(['<', '>', ')']) || second.starts_with('<'))
+                && is_attribution(&format!("{first} {second}")) =>
+        {
+            rest
+        }
+        [rest @ .., last] if is_attribution(last) => rest,
+        _ => lines,
+    }
+}
+
+fn without_signature<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
+    let lines = without_empty_end(lines);
+    let earliest = lines.len().saturating_sub(MAX_SIGNATURE_LINES + 1);
+    let separator_at = (earliest..lines.len()).rfind(|&at| lines[at] == "-- ");
+    match (separator_at, lines) {
+        (Some(at), _) => &lines[..at],
+        (None, [rest @ .., last]) if DEVICE_SIGNATURES.contains(&&*last.trim().to_lowercase()) => {
+            rest
+        }
+        (None, _) => lines,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn cut(text: &str) -> String {
+        cut_quoted_history(text, |line| line.contains("##-"))
+    }
+
+    #[test]
+    fn history_of_common_mail_programs_is_cut() {
+        for history in [
+            "On Mon, 5 Jan 2026 at 10:00, Shop <s@shop.example> wrote:\n\n> ##- Above -##\n> Hi\n>",
+            "On Mon, Jan 5, 2026 at 10:00 AM Shop <\ns@shop.example> wrote:\n\n> Hi",
+            "Am Mo., 5. Jan. 2026 um 10:00 Uhr schrieb Shop <s@shop.example>:\n> Hi",
+            "Le lun. 5 janv. 2026 à 10:00, Shop <s@shop.example> a écrit :\n> Hi",
+            "El lun, 5 ene 2026 a las 10:00, Shop (<s@shop.example>)\nescribió:\n> Hi",
+            "Shop <s@shop.example> 于2026年1月5日周一 10:00写道：\n> Hi",
+            "Sent from my iPhone\n\n> On 5 Jan 2026, at 10:00, Shop wrote:\n> \n> Hi",
+            "On 1/5/26 10:00, Shop wrote:\n> Hi\n\n-- \nAda Lovelace\nLondon",
+            "-- \nAda\n\nOn 1/5/26 10:00, Shop wrote:\n> Hi",
+            "________________________________\nFrom: Shop\nSent: Monday\nTo: Ada\nSubject: Hi\n\nHi",
+            "Von: Shop\nGesendet: Montag\nAn: Ada\nBetreff: Hi\n\n##- Oben -##\nHi",
+            "-----Original Message-----\nFrom: Shop\n\nHi",
+            "发件人： Shop\n主题： Hi\n\nHi",
+            "On 1/5/26 10:00, Shop wrote:\n##- Above -##\nHi",
+        ] {
+            assert_eq!(
+                cut(&format!("Size 42,\nplease.\n\n{history}")),
+                "Size 42,\nplease.",
+                "{history}"
+            );
+        }
+    }
+
+    #[test]
+    fn words_of_the_sender_are_never_cut() {
+        for text in [
+            "On 1/5/26 10:00, Shop wrote:\n> Which size?\n42\n> Which colour?\nBlue",
+            "The program prints:\n> error 7",
+            "From: Berlin\nTo: Paris\nIs that possible?",
+            "See below.\n\n---------- Forwarded message ---------\nFrom: DHL\nSubject: Lost\n\nSorry",
+            "Two things\n--\nthe second",
+            "> only a quotation",
+        ] {
+            assert_eq!(cut(text), text);
+        }
+        let pasted = format!("Look\nFrom: DHL\nSubject: Lost{}", "\nline".repeat(12));
+        assert_eq!(cut(&format!("{pasted}\n\nFrom: Shop\nSubject: Hi\n\n##- x -##\nHi")), pasted);
+        assert_eq!(cut("> ##- Above -##\n> Which size?\n\n42"), "> Which size?\n\n42");
+    }
+
+    #[test]
+    fn control_characters_and_link_secrets_are_removed() {
+        let text = "a\0b\r\n> https://chat.example/portal/#s3-cr_et now";
+        assert_eq!(clean_mail_text(text), "ab\n> https://chat.example/portal/#… now");
+        assert_eq!(clean_mail_text("?url=x%2Fportal%2F%23s3&a"), "?url=x%2Fportal%2F%23…&a");
+        assert_eq!(clean_mail_line(" Re:\r\n\0 \u{202e}Größe", 7), "Re: Gr");
+    }
+}

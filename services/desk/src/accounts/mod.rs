@@ -1,0 +1,186 @@
+//! Creates and changes accounts, for operators' commands and for tests.
+
+pub(crate) mod own_account;
+pub(crate) mod password;
+pub(crate) mod password_links;
+
+use crate::accounts::password::Password;
+use crate::audit;
+use crate::error::DeskError;
+use crate::service::DeskService;
+use crate::validate;
+use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::UserRole;
+use frontdesk_rpc::{AgentAccount, TokenRevocationResult, UnbindIdentitiesResult};
+use serde_json::json;
+use uuid::Uuid;
+
+/// An account to create.
+#[derive(Debug, Clone)]
+pub struct NewAgent {
+    /// Must exist.
+    pub site: SiteId,
+    /// Unique within the site, ignoring case.
+    pub email: String,
+    /// `Agent` or `Supervisor`. Both can handle chats.
+    pub role: UserRole,
+    /// Name, capacity and queues. Its `supervisor` flag is ignored; `role` decides.
+    pub profile: AgentProfile,
+    /// 10 to 1,024 bytes. `None`: a random password is created.
+    pub password: Option<String>,
+}
+
+#[derive(Debug, Clone)]
+pub struct CreatedAgentWithPassword {
+    pub account: AgentAccount,
+    /// The only copy in plain text: only the hash is stored.
+    pub password: Password,
+}
+
+impl DeskService {
+    /// Creates an account.
+    ///
+    /// # Errors
+    /// `Invalid` if a value is invalid. `NotFound` if the site does not exist. `Taken` if the
+    /// address already has an account.
+    pub async fn create_agent(&self, new: NewAgent) -> Result<CreatedAgentWithPassword, DeskError> {
+        let site = self.store.find_site(&new.site).await?.ok_or(DeskError::NotFound("site"))?;
+        validate::check_queues_exist(&new.profile.queues, &site.value)?;
+        validate::check_account_role(new.role)?;
+        let password = match &new.password {
+            Some(chosen) => {
+                validate::check_password_length(chosen)?;
+                Password::from_typed_text(chosen)
+            }
+            None => Password::random(),
+        };
+        let account = AgentAccount {
+            id: AgentId::from_uuid(Uuid::now_v7()),
+            email: validate::normalize_email(&new.email)?,
+            profile: AgentProfile {
+                name: validate::normalize_name(&new.profile.name)?.into(),
+                capacity: validate::check_agent_capacity(new.profile.capacity)?,
+                supervisor: new.role == UserRole::Supervisor,
+                ..new.profile
+            },
+            site: new.site,
+            role: new.role,
+            disabled: false,
+            token_generation: 0,
+        };
+        let hash = self.password_checker.hash_password(&password).await?;
+        self.store.add_account(account.clone(), hash).await?;
+        self.clear_caches();
+        Ok(CreatedAgentWithPassword { account, password })
+    }
+
+    /// Gives an account a new random password, which invalidates the old one and all tokens. Writes
+    /// to the audit log first.
+    ///
+    /// # Errors
+    /// `NotFound` if the site has no account with this address.
+    pub async fn reset_password(
+        &self,
+        site: &SiteId,
+        email: &str,
+        author: AuditAuthor,
+    ) -> Result<Password, DeskError> {
+        let email = validate::normalize_email(email)?;
+        let account = self.store.find_account_by_email(site, &email).await?;
+        let account = account.ok_or(DeskError::NotFound("account"))?;
+        let password = Password::random();
+        let hash = self.password_checker.hash_password(&password).await?;
+        let details = json!({ "email": account.email });
+        self.write_audit_entry(audit_log::account_change_audit_entry(
+            &account,
+            AuditAction::CHANGE_PASSWORD,
+            author,
+            details,
+        ))
+        .await?;
+        self.store.set_password_hash(site, account.id, hash).await?;
+        self.clear_caches();
+        Ok(password)
+    }
+
+    /// Revokes all tokens issued to an account so far. Writes to the audit log first.
+    pub(crate) async fn revoke_tokens_of_account(
+        &self,
+        site: &SiteId,
+        id_or_email: &str,
+        author: AuditAuthor,
+    ) -> Result<TokenRevocationResult, DeskError> {
+        let account = self.find_account_by_id_or_email(site, id_or_email).await?;
+        let details = json!({ "email": account.email });
+        self.write_audit_entry(audit_log::account_change_audit_entry(
+            &account,
+            AuditAction::SIGN_OUT_ACCOUNT,
+            author,
+            details,
+        ))
+        .await?;
+        let generation = self.store.revoke_account_tokens(site, account.id).await?;
+        self.clear_caches();
+        Ok(TokenRevocationResult {
+            agent: account.id,
+            email: account.email,
+            token_generation: generation,
+        })
+    }
+
+    /// Removes the links of an account to identity providers and signs it out. Writes to the audit
+    /// log first, unless there are no identities to remove.
+    pub(crate) async fn unbind_identities_of_account(
+        &self,
+        site: &SiteId,
+        id_or_email: &str,
+        author: AuditAuthor,
+    ) -> Result<UnbindIdentitiesResult, DeskError> {
+        let account = self.find_account_by_id_or_email(site, id_or_email).await?;
+        let removed_identities = self.store.list_account_identities(site, account.id).await?;
+        let mut generation = account.token_generation;
+        if !removed_identities.is_empty() {
+            let details =
+                json!({ "email": account.email, "removed_identities": removed_identities });
+            self.write_audit_entry(audit_log::account_change_audit_entry(
+                &account,
+                AuditAction::UNLINK_PROVIDER,
+                author,
+                details,
+            ))
+            .await?;
+            generation = self.store.unbind_identities_and_revoke_tokens(site, account.id).await?;
+            self.clear_caches();
+        }
+        Ok(UnbindIdentitiesResult {
+            agent: account.id,
+            email: account.email,
+            removed_identities,
+            token_generation: generation,
+        })
+    }
+
+    /// Finds an account by its id or address.
+    pub(crate) async fn find_account_by_id_or_email(
+        &self,
+        site: &SiteId,
+        id_or_email: &str,
+    ) -> Result<AgentAccount, DeskError> {
+        let found = match id_or_email.parse::<AgentId>() {
+            Ok(id) => self.store.find_account(site, id).await?,
+            Err(_) => {
+                self.store
+                    .find_account_by_email(site, &validate::normalize_email(id_or_email)?)
+                    .await?
+            }
+        };
+        found.ok_or(DeskError::NotFound("account"))
+    }
+
+    /// The accounts of a site, sorted by address.
+    pub async fn list_accounts(&self, site: &SiteId) -> Result<Vec<AgentAccount>, DeskError> {
+        Ok(self.store.list_accounts(site).await?)
+    }
+}

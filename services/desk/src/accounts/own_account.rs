@@ -1,0 +1,75 @@
+//! The changes that people make to their own accounts. Each is written to the audit log first.
+
+use crate::accounts::password::Password;
+use crate::audit::account_change_audit_entry;
+use crate::error::DeskError;
+use crate::service::DeskService;
+use crate::validate;
+use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::AgentAccount;
+use serde_json::json;
+
+impl DeskService {
+    pub(crate) async fn store_own_password(
+        &self,
+        site: &SiteId,
+        password: &str,
+        author: AuditAuthor,
+    ) -> Result<AgentAccount, DeskError> {
+        let account = self.load_own_account(site, &author).await?;
+        let hash = self.audit_and_hash_new_password(&account, password, author.clone()).await?;
+        self.store.set_password_hash(site, account.id, hash).await?;
+        self.clear_caches();
+        self.load_own_account(site, &author).await
+    }
+
+    pub(crate) async fn store_own_name(
+        &self,
+        site: &SiteId,
+        name: &str,
+        author: AuditAuthor,
+    ) -> Result<AgentAccount, DeskError> {
+        let mut account = self.load_own_account(site, &author).await?;
+        account.profile.name = validate::normalize_name(name)?.into();
+        self.audit_and_store_own_profile(&account, author).await?;
+        Ok(account)
+    }
+
+    pub(crate) async fn audit_and_hash_new_password(
+        &self,
+        account: &AgentAccount,
+        password: &str,
+        author: AuditAuthor,
+    ) -> Result<String, DeskError> {
+        validate::check_password_length(password)?;
+        let (action, details) = (AuditAction::CHANGE_PASSWORD, json!({ "email": account.email }));
+        self.write_audit_entry(account_change_audit_entry(account, action, author, details))
+            .await?;
+        self.password_checker.hash_password(&Password::from_typed_text(password)).await
+    }
+
+    pub(crate) async fn audit_and_store_own_profile(
+        &self,
+        account: &AgentAccount,
+        author: AuditAuthor,
+    ) -> Result<(), DeskError> {
+        let details = json!({ "email": account.email, "name": account.profile.name });
+        let action = AuditAction::CHANGE_PROFILE;
+        self.write_audit_entry(account_change_audit_entry(account, action, author, details))
+            .await?;
+        self.store.change_account_name(account.clone()).await?;
+        self.clear_caches();
+        self.record_config_version(&account.site, account.into()).await;
+        Ok(())
+    }
+
+    async fn load_own_account(
+        &self,
+        site: &SiteId,
+        author: &AuditAuthor,
+    ) -> Result<AgentAccount, DeskError> {
+        let account = self.store.find_account(site, author.id).await?;
+        account.filter(|account| !account.disabled).ok_or(DeskError::NotFound("account"))
+    }
+}

@@ -1,0 +1,127 @@
+//! Links with which people accept an invitation or choose a new password. The desk never sees a
+//! link's token, only its hash.
+
+use crate::audit::{SignInMethod, account_change_audit_entry};
+use crate::error::DeskError;
+use crate::service::DeskService;
+use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
+use crate::validate;
+use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash, PasswordLinkRecord};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{AgentAccount, PasswordLinkUse, PasswordLinkWithAccount};
+use serde_json::json;
+use std::collections::HashMap;
+
+impl DeskService {
+    pub(crate) async fn store_password_link(
+        &self,
+        site: &SiteId,
+        id_or_email: &str,
+        purpose: LinkPurpose,
+        token_hash: LinkTokenHash,
+        author: AuditAuthor,
+    ) -> Result<PasswordLinkWithAccount, DeskError> {
+        let account = self.find_account_by_id_or_email(site, id_or_email).await?;
+        let link = PasswordLinkRecord {
+            site: site.clone(),
+            account: account.id,
+            token_hash,
+            purpose,
+            token_generation: account.token_generation,
+            expires_at: author.at + purpose.link_lifetime(),
+        };
+        if !link.is_usable(&account, author.at) {
+            return Err(DeskError::Invalid("the account is disabled, or belongs to a bot".into()));
+        }
+        let details = json!({ "email": account.email, "purpose": purpose });
+        let action = AuditAction::CREATE_PASSWORD_LINK;
+        self.write_audit_entry(account_change_audit_entry(&account, action, author, details))
+            .await?;
+        self.store.put_password_link(link.clone()).await?;
+        Ok(PasswordLinkWithAccount { link, account })
+    }
+
+    pub(crate) async fn load_accounts_with_email(
+        &self,
+        email: &str,
+    ) -> Result<Vec<AgentAccount>, DeskError> {
+        let email = validate::normalize_email(email).unwrap_or_default();
+        let accounts = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await?;
+        Ok(accounts.into_iter().map(|(account, _)| account).collect())
+    }
+
+    pub(crate) async fn load_password_links(
+        &self,
+        site: &SiteId,
+    ) -> Result<Vec<PasswordLinkWithAccount>, DeskError> {
+        let links = self.store.list_password_links(site).await?.into_iter();
+        let mut links: HashMap<_, _> = links.map(|link| (link.account, link)).collect();
+        let add_link = |account: AgentAccount| {
+            Some(PasswordLinkWithAccount { link: links.remove(&account.id)?, account })
+        };
+        Ok(self.store.list_accounts(site).await?.into_iter().filter_map(add_link).collect())
+    }
+
+    pub(crate) async fn load_usable_password_link(
+        &self,
+        token_hash: LinkTokenHash,
+        now: Timestamp,
+    ) -> Result<PasswordLinkWithAccount, DeskError> {
+        const NO_LINK: DeskError = DeskError::NotFound("link");
+        let link = self.store.find_password_link(token_hash).await?.ok_or(NO_LINK)?;
+        let account = self.store.find_account(&link.site, link.account).await?;
+        let account = account.filter(|account| link.is_usable(account, now)).ok_or(NO_LINK)?;
+        Ok(PasswordLinkWithAccount { link, account })
+    }
+
+    /// The link stays usable if the name or the password is refused.
+    pub(crate) async fn set_password_by_link(
+        &self,
+        PasswordLinkUse { token_hash, password, name, origin }: PasswordLinkUse,
+    ) -> Result<AgentAccount, DeskError> {
+        let mut account = self.load_usable_password_link(token_hash, origin.at).await?.account;
+        let name = name.as_deref().map(validate::normalize_name).transpose()?;
+        let author = AuditAuthor {
+            at: origin.at,
+            id: account.id,
+            name: account.profile.name.clone(),
+            role: account.role,
+            network_address: origin.client_address.as_str().into(),
+        };
+        let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
+        if let Some(name) = name.filter(|name| **name != *account.profile.name) {
+            account.profile.name = name.into();
+            self.audit_and_store_own_profile(&account, author).await?;
+        }
+        account.token_generation = self.store.use_password_link(token_hash, hash).await?;
+        self.clear_caches();
+        self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
+        Ok(account)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::{demo_site_id, operator_author, sample_new_agent, start_desk};
+    use frontdesk_rpc::{ApiError, Desk as _};
+
+    #[tokio::test]
+    async fn link_ends_when_it_expires_or_its_account_is_signed_out() {
+        let temp = tempfile::tempdir().unwrap();
+        let (desk, site, email) =
+            (start_desk(temp.path()).await, demo_site_id(), "kim@demo.example");
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent(email)).await.unwrap();
+        let author = operator_author();
+        let created =
+            desk.create_password_link(&site, email, LinkPurpose::Reset, [1; 32], author.clone());
+        let (created, no_link) = (created.await.unwrap(), Err(ApiError::NotFound("link".into())));
+        assert_eq!(desk.read_password_link([1; 32], created.link.expires_at).await, no_link);
+        assert_eq!(desk.read_password_link([1; 32], author.at).await, Ok(created));
+        desk.revoke_account_tokens(&site, email, author.clone()).await.unwrap();
+        assert_eq!(desk.read_password_link([1; 32], author.at).await, no_link);
+    }
+}

@@ -1,0 +1,3 @@
+//! The records of uploaded files.
+
+pub(crate) mod sweep;

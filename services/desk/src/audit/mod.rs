@@ -1,0 +1,333 @@
+//! Creates, checks and reads entries of the audit log. An entry records an action that is about to
+//! happen, not whether it succeeded.
+
+use crate::error::DeskError;
+use crate::service::DeskService;
+use crate::sign_in::refusals::SignInRefusalReason;
+use frontdesk_core::audit::{
+    AuditAction, AuditAuthor, AuditEntry, AuditQuery, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
+    MAX_PAGE_ENTRIES, MAX_SUBJECT_BYTES,
+};
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_core::identity::sign_in_settings::ApiKeyId;
+use frontdesk_core::ids::{AgentId, AuditId, SiteId, VisitorId};
+use frontdesk_core::principal::UserRole;
+use frontdesk_rpc::{
+    AgentAccount, AuditPage, ProviderSignIn, SignInTimeAndAddress, truncate_list_by_bytes,
+};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// The name of an identity provider in the log.
+const PROVIDER_AUTHOR_NAME: &str = "provider";
+/// The name in the log for a person whose sign-in was refused.
+const UNKNOWN_AUTHOR_NAME: &str = "unknown person";
+
+/// Limit for the listed changes of a configuration. With quotes and escapes they stay below
+/// `MAX_DETAILS_BYTES`.
+const MAX_CHANGE_LINES_BYTES: usize = 8 * 1024;
+
+impl DeskService {
+    pub(crate) async fn write_audit_entry(&self, entry: AuditEntry) -> Result<(), DeskError> {
+        let is_within_limits = entry.details.len() <= MAX_DETAILS_BYTES
+            && entry.subject.len() <= MAX_SUBJECT_BYTES
+            && entry.author.network_address.len() <= MAX_NETWORK_ADDRESS_BYTES;
+        if !is_within_limits {
+            return Err(DeskError::Invalid("the audit entry is too long".into()));
+        }
+        Ok(self.store.add_audit_entry(entry).await?)
+    }
+
+    pub(crate) async fn load_audit_page(&self, query: AuditQuery) -> Result<AuditPage, DeskError> {
+        let limit = query.limit.clamp(1, MAX_PAGE_ENTRIES);
+        let mut entries =
+            self.store.list_audit_entries(AuditQuery { limit: limit + 1, ..query }).await?;
+        let is_full = entries.len() > limit as usize;
+        entries.truncate(limit as usize);
+        let has_more = truncate_list_by_bytes(&mut entries) || is_full;
+        let next = entries.last().filter(|_| has_more).map(AuditEntry::position);
+        Ok(AuditPage { entries, next_page: next })
+    }
+}
+
+/// The entry for applying a configuration. `version` is the new version.
+pub(crate) fn config_change_audit_entry(
+    site: SiteId,
+    author: AuditAuthor,
+    version: u64,
+    changes: &[String],
+) -> AuditEntry {
+    let mut bytes = 0;
+    let shown = changes.iter().take_while(|line| {
+        bytes += line.len();
+        bytes <= MAX_CHANGE_LINES_BYTES
+    });
+    let shown: Vec<&str> = shown.map(String::as_str).collect();
+    let omitted = changes.len() - shown.len();
+    let details = json!({ "version": version, "changes": shown, "omitted_changes": omitted });
+    AuditEntry {
+        id: AuditId::from_uuid(Uuid::now_v7()),
+        subject: site.to_string(),
+        site,
+        author,
+        action: AuditAction::APPLY_CONFIGURATION,
+        details: details.to_string(),
+    }
+}
+
+/// The entry for a change that concerns the whole site.
+pub(crate) fn site_change_audit_entry(
+    site: &SiteId,
+    action: AuditAction,
+    author: AuditAuthor,
+    details: &Value,
+) -> AuditEntry {
+    AuditEntry {
+        id: AuditId::from_uuid(Uuid::now_v7()),
+        site: site.clone(),
+        author,
+        action,
+        subject: site.to_string(),
+        details: details.to_string(),
+    }
+}
+
+/// The entry for changing an account.
+pub(crate) fn account_change_audit_entry(
+    account: &AgentAccount,
+    action: AuditAction,
+    author: AuditAuthor,
+    details: Value,
+) -> AuditEntry {
+    AuditEntry {
+        id: AuditId::from_uuid(Uuid::now_v7()),
+        site: account.site.clone(),
+        author,
+        action,
+        subject: account.id.to_string(),
+        details: details.to_string(),
+    }
+}
+
+/// The entry for erasing a visitor's conversations, with their number.
+pub(crate) fn visitor_erasure_audit_entry(
+    site: &SiteId,
+    visitor: VisitorId,
+    author: AuditAuthor,
+    conversations: usize,
+) -> AuditEntry {
+    AuditEntry {
+        id: AuditId::from_uuid(Uuid::now_v7()),
+        site: site.clone(),
+        author,
+        action: AuditAction::ERASE_VISITOR,
+        subject: visitor.to_string(),
+        details: json!({ "conversations": conversations }).to_string(),
+    }
+}
+
+/// The method of a sign-in.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum SignInMethod {
+    Password,
+    ApiKey(ApiKeyId),
+    /// Through an identity provider, with the identity there.
+    Provider(OidcIdentity),
+}
+
+impl SignInMethod {
+    fn audit_details(&self) -> Value {
+        match self {
+            Self::Password => json!({ "method": "password" }),
+            Self::ApiKey(id) => json!({ "method": "api_key", "key_id": id }),
+            Self::Provider(OidcIdentity { issuer, subject }) => {
+                json!({ "method": PROVIDER_AUTHOR_NAME, "issuer": issuer, "subject": subject })
+            }
+        }
+    }
+}
+
+/// The entry for a successful sign-in.
+pub(crate) fn sign_in_audit_entry(
+    account: &AgentAccount,
+    method: &SignInMethod,
+    origin: &SignInTimeAndAddress,
+) -> AuditEntry {
+    let author = AuditAuthor {
+        at: origin.at,
+        id: account.id,
+        name: account.profile.name.clone(),
+        role: account.role,
+        network_address: Arc::from(origin.client_address.as_str()),
+    };
+    account_change_audit_entry(account, AuditAction::SIGN_IN, author, method.audit_details())
+}
+
+/// The entry for a refused sign-in.
+pub(crate) fn refused_sign_in_audit_entry(
+    account: &AgentAccount,
+    reason: SignInRefusalReason,
+    method: &SignInMethod,
+    origin: &SignInTimeAndAddress,
+) -> AuditEntry {
+    let author = author_without_account(UNKNOWN_AUTHOR_NAME, UserRole::Agent, origin);
+    let mut details = method.audit_details();
+    details["reason"] = json!(reason.as_str());
+    details["email"] = json!(account.email);
+    account_change_audit_entry(account, AuditAction::REFUSED_SIGN_IN, author, details)
+}
+
+/// The entry for an account that is created or changed at a sign-in through a provider.
+pub(crate) fn provider_change_audit_entry(
+    sign_in: &ProviderSignIn,
+    action: AuditAction,
+    subject: &str,
+    details: Value,
+) -> AuditEntry {
+    let author = author_without_account(
+        PROVIDER_AUTHOR_NAME,
+        UserRole::Supervisor,
+        &origin_of_provider_sign_in(sign_in),
+    );
+    let (id, site) = (AuditId::from_uuid(Uuid::now_v7()), sign_in.site.clone());
+    AuditEntry {
+        id,
+        site,
+        author,
+        action,
+        subject: subject.to_owned(),
+        details: details.to_string(),
+    }
+}
+
+fn author_without_account(
+    name: &str,
+    role: UserRole,
+    origin: &SignInTimeAndAddress,
+) -> AuditAuthor {
+    let network_address = Arc::from(origin.client_address.as_str());
+    let (id, name) = (AgentId::from_uuid(Uuid::nil()), Arc::from(name));
+    AuditAuthor { at: origin.at, id, name, role, network_address }
+}
+
+/// Time and origin of a sign-in through a provider.
+pub(crate) fn origin_of_provider_sign_in(sign_in: &ProviderSignIn) -> SignInTimeAndAddress {
+    SignInTimeAndAddress { at: sign_in.at, client_address: sign_in.client_address.clone() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::{demo_site_id, start_desk};
+    use frontdesk_core::ids::AgentId;
+    use frontdesk_core::principal::UserRole;
+    use frontdesk_core::time::Timestamp;
+    use frontdesk_rpc::{ApiError, Desk};
+
+    fn author_at(at: u64) -> AuditAuthor {
+        AuditAuthor {
+            at: Timestamp::from_millis(at),
+            id: AgentId::from_uuid(Uuid::from_u128(7)),
+            name: "Sue".into(),
+            role: UserRole::Supervisor,
+            network_address: "192.0.2.1".into(),
+        }
+    }
+
+    fn sample_audit_entry(n: u64) -> AuditEntry {
+        AuditEntry {
+            id: AuditId::from_uuid(Uuid::from_u128(n.into())),
+            site: demo_site_id(),
+            author: author_at(n),
+            action: AuditAction::WATCH,
+            subject: "one".into(),
+            details: "{}".into(),
+        }
+    }
+
+    #[tokio::test]
+    async fn audit_pages_continue_where_the_last_ended() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        for n in 1..=5 {
+            desk.record_audit_entry(sample_audit_entry(n)).await.unwrap();
+            desk.record_audit_entry(sample_audit_entry(n)).await.unwrap();
+        }
+        let (mut before, mut found) = (None, Vec::new());
+        loop {
+            let query =
+                AuditQuery { before, limit: 2, ..AuditQuery::query_for_site(demo_site_id()) };
+            let page = desk.read_audit_page(query).await.unwrap();
+            found.extend(page.entries.iter().map(|entry| entry.author.at.as_millis()));
+            before = page.next_page;
+            if before.is_none() {
+                break;
+            }
+        }
+        assert_eq!(found, [5, 4, 3, 2, 1]);
+        let whole = desk
+            .read_audit_page(AuditQuery { limit: 5, ..AuditQuery::query_for_site(demo_site_id()) })
+            .await
+            .unwrap();
+        assert_eq!((whole.entries.len(), whole.next_page), (5, None));
+        let long = AuditEntry { subject: "x".repeat(201), ..sample_audit_entry(9) };
+        assert!(matches!(desk.record_audit_entry(long).await, Err(ApiError::InvalidArgument(_))));
+    }
+
+    #[tokio::test]
+    async fn config_change_is_logged_before_it_applies() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        let text = "title: New\nqueues: [{ name: general }]\n";
+        let options = frontdesk_rpc::ApplyOptions { prune: true, expected_version: None };
+        let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..author_at(1) };
+        assert!(
+            desk.apply_site_config(&demo_site_id(), text, options, Some(unwritable)).await.is_err()
+        );
+        assert_ne!(
+            desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().title,
+            "New",
+            "the document was not applied"
+        );
+
+        let planned = desk.apply_site_config(&demo_site_id(), text, options, None).await.unwrap();
+        let log = async || {
+            desk.read_audit_page(AuditQuery::query_for_site(demo_site_id())).await.unwrap().entries
+        };
+        assert_eq!(log().await, [], "a preview is not recorded");
+        let done = desk
+            .apply_site_config(&demo_site_id(), text, options, Some(author_at(2)))
+            .await
+            .unwrap();
+        let entries = log().await;
+        let [entry] = entries.as_slice() else { panic!("one entry, not {entries:?}") };
+        assert_eq!(
+            (&entry.action, &*entry.subject, &entry.author),
+            (&AuditAction::APPLY_CONFIGURATION, "demo", &author_at(2))
+        );
+        let details: serde_json::Value = serde_json::from_str(&entry.details).unwrap();
+        assert_eq!(details["version"], done.version);
+        assert_eq!(details["changes"], json!(planned.change_lines));
+
+        desk.apply_site_config(&demo_site_id(), text, options, Some(author_at(3))).await.unwrap();
+        let refused = desk
+            .apply_site_config(&demo_site_id(), "queues: []\n", options, Some(author_at(4)))
+            .await
+            .unwrap();
+        assert_eq!(refused.problems.len(), 1);
+        assert_eq!(log().await.len(), 1, "a document without changes is not recorded");
+    }
+
+    #[test]
+    fn long_change_lists_are_truncated() {
+        let changes: Vec<String> = (0..10_000).map(|n| format!("~ \"agent\" {n}")).collect();
+        let entry = config_change_audit_entry(demo_site_id(), author_at(1), 2, &changes);
+        assert!(entry.details.len() <= MAX_DETAILS_BYTES, "{}", entry.details.len());
+        let details: serde_json::Value = serde_json::from_str(&entry.details).unwrap();
+        let shown = details["changes"].as_array().unwrap().len() as u64;
+        assert_eq!(details["omitted_changes"].as_u64(), Some(10_000 - shown));
+    }
+}

@@ -1,0 +1,195 @@
+//! Applies a document: the site, its accounts and the new version are stored together or not at
+//! all. The audit log gets its entry first.
+
+use super::document_check::{self, CheckedDocument};
+use super::history::{self, CurrentConfig, MAX_COMMIT_ATTEMPTS};
+use super::mail::TakenMailAddresses;
+use super::{describe_config_changes, export, finish_problems, merge, parse_config_document};
+use crate::accounts::password::Password;
+use crate::audit;
+use crate::error::DeskError;
+use crate::service::DeskService;
+use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_rpc::{
+    AgentAccount, ApplyOptions, ApplySiteConfigResult, Clock as _, CreatedAccountWithPassword,
+    SiteConfig, SiteConfigProblem, SystemClock,
+};
+use frontdesk_store::desk::Versioned;
+use frontdesk_store::site_setup::{ConfigChange, StoredConfigVersion};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// The changes that applying a valid document would store.
+struct PlannedChange {
+    site: SiteConfig,
+    changed_accounts: Vec<AgentAccount>,
+    new_accounts: Vec<AgentAccount>,
+    /// The whole configuration afterwards, as JSON.
+    document: String,
+    change_lines: Vec<String>,
+}
+
+impl DeskService {
+    /// Without `author` it only returns the changes.
+    pub(crate) async fn apply_config_document(
+        &self,
+        site: &SiteId,
+        text: &str,
+        options: ApplyOptions,
+        author: Option<AuditAuthor>,
+    ) -> Result<ApplySiteConfigResult, DeskError> {
+        for _ in 0..MAX_COMMIT_ATTEMPTS {
+            let current = Arc::new(self.load_current_config(site, None).await?);
+            let version = current.history_entry.version.number;
+            if let Some(expected) = options.expected_version.filter(|number| *number != version) {
+                return Err(DeskError::StaleVersion { expected, current: version });
+            }
+            let mut result = ApplySiteConfigResult { version, ..ApplySiteConfigResult::default() };
+            let (text, base) = (text.to_owned(), current.clone());
+            let taken_addresses = self.load_taken_mail_addresses(site).await?;
+            let planned = self.document_worker.run_in_turn(move || {
+                let checked = check_text(&text, options, &base, &taken_addresses);
+                checked.map(|(checked, kept_parts)| (plan_change(checked, &base), kept_parts))
+            });
+            let plan = match planned.await? {
+                Ok((plan, kept_parts)) => {
+                    result.kept_parts = kept_parts;
+                    plan?
+                }
+                Err(problems) => return Ok(ApplySiteConfigResult { problems, ..result }),
+            };
+            result.change_lines.clone_from(&plan.change_lines);
+            let Some(author) = author.as_ref().filter(|_| !plan.change_lines.is_empty()) else {
+                return Ok(result);
+            };
+            if let Some(created_accounts) = self.store_change(plan, &current, author).await? {
+                return Ok(ApplySiteConfigResult {
+                    version: version + 1,
+                    created_accounts,
+                    ..result
+                });
+            }
+        }
+        Err(history::keeps_changing_error())
+    }
+
+    /// The site as a document would leave it, or the document's problems.
+    pub(crate) async fn check_draft_site(
+        &self,
+        site: &SiteId,
+        text: &str,
+        options: ApplyOptions,
+    ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
+        let current = self.load_current_config(site, None).await?;
+        let (text, taken) = (text.to_owned(), self.load_taken_mail_addresses(site).await?);
+        let check =
+            move || check_text(&text, options, &current, &taken).map(|(checked, _)| checked.site);
+        self.document_worker.run_in_turn(check).await
+    }
+
+    /// Two sites that claim an address at the same moment may both get it. The courier then refuses
+    /// new mail to it, and the next change of either site reports the conflict.
+    async fn load_taken_mail_addresses(
+        &self,
+        site: &SiteId,
+    ) -> Result<TakenMailAddresses, DeskError> {
+        let sites = self.store.list_sites().await?;
+        Ok(TakenMailAddresses::of_other_sites(site, sites.iter().map(|stored| &stored.value)))
+    }
+
+    /// Returns `None` if another change came first.
+    async fn store_change(
+        &self,
+        plan: PlannedChange,
+        current: &CurrentConfig,
+        author: &AuditAuthor,
+    ) -> Result<Option<Vec<CreatedAccountWithPassword>>, DeskError> {
+        let (site, number) = (&current.site.value.id, current.history_entry.version.number + 1);
+        let (mut new_accounts, mut passwords) = (Vec::new(), Vec::new());
+        for account in plan.new_accounts {
+            let (email, password) = (account.email.clone(), Password::random());
+            new_accounts.push((account, self.password_checker.hash_password(&password).await?));
+            passwords
+                .push(CreatedAccountWithPassword { email, password: password.reveal().into() });
+        }
+        let lines = &plan.change_lines;
+        let entry = audit_log::config_change_audit_entry(
+            site.clone(),
+            author.clone(),
+            number.into(),
+            lines,
+        );
+        self.write_audit_entry(entry).await?;
+        let widgets = [&current.site.value.widget, &plan.site.widget];
+        let used_images: Vec<_> = widgets.iter().flat_map(|widget| widget.image_ids()).collect();
+        self.sweep_unused_images(site, &used_images, author.at).await?;
+        // Otherwise connections with an API key would continue as a person's.
+        for account in plan.changed_accounts.iter().filter(|account| !account.profile.bot) {
+            if current.accounts.iter().any(|old| old.id == account.id && old.profile.bot) {
+                self.store.revoke_account_tokens(site, account.id).await?;
+            }
+        }
+        let version = history::new_version(number, author.at, Some(author.into()), lines);
+        let change = ConfigChange {
+            site: Versioned { version: current.site.version, value: plan.site },
+            changed_accounts: plan.changed_accounts,
+            new_accounts,
+            history_entry: StoredConfigVersion { version, document: plan.document },
+        };
+        let is_stored = self.commit_unless_outdated(change).await;
+        self.clear_caches();
+        Ok(is_stored?.then_some(passwords))
+    }
+}
+
+/// Also returns the names of the omitted parts that stay.
+fn check_text(
+    text: &str,
+    options: ApplyOptions,
+    current: &CurrentConfig,
+    taken_addresses: &TakenMailAddresses,
+) -> Result<(CheckedDocument, Vec<String>), Vec<SiteConfigProblem>> {
+    let site = &current.site.value;
+    let mut document = parse_config_document(text)?;
+    let kept_parts = match options.prune {
+        true => Vec::new(),
+        false => merge::keep_omitted_parts(&mut document, export::to_document(site, &[])),
+    };
+    let checked =
+        document_check::check_document(document, site, &current.accounts, taken_addresses);
+    let mut checked = checked.map_err(|problems| finish_problems(text, problems))?;
+    Arc::make_mut(&mut checked.site.rules).set_in_force_times(&site.rules, SystemClock.now());
+    Ok((checked, kept_parts))
+}
+
+fn plan_change(
+    checked: CheckedDocument,
+    current: &CurrentConfig,
+) -> Result<PlannedChange, DeskError> {
+    let mut accounts: BTreeMap<&str, AgentAccount> =
+        current.accounts.iter().map(|account| (account.email.as_str(), account.clone())).collect();
+    let (mut changed_accounts, mut new_accounts) = (Vec::new(), Vec::new());
+    for agent in &checked.agents {
+        let old = accounts.get(agent.email.as_str());
+        let account = match old {
+            Some(old) => document_check::account_with_document_changes(old, agent),
+            None => agent.to_new_account(&checked.site.id, AgentId::from_uuid(Uuid::now_v7())),
+        };
+        match old {
+            Some(old) if *old == account => {}
+            Some(_) => changed_accounts.push(account.clone()),
+            None => new_accounts.push(account.clone()),
+        }
+        accounts.insert(&agent.email, account);
+    }
+    let accounts: Vec<AgentAccount> = accounts.into_values().collect();
+    let document = export::export_json(&checked.site, &accounts)?;
+    let mut change_lines =
+        describe_config_changes(&current.site.value, &current.accounts, &checked);
+    if change_lines.is_empty() && document != current.history_entry.document {
+        change_lines.push("~ order of the entries".into());
+    }
+    Ok(PlannedChange { site: checked.site, changed_accounts, new_accounts, document, change_lines })
+}

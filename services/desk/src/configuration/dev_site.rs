@@ -1,0 +1,164 @@
+//! Creates the demo site of `frontdesk dev`, and similar sites for testing a cluster.
+//!
+//! Every step is safe to repeat, so that the next start completes an interrupted one.
+
+use crate::accounts::NewAgent;
+use crate::accounts::password::{Password, random_characters};
+use crate::configuration::with_document_defaults;
+use crate::error::DeskError;
+use crate::service::DeskService;
+use frontdesk_core::identity::page_origins::OriginRule;
+use frontdesk_core::ids::{QueueId, SiteId};
+use frontdesk_core::mail::{DEFAULT_UNREAD_AFTER, IncomingAddress, MailSettings};
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Millis;
+use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+const DEV_SITE_ID: &str = "demo";
+/// The first one is the default queue.
+const DEV_SITE_QUEUES: [&str; 2] = ["general", "sales"];
+/// Length of the site's public key, without the prefix `pk_`.
+const WIDGET_KEY_CHARS: usize = 28;
+/// The slots of each account.
+const DEV_ACCOUNT_CAPACITY: u32 = 4;
+
+/// The part of the e-mail address before `@`, the name and the role.
+const DEV_ACCOUNTS: [(&str, &str, UserRole); 2] =
+    [("agent", "Alex", UserRole::Agent), ("supervisor", "Sam", UserRole::Supervisor)];
+
+/// The site and the accounts to sign in with.
+#[derive(Debug, Clone)]
+pub struct DevSite {
+    pub site: Arc<SiteConfig>,
+    /// The first agent, then the first supervisor.
+    pub accounts: Vec<DevAccount>,
+}
+
+#[derive(Debug, Clone)]
+pub struct DevAccount {
+    pub account: AgentAccount,
+    /// Set only if the account was just created. The password must be shown then, because only its
+    /// hash is stored.
+    pub password: Option<Password>,
+}
+
+impl DeskService {
+    /// Creates the site and its accounts if they are missing.
+    ///
+    /// # Errors
+    /// Those of the store.
+    pub async fn ensure_dev_site(&self) -> Result<DevSite, DeskError> {
+        self.ensure_example_site(&DEV_SITE_ID.parse()?, &[]).await
+    }
+
+    /// Creates a similar site with another name. Its accounts have addresses at `NAME.example`.
+    /// `origins` are added to the allowed ones.
+    ///
+    /// # Errors
+    /// Those of the store.
+    pub async fn ensure_example_site(
+        &self,
+        site: &SiteId,
+        origins: &[OriginRule],
+    ) -> Result<DevSite, DeskError> {
+        let site = self.ensure_site_with_origins(site, origins).await?;
+        let mut accounts = Vec::with_capacity(DEV_ACCOUNTS.len());
+        for (email_user, name, role) in DEV_ACCOUNTS {
+            let email = format!("{email_user}@{}.example", site.id);
+            accounts.push(self.ensure_account(&site.id, &email, name, role).await?);
+        }
+        Ok(DevSite { site: Arc::new(site), accounts })
+    }
+
+    async fn ensure_site_with_origins(
+        &self,
+        id: &SiteId,
+        origins: &[OriginRule],
+    ) -> Result<SiteConfig, DeskError> {
+        let (mut site, version) = match self.store.find_site(id).await? {
+            Some(stored) => (stored.value, stored.version),
+            None => (new_dev_site_config(id.clone())?, 0),
+        };
+        let missing: Vec<_> =
+            origins.iter().filter(|o| !site.origins.contains(o)).cloned().collect();
+        if version > 0 && missing.is_empty() {
+            return Ok(site);
+        }
+        site.origins.extend(missing);
+        self.store.put_site_if_unchanged(site.clone(), version).await?;
+        self.clear_caches();
+        Ok(site)
+    }
+
+    async fn ensure_account(
+        &self,
+        site: &SiteId,
+        email: &str,
+        name: &str,
+        role: UserRole,
+    ) -> Result<DevAccount, DeskError> {
+        if let Some(stored) = self.store.find_account_by_email(site, email).await? {
+            return Ok(DevAccount { account: stored, password: None });
+        }
+        let created = self
+            .create_agent(NewAgent {
+                site: site.clone(),
+                email: email.into(),
+                role,
+                profile: AgentProfile {
+                    name: name.into(),
+                    capacity: DEV_ACCOUNT_CAPACITY,
+                    ..AgentProfile::default()
+                },
+                password: None,
+            })
+            .await?;
+        Ok(DevAccount { account: created.account, password: Some(created.password) })
+    }
+}
+
+fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
+    let queues = DEV_SITE_QUEUES.iter().map(|id| Ok(dev_queue_config(id.parse()?)));
+    Ok(SiteConfig {
+        title: if id.as_str() == DEV_SITE_ID { "Demo shop".into() } else { id.to_string() },
+        mail: Arc::new(dev_mail_settings(&id)),
+        id,
+        widget_key: format!("pk_{}", random_characters(WIDGET_KEY_CHARS)),
+        webhooks: Vec::new(),
+        widget: Default::default(),
+        origins: Vec::new(),
+        default_queue: DEV_SITE_QUEUES[0].parse()?,
+        queues: queues.collect::<Result<_, DeskError>>()?,
+        routes: Vec::new(),
+        calendars: BTreeMap::new(),
+        tickets: Default::default(),
+        away_after_missed: None,
+        privacy: Default::default(),
+        sign_in: Default::default(),
+        proof_of_work_bits: None,
+        rules: Default::default(),
+    })
+}
+
+/// Only the demo has an address. Another site must not send mail under a name that it has not chosen.
+fn dev_mail_settings(site: &SiteId) -> MailSettings {
+    let address = "support@demo.example".parse().ok().filter(|_| site.as_str() == DEV_SITE_ID);
+    let incoming = address.clone().map(|address| IncomingAddress { address, queue: None });
+    MailSettings {
+        // Nobody who tries the demo wants to wait ten minutes.
+        unread_after: if address.is_some() { Millis::from_secs(30) } else { DEFAULT_UNREAD_AFTER },
+        sender_address: address,
+        addresses: incoming.into_iter().collect(),
+        ..MailSettings::default()
+    }
+}
+
+fn dev_queue_config(id: QueueId) -> QueueConfig {
+    with_document_defaults(QueueConfig {
+        wrap_up: Millis::from_secs(10),
+        ..QueueConfig::queue_with_defaults(id)
+    })
+}

@@ -1,0 +1,60 @@
+//! Links that open one conversation.
+
+use crate::accounts::password::random_characters;
+use crate::error::DeskError;
+use crate::service::DeskService;
+use frontdesk_core::identity::conversation_link::{CONVERSATION_LINK_LIFETIME, ConversationLink};
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::build_link_secret;
+use sha2::{Digest as _, Sha256};
+
+/// More than 128 random bits.
+const RANDOM_CHARACTERS: usize = 32;
+
+impl DeskService {
+    pub(crate) async fn store_conversation_link(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        mail_address: &str,
+        now: Timestamp,
+    ) -> Result<String, DeskError> {
+        let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), mail_address);
+        let expires_at = now + CONVERSATION_LINK_LIFETIME;
+        let link = ConversationLink { site: site.clone(), conversation, expires_at };
+        self.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;
+        Ok(secret)
+    }
+
+    pub(crate) async fn load_conversation_link(
+        &self,
+        secret: &str,
+        now: Timestamp,
+    ) -> Result<ConversationLink, DeskError> {
+        let link = self.store.find_conversation_link(Sha256::digest(secret).into()).await?;
+        link.filter(|link| now < link.expires_at).ok_or(DeskError::NotFound("link"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::{demo_site_id, start_desk};
+    use frontdesk_rpc::{ApiError, Desk as _};
+
+    #[tokio::test]
+    async fn link_opens_its_conversation_until_it_expires() {
+        let temp = tempfile::tempdir().unwrap();
+        let (desk, site) = (start_desk(temp.path()).await, demo_site_id());
+        desk.ensure_dev_site().await.unwrap();
+        let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
+        let now = Timestamp::from_millis(1_000);
+        let secret = desk.create_conversation_link(&site, id, "ada@shop.test", now).await.unwrap();
+        let link = desk.read_conversation_link(&secret, now).await.unwrap();
+        assert_eq!((&link.site, link.conversation), (&site, id));
+        let no_link = Err(ApiError::NotFound("link".into()));
+        assert_eq!(desk.read_conversation_link(&secret, link.expires_at).await, no_link);
+        assert_eq!(desk.read_conversation_link(&secret[1..], now).await, no_link);
+    }
+}

@@ -1,0 +1,124 @@
+//! Stores the public images of a site, and removes those that its document no longer names.
+
+use crate::error::DeskError;
+use crate::service::DeskService;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::site::images::{ImageId, ImageKey, MAX_IMAGE_BYTES, image_media_type};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{Clock as _, SystemClock};
+use sha2::{Digest as _, Sha256};
+
+/// Unused images stay for a while, so that an earlier version can be restored with its logo.
+const UNUSED_IMAGE_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
+const MAX_UNUSED_IMAGES: usize = 32;
+
+impl DeskService {
+    pub(crate) async fn store_uploaded_image(
+        &self,
+        site: &SiteId,
+        content: Vec<u8>,
+    ) -> Result<ImageId, DeskError> {
+        check_image(&content)?;
+        let hash = Sha256::digest(&content);
+        let id = ImageId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte)));
+        let stored = self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
+        let now = SystemClock.now();
+        let used: Vec<ImageId> = stored.value.widget.image_ids().chain([id]).collect();
+        self.store.put_image(site, ImageKey::Uploaded(id), content, now).await?;
+        self.sweep_unused_images(site, &used, now).await?;
+        Ok(id)
+    }
+
+    /// `None` removes the picture.
+    pub(crate) async fn store_agent_picture(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        content: Option<Vec<u8>>,
+    ) -> Result<(), DeskError> {
+        self.store.find_account(site, agent).await?.ok_or(DeskError::NotFound("account"))?;
+        let key = ImageKey::AgentPicture(agent);
+        let Some(content) = content else { return Ok(self.store.remove_image(site, key).await?) };
+        check_image(&content)?;
+        Ok(self.store.put_image(site, key, content, SystemClock.now()).await?)
+    }
+
+    pub(crate) async fn sweep_unused_images(
+        &self,
+        site: &SiteId,
+        used: &[ImageId],
+        now: Timestamp,
+    ) -> Result<(), DeskError> {
+        let mut unused_count = 0;
+        for (id, used_at) in self.store.list_uploaded_images(site).await? {
+            if used.contains(&id) {
+                self.store.mark_image_used(site, id, now).await?;
+                continue;
+            }
+            unused_count += 1;
+            if unused_count > MAX_UNUSED_IMAGES || now.since(used_at) > UNUSED_IMAGE_LIFETIME {
+                self.store.remove_image(site, ImageKey::Uploaded(id)).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_image(content: &[u8]) -> Result<(), DeskError> {
+    if content.len() > MAX_IMAGE_BYTES {
+        let reason = format!("the image is larger than {} KiB", MAX_IMAGE_BYTES / 1024);
+        return Err(DeskError::Invalid(reason));
+    }
+    match image_media_type(content) {
+        Some(_) => Ok(()),
+        None => Err(DeskError::Invalid("the image must be a PNG, JPEG or WebP file".into())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::configuration::tests::apply_document;
+    use crate::tests::{demo_site_id, start_desk};
+
+    fn png(last_byte: u8) -> Vec<u8> {
+        vec![0x89, b'P', b'N', b'G', last_byte]
+    }
+
+    #[tokio::test]
+    async fn only_small_raster_images_are_accepted() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        let agent = desk.ensure_dev_site().await.unwrap().accounts[0].account.id;
+        let site = demo_site_id();
+        for content in [b"<svg/>".to_vec(), Vec::new(), [png(0), vec![0; MAX_IMAGE_BYTES]].concat()]
+        {
+            assert!(desk.store_uploaded_image(&site, content.clone()).await.is_err());
+            assert!(desk.store_agent_picture(&site, agent, Some(content)).await.is_err());
+        }
+        for content in [Some(png(1)), None] {
+            desk.store_agent_picture(&site, agent, content.clone()).await.unwrap();
+            assert_eq!(desk.store.find_image(ImageKey::AgentPicture(agent)).await, Ok(content));
+        }
+    }
+
+    #[tokio::test]
+    async fn sweep_keeps_the_logo_and_the_latest_uploads() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        let site = demo_site_id();
+        let logo = desk.store_uploaded_image(&site, png(0)).await.unwrap();
+        let text = format!("queues: [{{ name: a }}]\nwidget: {{ logo: '{logo}' }}");
+        assert_eq!(apply_document(&desk, &text, false).await.problems, []);
+        for n in 1..40 {
+            desk.store_uploaded_image(&site, png(n)).await.unwrap();
+        }
+        let count = async || desk.store.list_uploaded_images(&site).await.unwrap().len();
+        assert_eq!(count().await, MAX_UNUSED_IMAGES + 2);
+        let later = SystemClock.now() + UNUSED_IMAGE_LIFETIME + Millis::from_mins(1);
+        desk.sweep_unused_images(&site, &[logo], later).await.unwrap();
+        assert_eq!(count().await, 1);
+        assert_eq!(desk.store.find_image(ImageKey::Uploaded(logo)).await, Ok(Some(png(0))));
+    }
+}

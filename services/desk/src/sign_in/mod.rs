@@ -1,0 +1,9 @@
+//! Signs staff in, with a password or through an identity provider.
+
+pub(crate) mod known_networks;
+pub(crate) mod refusals;
+pub(crate) mod settings;
+pub(crate) mod throttle;
+pub(crate) mod with_password;
+pub(crate) mod with_provider;
+pub(crate) mod without_site;

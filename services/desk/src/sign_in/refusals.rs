@@ -1,0 +1,179 @@
+//! Writes refused sign-ins to the audit log.
+//!
+//! Only the first refusal of a series is written, and only for existing accounts. Otherwise anybody
+//! could fill the log, and Frontdesk never deletes its entries. The entry is written in the
+//! background, so that the answer does not take longer for an existing account.
+
+use crate::audit::{self, SignInMethod};
+use crate::service::DeskService;
+use crate::sign_in::throttle;
+use frontdesk_core::audit::AuditEntry;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::limits::repeat_filter::RepeatFilter;
+use frontdesk_rpc::{AgentAccount, SignInTimeAndAddress};
+use frontdesk_store::desk::{DeskStore, DeskStoreError};
+use frontdesk_telemetry::tasks;
+use parking_lot::Mutex;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+/// A series ends after this time without a refusal. The failures of the login throttle are cleared
+/// after the same time.
+const SERIES_QUIET_PERIOD: Duration = login_throttle::FORGET_FAILURES_AFTER;
+/// Maximum number of accounts with a series: 400 KB of ids.
+const MAX_REFUSAL_SERIES: usize = 10_000;
+/// Maximum number of entries that are written at the same time. The store accepts a thousand.
+const MAX_CONCURRENT_WRITES: usize = 64;
+
+/// Why a sign-in was refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SignInRefusalReason {
+    /// Too many earlier failures.
+    TooManyFailures,
+    AccountDisabled,
+    /// The account is linked to another identity of the same provider.
+    BoundToOther,
+}
+
+impl SignInRefusalReason {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::TooManyFailures => "throttled",
+            Self::AccountDisabled => "disabled",
+            Self::BoundToOther => "linked_to_another",
+        }
+    }
+}
+
+pub(crate) struct RefusedSignInLog {
+    started_at: Instant,
+    series_filter: Arc<Mutex<RepeatFilter<AgentId>>>,
+    /// The tasks are aborted when the role stops.
+    write_tasks: Mutex<JoinSet<()>>,
+}
+
+impl Default for RefusedSignInLog {
+    fn default() -> Self {
+        let series_filter =
+            Arc::new(Mutex::new(RepeatFilter::new(SERIES_QUIET_PERIOD, MAX_REFUSAL_SERIES)));
+        Self { started_at: Instant::now(), series_filter, write_tasks: Mutex::default() }
+    }
+}
+
+impl RefusedSignInLog {
+    /// Ends a series after a successful sign-in.
+    pub(crate) fn end_refusal_series(&self, account: AgentId) {
+        self.series_filter.lock().end_series(&account);
+    }
+
+    fn spawn_write_task(&self, write_entry: impl Future<Output = ()> + Send + 'static) {
+        let mut write_tasks = self.write_tasks.lock();
+        while write_tasks.try_join_next().is_some() {}
+        if write_tasks.len() < MAX_CONCURRENT_WRITES {
+            tasks::spawn_in_set(&mut write_tasks, "desk.log_refused_sign_in", write_entry);
+        } else {
+            tracing::warn!(
+                event = "sign_in.audit_overloaded",
+                "too many refused sign-ins at once, did not record one of them in the audit log"
+            );
+        }
+    }
+
+    /// Waits until all entries are written.
+    #[cfg(test)]
+    pub(crate) async fn wait_for_writes(&self) {
+        let write_tasks = std::mem::take(&mut *self.write_tasks.lock());
+        write_tasks.join_all().await;
+    }
+}
+
+impl DeskService {
+    /// Records a refused sign-in.
+    pub(crate) fn audit_refused_sign_in(
+        &self,
+        account: AgentAccount,
+        reason: SignInRefusalReason,
+        method: &SignInMethod,
+        origin: &SignInTimeAndAddress,
+    ) {
+        let entry = audit_log::refused_sign_in_audit_entry(&account, reason, method, origin);
+        let writer = RefusalEntryWriter::new(self, account.id);
+        self.refused_sign_in_log.spawn_write_task(writer.write_if_first_of_series(entry));
+    }
+
+    /// Records a sign-in that came too soon after failures, if the account exists. Also restores
+    /// the account's known networks, which matter from now on.
+    pub(crate) fn audit_throttled_sign_in(
+        &self,
+        site: SiteId,
+        email: String,
+        origin: SignInTimeAndAddress,
+    ) {
+        let (store, started_at) = (self.store.clone(), self.refused_sign_in_log.started_at);
+        let series_filter = self.refused_sign_in_log.series_filter.clone();
+        let known_networks = self.known_networks.clone();
+        self.refused_sign_in_log.spawn_write_task(async move {
+            match store.find_account_by_email(&site, &email).await {
+                Ok(Some(account)) => {
+                    let restored =
+                        known_networks.restore_from_audit_log(&*store, &account, origin.at);
+                    if let Err(error) = restored.await {
+                        tracing::warn!(
+                            event = "sign_in.known_networks_failed",
+                            %error,
+                            "failed to read an account's earlier sign-ins, its owner may be delayed"
+                        );
+                    }
+                    let entry = audit_log::refused_sign_in_audit_entry(
+                        &account,
+                        SignInRefusalReason::TooManyFailures,
+                        &SignInMethod::Password,
+                        &origin,
+                    );
+                    RefusalEntryWriter { store, series_filter, started_at, account: account.id }
+                        .write_if_first_of_series(entry)
+                        .await;
+                }
+                Ok(None) => {}
+                Err(error) => warn_audit_write_failed(&error),
+            }
+        });
+    }
+}
+
+/// A refusal that may be the first of its series.
+struct RefusalEntryWriter {
+    store: Arc<dyn DeskStore>,
+    series_filter: Arc<Mutex<RepeatFilter<AgentId>>>,
+    started_at: Instant,
+    account: AgentId,
+}
+
+impl RefusalEntryWriter {
+    fn new(desk: &DeskService, account: AgentId) -> Self {
+        let (series_filter, started_at) =
+            (desk.refused_sign_in_log.series_filter.clone(), desk.refused_sign_in_log.started_at);
+        Self { store: desk.store.clone(), series_filter, started_at, account }
+    }
+
+    async fn write_if_first_of_series(self, entry: AuditEntry) {
+        if !self.series_filter.lock().add_and_check_first(self.account, self.started_at.elapsed()) {
+            return;
+        }
+        if let Err(error) = self.store.add_audit_entry(entry).await {
+            // The next refusal is then written instead.
+            self.series_filter.lock().end_series(&self.account);
+            warn_audit_write_failed(&error);
+        }
+    }
+}
+
+fn warn_audit_write_failed(error: &DeskStoreError) {
+    tracing::warn!(
+        event = "sign_in.audit_failed",
+        %error,
+        "failed to record a refused sign-in in the audit log"
+    );
+}

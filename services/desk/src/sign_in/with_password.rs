@@ -1,0 +1,216 @@
+//! Signs people in with a password. Neither the answer nor its duration may reveal whether the
+//! account exists. A successful sign-in is written to the audit log before the answer.
+
+use crate::audit::{self, SignInMethod};
+use crate::error::DeskError;
+use crate::metrics::{self, SignInOutcome};
+use crate::service::DeskService;
+use crate::sign_in::refusals::SignInRefusalReason;
+use crate::sign_in::throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
+use crate::validate;
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress};
+use std::time::Duration;
+
+/// Time after which clients may retry if there were too many concurrent sign-ins.
+pub(crate) const RETRY_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
+
+impl DeskService {
+    /// See `Desk::sign_in_with_password`.
+    pub(crate) async fn check_password_and_sign_in(
+        &self,
+        attempt: PasswordSignIn,
+    ) -> Result<AgentAccount, ApiError> {
+        if attempt.password.len() > validate::MAX_PASSWORD_BYTES {
+            return Err(ApiError::InvalidArgument("the password is too long".into()));
+        }
+        // Checked before the account is read, so that the answer does not reveal whether it exists.
+        let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
+        let PasswordSignIn { site, email, password, origin, .. } = attempt;
+        let site_and_email = parse_site_id_and_email(&site, &email);
+        if let Err(retry_after) = admission {
+            metrics::count_sign_in(SignInOutcome::Throttled);
+            if let Some((site, email)) =
+                site_and_email.filter(|_| self.login_throttle.mark_refusal_reported(&throttle_key))
+            {
+                self.audit_throttled_sign_in(site, email, origin);
+            }
+            return Err(ApiError::RateLimited { retry_after });
+        }
+        let found = match &site_and_email {
+            Some((site, email)) => self.store.find_account_and_password_hash(site, email).await,
+            None => Ok(None),
+        };
+        let take_back_attempt =
+            |_: &DeskError| self.login_throttle.take_back_attempt(&throttle_key);
+        let (account, hash) =
+            found.map_err(DeskError::from).inspect_err(take_back_attempt)?.unzip();
+        let checked = self.password_checker.check_password(&password, hash).await;
+        let Ok(matches) = checked.inspect_err(take_back_attempt)? else {
+            self.login_throttle.take_back_attempt(&throttle_key);
+            metrics::count_sign_in(SignInOutcome::Overloaded);
+            return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
+        };
+        match account.filter(|_| matches) {
+            Some(account) if !account.disabled => {
+                self.record_successful_sign_in(&account, &SignInMethod::Password, &origin)
+                    .await
+                    .inspect_err(take_back_attempt)?;
+                self.login_throttle.clear_failures(&throttle_key);
+                Ok(account)
+            }
+            refused_account => {
+                metrics::count_sign_in(SignInOutcome::Refused);
+                if let Some(disabled) = refused_account {
+                    self.audit_refused_sign_in(
+                        disabled,
+                        SignInRefusalReason::AccountDisabled,
+                        &SignInMethod::Password,
+                        &origin,
+                    );
+                }
+                Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()))
+            }
+        }
+    }
+
+    /// Returns the count that the attempt draws on, and the remaining delay if it is too early.
+    pub(crate) fn begin_throttled_attempt(
+        &self,
+        attempt: &PasswordSignIn,
+    ) -> (SignInThrottleKey, Result<(), Duration>) {
+        let account = typed_account_name(&attempt.site, &attempt.email);
+        let network =
+            self.known_networks.find_known_network(&account, &attempt.origin.client_address);
+        let begin_with = |allowance| {
+            let key = SignInThrottleKey { account: account.clone(), allowance };
+            let admission = self.login_throttle.begin_attempt(&key);
+            (key, admission)
+        };
+        if attempt.is_known_browser {
+            let (key, admission) = begin_with(SignInAllowance::KnownBrowsers);
+            // Somebody who once knew the password can use up the allowance of all known browsers.
+            if admission.is_ok() || network.is_none() {
+                return (key, admission);
+            }
+        }
+        begin_with(network.map_or(SignInAllowance::Strangers, SignInAllowance::KnownNetwork))
+    }
+
+    /// Writes a successful sign-in to the audit log.
+    pub(crate) async fn record_successful_sign_in(
+        &self,
+        account: &AgentAccount,
+        method: &SignInMethod,
+        origin: &SignInTimeAndAddress,
+    ) -> Result<(), DeskError> {
+        self.write_audit_entry(audit_log::sign_in_audit_entry(account, method, origin)).await?;
+        self.known_networks.remember_sign_in(account, &origin.client_address);
+        self.refused_sign_in_log.end_refusal_series(account.id);
+        metrics::count_sign_in(SignInOutcome::Ok);
+        Ok(())
+    }
+}
+
+/// Parses a site and an address. `None` if either is invalid.
+fn parse_site_id_and_email(site: &str, email: &str) -> Option<(SiteId, String)> {
+    Some((site.parse().ok()?, validate::normalize_email(email).ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_desk};
+    use crate::{DeskService, DeskSettings, PasswordCost};
+    use frontdesk_rpc::{ApiError, Desk as _};
+    use frontdesk_store::desk::DeskStore as _;
+    use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+    use std::sync::Arc;
+
+    #[tokio::test(start_paused = true)]
+    async fn stranger_cannot_lock_out_known_networks_and_browsers() {
+        const HOME: &str = "2001:db8::1";
+        const STRANGER: &str = "203.0.113.1";
+        let sign_in =
+            async |desk: &DeskService, address: &str, is_known_browser, password: &str| {
+                let mut attempt = password_sign_in("demo", "kim@demo.example", password);
+                attempt.origin.client_address = address.into();
+                attempt.is_known_browser = is_known_browser;
+                desk.sign_in_with_password(attempt).await.map(drop)
+            };
+        let guess_until_throttled = async |desk: &DeskService, address: &str| {
+            let mut last_answer = Ok(());
+            for _ in 0..10 {
+                last_answer = sign_in(desk, address, false, "a wrong password").await;
+            }
+            assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })), "{address}");
+            desk.refused_sign_in_log.wait_for_writes().await;
+        };
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        sign_in(&desk, HOME, false, "correct horse").await.unwrap();
+
+        // Another process knows the network only from the audit log.
+        let settings = DeskSettings {
+            password_cost: PasswordCost { memory_kib: 64, passes: 1 },
+            ..DeskSettings::default()
+        };
+        let other_desk = DeskService::new(desk.store.clone(), &settings).await.unwrap();
+        for desk in [&desk, &other_desk] {
+            guess_until_throttled(desk, STRANGER).await;
+            assert_eq!(sign_in(desk, "2001:db8::2", false, "correct horse").await, Ok(()));
+            assert!(sign_in(desk, STRANGER, false, "correct horse").await.is_err());
+            guess_until_throttled(desk, HOME).await;
+            assert_eq!(sign_in(desk, HOME, true, "correct horse").await, Ok(()));
+        }
+    }
+
+    #[tokio::test]
+    async fn old_browser_token_cannot_lock_out_a_known_network() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        let sign_in_with_token = async |address: &str, password: &str| {
+            let mut attempt = password_sign_in("demo", "kim@demo.example", password);
+            attempt.origin.client_address = address.into();
+            attempt.is_known_browser = true;
+            desk.sign_in_with_password(attempt).await.map(drop)
+        };
+        sign_in_with_token("192.0.2.1", "correct horse").await.unwrap();
+        let mut last_answer = Ok(());
+        for _ in 0..10 {
+            last_answer = sign_in_with_token("203.0.113.1", "a wrong password").await;
+        }
+        assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })));
+        assert_eq!(sign_in_with_token("192.0.2.1", "correct horse").await, Ok(()));
+        desk.refused_sign_in_log.wait_for_writes().await;
+    }
+
+    #[tokio::test]
+    async fn unchecked_passwords_do_not_delay_sign_ins() {
+        let temp = tempfile::tempdir().unwrap();
+        let store = Arc::new(SqliteDesk::open(&DataFolder::lock(temp.path()).unwrap()).unwrap());
+        let settings = DeskSettings {
+            password_cost: PasswordCost { memory_kib: 64, passes: 1 },
+            ..DeskSettings::default()
+        };
+        let desk = DeskService::new(store.clone(), &settings).await.unwrap();
+        let account = desk.ensure_dev_site().await.unwrap().accounts.remove(0).account;
+        let fail_sign_in = async || {
+            let sign_in = password_sign_in("demo", &account.email, "correct horse");
+            desk.sign_in_with_password(sign_in).await.unwrap_err()
+        };
+        store.set_password_hash(&demo_site_id(), account.id, "damaged".into()).await.unwrap();
+        for _ in 0..20 {
+            let error = fail_sign_in().await;
+            assert!(matches!(error, ApiError::Internal(_)), "{error}");
+        }
+        store.close();
+        for _ in 0..20 {
+            let error = fail_sign_in().await;
+            assert!(matches!(error, ApiError::Unavailable { .. }), "{error}");
+        }
+    }
+}

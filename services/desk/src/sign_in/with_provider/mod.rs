@@ -1,0 +1,226 @@
+//! Signs in people whom an identity provider has verified.
+//!
+//! The first sign-in with a verified address links the account to the person's identity at the
+//! provider. From then on, only the identity decides. Another identity of the same provider must
+//! not get access, even with the same address. An existing password stays valid.
+
+use crate::accounts::NewAgent;
+use crate::audit::{SignInMethod, origin_of_provider_sign_in, provider_change_audit_entry};
+use crate::error::DeskError;
+use crate::metrics::{self, SignInOutcome};
+use crate::service::DeskService;
+use crate::sign_in::refusals::SignInRefusalReason;
+use crate::validate;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::identity::oidc_identity::{
+    AccountCandidates, AccountMatch, OidcIdentity, match_account,
+};
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::UserRole;
+use frontdesk_rpc::{AgentAccount, ApiError, ProviderSignIn};
+use frontdesk_store::desk::DeskStoreError;
+use serde_json::json;
+
+/// Slots of a new account, the same as the default in a document.
+const NEW_ACCOUNT_CAPACITY: u32 = 4;
+/// Attempts to find the account. The first one may create it, and the second one may link it. The
+/// others allow for concurrent sign-ins.
+const MAX_ACCOUNT_LOOKUPS: u32 = 4;
+
+impl DeskService {
+    /// See `Desk::sign_in_with_provider`.
+    pub(crate) async fn resolve_account_and_sign_in(
+        &self,
+        sign_in: ProviderSignIn,
+    ) -> Result<AgentAccount, ApiError> {
+        let method = SignInMethod::Provider(sign_in.identity.clone());
+        let found = match self.find_or_create_account(&sign_in, &method).await {
+            Ok(found) => found,
+            Err(error) => {
+                metrics::count_sign_in(SignInOutcome::Refused);
+                return Err(error.into());
+            }
+        };
+        if found.disabled {
+            metrics::count_sign_in(SignInOutcome::Refused);
+            self.audit_refused_sign_in(
+                found,
+                SignInRefusalReason::AccountDisabled,
+                &method,
+                &origin_of_provider_sign_in(&sign_in),
+            );
+            return Err(ApiError::Unauthenticated("the account is disabled".into()));
+        }
+        let account = self.apply_provider_role(found, &sign_in).await?;
+        self.record_successful_sign_in(&account, &method, &origin_of_provider_sign_in(&sign_in))
+            .await?;
+        Ok(account)
+    }
+
+    async fn find_or_create_account(
+        &self,
+        sign_in: &ProviderSignIn,
+        method: &SignInMethod,
+    ) -> Result<AgentAccount, DeskError> {
+        let email = validate::normalize_email(&sign_in.email)?;
+        let identity = OidcIdentity::new(&sign_in.identity.issuer, &sign_in.identity.subject)
+            .map_err(|error| DeskError::Invalid(error.to_string()))?;
+        for _ in 0..MAX_ACCOUNT_LOOKUPS {
+            let (candidates, account) =
+                self.find_account_candidates(sign_in, &email, &identity).await?;
+            match (match_account(candidates), account) {
+                (AccountMatch::Bound(_), Some(account)) => return Ok(account),
+                (AccountMatch::BindNow(_), Some(account)) if account.disabled => {
+                    return Ok(account);
+                }
+                (AccountMatch::BindNow(_), Some(account)) => {
+                    if self.try_bind_identity(sign_in, &account, &identity).await? {
+                        return Ok(account);
+                    }
+                }
+                (AccountMatch::BoundToOther(id), Some(account)) => {
+                    self.audit_refused_sign_in(
+                        account,
+                        SignInRefusalReason::BoundToOther,
+                        method,
+                        &origin_of_provider_sign_in(sign_in),
+                    );
+                    return Err(DeskError::Forbidden(format!(
+                        "account {id} is linked to another person at {}. If this is the same person, \
+                         run: frontdesk ctl agents unlink-provider {id}",
+                        identity.issuer
+                    )));
+                }
+                (_, _) => self.create_account_if_allowed(sign_in, &email).await?,
+            }
+        }
+        Err(DeskError::Unavailable("other sign-ins to this account are in progress".into()))
+    }
+
+    /// Reads the account for an identity or address, and whether it is linked to an identity.
+    async fn find_account_candidates(
+        &self,
+        sign_in: &ProviderSignIn,
+        email: &str,
+        identity: &OidcIdentity,
+    ) -> Result<(AccountCandidates, Option<AgentAccount>), DeskError> {
+        if let Some(account) = self.store.find_account_by_identity(&sign_in.site, identity).await? {
+            return Ok((
+                AccountCandidates { bound_account: Some(account.id), email_account: None },
+                Some(account),
+            ));
+        }
+        let Some(account) = self.store.find_account_by_email(&sign_in.site, email).await? else {
+            return Ok((AccountCandidates::default(), None));
+        };
+        let bound_identities =
+            self.store.list_account_identities(&sign_in.site, account.id).await?;
+        if bound_identities.contains(identity) {
+            // Another sign-in of the same person has linked the account since the first check.
+            return Ok((
+                AccountCandidates { bound_account: Some(account.id), email_account: None },
+                Some(account),
+            ));
+        }
+        let is_bound = bound_identities.iter().any(|other| other.issuer == identity.issuer);
+        Ok((
+            AccountCandidates { bound_account: None, email_account: Some((account.id, is_bound)) },
+            Some(account),
+        ))
+    }
+
+    /// Links an account to an identity, after writing to the audit log. Returns false if a
+    /// concurrent sign-in linked it first.
+    async fn try_bind_identity(
+        &self,
+        sign_in: &ProviderSignIn,
+        account: &AgentAccount,
+        identity: &OidcIdentity,
+    ) -> Result<bool, DeskError> {
+        let OidcIdentity { issuer, subject } = identity;
+        let details = json!({ "email": account.email, "issuer": issuer, "subject": subject });
+        let id = account.id.to_string();
+        self.write_audit_entry(provider_change_audit_entry(
+            sign_in,
+            AuditAction::LINK_PROVIDER,
+            &id,
+            details,
+        ))
+        .await?;
+        match self.store.bind_identity(&sign_in.site, account.id, identity).await {
+            Ok(()) => Ok(true),
+            Err(DeskStoreError::Taken(_)) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// `NotFound` if no account may be created.
+    async fn create_account_if_allowed(
+        &self,
+        sign_in: &ProviderSignIn,
+        email: &str,
+    ) -> Result<(), DeskError> {
+        if !sign_in.create_account {
+            return Err(DeskError::NotFound("account"));
+        }
+        let role = sign_in.role.unwrap_or(UserRole::Agent);
+        let details = json!({ "email": email, "role": role });
+        self.write_audit_entry(provider_change_audit_entry(
+            sign_in,
+            AuditAction::CREATE_ACCOUNT,
+            email,
+            details,
+        ))
+        .await?;
+        let creation = self.create_agent(NewAgent {
+            site: sign_in.site.clone(),
+            email: email.to_owned(),
+            role,
+            profile: AgentProfile {
+                name: sign_in.name.as_str().into(),
+                capacity: NEW_ACCOUNT_CAPACITY,
+                ..AgentProfile::default()
+            },
+            // Creates a random password, which nobody learns.
+            password: None,
+        });
+        match creation.await {
+            Ok(created) => {
+                self.record_config_version(&sign_in.site, (&created.account).into()).await;
+                Ok(())
+            }
+            // A concurrent sign-in has created the account.
+            Err(DeskError::Taken(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn apply_provider_role(
+        &self,
+        mut account: AgentAccount,
+        sign_in: &ProviderSignIn,
+    ) -> Result<AgentAccount, DeskError> {
+        let role = sign_in.role.unwrap_or(account.role);
+        validate::check_account_role(role)?;
+        if account.role != role {
+            let details = json!({ "email": account.email, "role": sign_in.role });
+            let subject = account.id.to_string();
+            self.write_audit_entry(provider_change_audit_entry(
+                sign_in,
+                AuditAction::CHANGE_ROLE,
+                &subject,
+                details,
+            ))
+            .await?;
+            account.role = role;
+            account.profile.supervisor = role == UserRole::Supervisor;
+            self.store.change_account(account.clone()).await?;
+            self.clear_caches();
+            self.record_config_version(&sign_in.site, (&account).into()).await;
+        }
+        Ok(account)
+    }
+}
+
+#[cfg(test)]
+mod tests;

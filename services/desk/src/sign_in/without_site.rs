@@ -1,0 +1,207 @@
+//! Signs in people who name no site. Neither the answer, nor its duration, nor a delay may reveal
+//! in which sites an address has accounts.
+
+use crate::audit::SignInMethod;
+use crate::error::DeskError;
+use crate::metrics::{self, SignInOutcome};
+use crate::service::DeskService;
+use crate::sign_in::refusals::SignInRefusalReason;
+use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
+use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
+use crate::validate;
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SitelessSignIn};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Each attempt costs one hash for each of them. The oldest accounts count, so that another site
+/// cannot push an account out by adding the same address.
+pub(crate) const MAX_TRIED_ACCOUNTS: u32 = 4;
+
+pub(crate) type SiteTitles = Arc<BTreeMap<SiteId, String>>;
+
+impl DeskService {
+    /// See `Desk::sign_in_without_site`.
+    pub(crate) async fn find_site_and_sign_in(
+        &self,
+        attempt: PasswordSignIn,
+    ) -> Result<SitelessSignIn, ApiError> {
+        let sites = self.load_site_titles().await?;
+        if sites.len() <= 1 {
+            let site = sites.keys().next().map(ToString::to_string).unwrap_or_default();
+            let account = self.check_password_and_sign_in(PasswordSignIn { site, ..attempt });
+            return Ok(SitelessSignIn::SignedIn(Box::new(account.await?)));
+        }
+        let email = validate::normalize_email(&attempt.email).unwrap_or_default();
+        let candidates = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
+        let candidates = candidates.map_err(DeskError::from)?;
+        let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
+        if let Err(retry_after) = admission {
+            if let Some(site) = self.find_site_that_knows_network(&attempt, &candidates) {
+                // The browser token may belong to an account of another site.
+                let attempt = PasswordSignIn { site, is_known_browser: false, ..attempt };
+                let account = self.check_password_and_sign_in(attempt).await?;
+                return Ok(SitelessSignIn::SignedIn(Box::new(account)));
+            }
+            metrics::count_sign_in(SignInOutcome::Throttled);
+            if self.login_throttle.mark_refusal_reported(&throttle_key) {
+                for (account, _) in candidates {
+                    let origin = attempt.origin.clone();
+                    self.audit_throttled_sign_in(account.site, account.email, origin);
+                }
+            }
+            return Err(ApiError::RateLimited { retry_after });
+        }
+        let mut accounts = self
+            .find_accounts_with_password(&attempt, candidates, &throttle_key, sites.len())
+            .await?;
+        if accounts.len() > 1 {
+            let title =
+                |site: &SiteId| sites.get(site).cloned().unwrap_or_else(|| site.to_string());
+            let choices =
+                accounts.iter().map(|account| (account.site.clone(), title(&account.site)));
+            return Ok(SitelessSignIn::SiteRequired(choices.collect()));
+        }
+        let Some(account) = accounts.pop() else {
+            metrics::count_sign_in(SignInOutcome::Refused);
+            return Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()));
+        };
+        self.record_successful_sign_in(&account, &SignInMethod::Password, &attempt.origin).await?;
+        Ok(SitelessSignIn::SignedIn(Box::new(account)))
+    }
+
+    /// Strangers must not lock the owner out. Only the account that knows the network is tried, so
+    /// an account in one site gives no further guesses in another.
+    fn find_site_that_knows_network(
+        &self,
+        attempt: &PasswordSignIn,
+        candidates: &[(AgentAccount, String)],
+    ) -> Option<String> {
+        candidates.iter().find_map(|(account, _)| {
+            let name = typed_account_name(account.site.as_str(), &account.email);
+            self.known_networks.find_known_network(&name, &attempt.origin.client_address)?;
+            Some(account.site.to_string())
+        })
+    }
+
+    /// A successful attempt counts for the throttle too. Otherwise a person with the same address
+    /// in another site could set their own password to a guess, and try it without a limit.
+    async fn find_accounts_with_password(
+        &self,
+        attempt: &PasswordSignIn,
+        candidates: Vec<(AgentAccount, String)>,
+        throttle_key: &SignInThrottleKey,
+        site_count: usize,
+    ) -> Result<Vec<AgentAccount>, ApiError> {
+        let (mut candidates, mut accounts) = (candidates.into_iter(), Vec::new());
+        for _ in 0..site_count.min(MAX_TRIED_ACCOUNTS as usize) {
+            let (account, hash) = candidates.next().unzip();
+            let Ok(matches) = self.password_checker.check_password(&attempt.password, hash).await?
+            else {
+                self.login_throttle.take_back_attempt(throttle_key);
+                metrics::count_sign_in(SignInOutcome::Overloaded);
+                return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
+            };
+            match account.filter(|_| matches) {
+                Some(account) if account.disabled => self.audit_refused_sign_in(
+                    account,
+                    SignInRefusalReason::AccountDisabled,
+                    &SignInMethod::Password,
+                    &attempt.origin,
+                ),
+                account => accounts.extend(account),
+            }
+        }
+        Ok(accounts)
+    }
+
+    async fn load_site_titles(&self) -> Result<SiteTitles, DeskError> {
+        if let Some(titles) = self.site_titles.get(&()) {
+            return Ok(titles);
+        }
+        let sites = self.store.list_sites().await?.into_iter();
+        let titles: SiteTitles =
+            Arc::new(sites.map(|site| (site.value.id, site.value.title)).collect());
+        self.site_titles.put((), titles.clone());
+        Ok(titles)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::NewAgent;
+    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_desk};
+    use frontdesk_rpc::Desk as _;
+
+    const EMAIL: &str = "kim@demo.example";
+
+    async fn add_site_with_account(desk: &DeskService, name: &str, password: &str) {
+        let mut site = desk.store.find_site(&demo_site_id()).await.unwrap().unwrap().value;
+        (site.id, site.title) = (name.parse().unwrap(), name.to_uppercase());
+        site.widget_key = format!("pk_{name}");
+        desk.store.put_site_if_unchanged(site.clone(), 0).await.unwrap();
+        let password = Some(password.into());
+        let agent = NewAgent { site: site.id, password, ..sample_new_agent(EMAIL) };
+        desk.create_agent(agent).await.unwrap();
+    }
+
+    /// The sites that the answer names.
+    async fn sign_in(desk: &DeskService, email: &str, password: &str) -> Result<String, ApiError> {
+        Ok(match desk.sign_in_without_site(password_sign_in("", email, password)).await? {
+            SitelessSignIn::SignedIn(account) => account.site.to_string(),
+            SitelessSignIn::SiteRequired(sites) => {
+                sites.into_values().collect::<Vec<_>>().join(" or ")
+            }
+        })
+    }
+
+    #[tokio::test]
+    async fn site_is_required_only_if_address_and_password_fit_several() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
+        assert_eq!(sign_in(&desk, EMAIL, "correct horse").await.unwrap(), "demo");
+        add_site_with_account(&desk, "one", "battery staple").await;
+        add_site_with_account(&desk, "two", "battery staple").await;
+        assert_eq!(sign_in(&desk, EMAIL, "correct horse").await.unwrap(), "demo");
+        assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "ONE or TWO");
+        let wrong_password = sign_in(&desk, EMAIL, "a wrong password").await;
+        assert!(matches!(wrong_password, Err(ApiError::Unauthenticated(_))));
+        assert_eq!(sign_in(&desk, "nobody@demo.example", "correct horse").await, wrong_password);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn stranger_cannot_lock_out_a_known_network() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        add_site_with_account(&desk, "one", "battery staple").await;
+        assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
+        let mut guess = password_sign_in("", EMAIL, "a wrong password");
+        guess.origin.client_address = "203.0.113.99".into();
+        let mut last_error = None;
+        for _ in 0..10 {
+            last_error = desk.sign_in_without_site(guess.clone()).await.err();
+        }
+        assert!(matches!(last_error, Some(ApiError::RateLimited { .. })), "{last_error:?}");
+        assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
+        desk.refused_sign_in_log.wait_for_writes().await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn account_in_another_site_gives_no_unlimited_guesses() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = start_desk(temp.path()).await;
+        desk.ensure_dev_site().await.unwrap();
+        desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
+        add_site_with_account(&desk, "one", "battery staple").await;
+        for _ in 0..10 {
+            assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
+        }
+        assert!(sign_in(&desk, EMAIL, "correct horse").await.is_err(), "demo was tried");
+        desk.sign_in_with_password(password_sign_in("demo", EMAIL, "correct horse")).await.unwrap();
+        desk.refused_sign_in_log.wait_for_writes().await;
+    }
+}

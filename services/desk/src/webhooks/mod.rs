@@ -1,0 +1,3 @@
+//! A site's webhooks. The role `courier` calls them.
+
+pub(crate) mod secrets;
