@@ -5,6 +5,7 @@ mod read_back;
 mod report_aggregator;
 mod result_builder;
 mod run_controller;
+mod stop_requests;
 mod usage_sampler;
 mod worker_pool;
 
@@ -75,11 +76,9 @@ pub async fn run_load_test(options: RunOptions) -> Result<RunResult, Coordinator
         targets: options.target_addresses(),
         worker_count: options.worker_deployment.worker_count(),
     };
-    let (view, stop_request) = ProgressView::start(overview, options.view_mode)?;
-    let result =
-        run_controller::run_workers_and_build_result(&options, &plan, &view, stop_request).await;
-    view.finish();
-    result
+    let stop_request = stop_requests::listen_for_stop_requests()?;
+    let view = ProgressView::start(overview, options.view_mode)?;
+    run_controller::run_workers_and_build_result(&options, &plan, &view, stop_request).await
 }
 
 impl RunOptions {

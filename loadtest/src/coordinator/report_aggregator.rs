@@ -170,7 +170,7 @@ impl ReportAggregator {
         std::mem::take(&mut self.new_notes)
     }
 
-    /// Ends a second for the live view: returns gauges, the server's resource usage, and everything
+    /// Ends a second for the progress view: returns gauges, the server's resource usage, and everything
     /// that has been reported for that second so far.
     pub(super) fn add_sample_and_return_values(
         &mut self,

@@ -7,13 +7,15 @@ use super::result_builder::{self, FinishedRun};
 use super::usage_sampler::UsageSampler;
 use super::worker_pool::{WorkerDeployment, WorkerPool};
 use super::{CoordinatorError, RunOptions, random_run_id, time_to_unix_micros};
+use crate::coordinator::stop_requests::StopRequests;
 use crate::fault_injection::{FaultCommandContext, FaultCommandResult, PlannedFault};
 use crate::load_plan::LoadPlan;
 use crate::message_audit::ParticipantRecord;
-use crate::progress_view::{ProgressUpdate, ProgressView, StopRequests};
+use crate::progress_view::{ProgressUpdate, ProgressView};
 use crate::resource_usage;
 use crate::results::RunResult;
 use crate::worker_protocol::{EndRun, StartLoad, StopSending, coordinator_message, worker_message};
+use futures::StreamExt;
 use std::io;
 use std::time::{Duration, SystemTime};
 use tokio::task::JoinSet;
@@ -86,7 +88,7 @@ async fn run_unless_stopped<T>(
 ) -> Result<T, CoordinatorError> {
     tokio::select! {
         result = work => result,
-        () = stop_request.wait_for_stop_request() => Err(CoordinatorError::Stopped),
+        Some(()) = stop_request.next() => Err(CoordinatorError::Stopped),
     }
 }
 
@@ -244,7 +246,7 @@ impl RunController<'_> {
                 Ok(RunEvent::FaultFinished(fault, command_result))
             }
             () = sleep_until(end_of_second) => Ok(RunEvent::SecondEnded),
-            () = stop_request.wait_for_stop_request() => Ok(RunEvent::StopRequested),
+            Some(()) = stop_request.next() => Ok(RunEvent::StopRequested),
         }
     }
 
@@ -338,8 +340,6 @@ mod tests {
     use crate::resource_usage::ResourceUsageSource;
     use crate::scenario::Scenario;
     use crate::worker_protocol::{StaffOnline, WorkerMessage};
-    use tokio::sync::watch;
-    use tokio::time::sleep;
 
     const IDLE_SCENARIO: &str = r#"
         name = "idle"
@@ -374,7 +374,7 @@ mod tests {
             targets: Vec::new(),
             worker_count: 1,
         };
-        let (view, _) = ProgressView::start(overview, options.view_mode).unwrap();
+        let view = ProgressView::start(overview, options.view_mode).unwrap();
         let controller = RunController {
             options: &options,
             view: &view,
@@ -385,18 +385,10 @@ mod tests {
             finished_faults: Vec::new(),
             finished_workers: 0,
         };
-        let (key_presses, stop_key_presses) = watch::channel(0);
-        let mut stop_request = StopRequests::new(stop_key_presses).unwrap();
-        let press_twice = async {
-            for _ in 0..2 {
-                key_presses.send_modify(|count| *count += 1);
-                sleep(Duration::from_millis(1)).await;
-            }
-        };
+        let mut stop_request = futures::stream::iter([(), ()]).fuse().boxed();
         let (mut worker_pool, _reports) = WorkerPool::without_workers();
         let plan = LoadPlan::from_scenario(&options.scenario);
-        let running = controller.run_load_phases(&mut worker_pool, &plan, &mut stop_request);
-        let (result, ()) = tokio::join!(running, press_twice);
+        let result = controller.run_load_phases(&mut worker_pool, &plan, &mut stop_request).await;
         assert!(matches!(result, Err(CoordinatorError::Stopped)));
     }
 }

@@ -1,284 +1,195 @@
-//! Writes the progress of a run as lines, for logs and pipes: one every five seconds and one for
-//! each notable event. Values are aligned in columns.
+//! Describes a run in lines: one every five seconds, with aligned columns, and one for each notable
+//! event. It reads no clock and writes nothing.
 
-use crate::number_format::format_count_with_noun;
-use crate::progress_view::displayed_metrics::{
-    CONNECTIONS_COLUMN, DELIVERED_COLUMN, DISPLAYED_METRICS, DisplayedMetricKind,
-    RECEIPT_P50_COLUMN, RECEIPT_P99_COLUMN, SENT_COLUMN, SERVER_CORES_COLUMN, SERVER_MIB_COLUMN,
-    WAITING_COLUMN,
-};
-use crate::progress_view::progress_state::{ProgressNote, ProgressState, ValueSummary};
+use crate::number_format::{format_count_with_noun, format_elapsed_time, format_number};
 use crate::progress_view::run_overview::{ProgressUpdate, RunOverview};
-use crate::progress_view::value_format::{
-    NOT_MEASURED, format_run_time, format_whole_number, replace_control_characters,
-};
 use crate::results::LoadModel;
-use std::collections::BTreeMap;
-use std::io::Write;
 use std::time::Duration;
 
-/// Time between two progress lines.
-const PROGRESS_LINE_INTERVAL: Duration = Duration::from_secs(5);
+const SECONDS_PER_LINE: usize = 5;
 
-/// A reader that closes the pipe does not end the run.
-pub(crate) struct ProgressLineWriter<W> {
-    out: W,
-    state: ProgressState,
-    /// Measurements since the last line.
-    summaries_since_last_line: BTreeMap<&'static str, ValueSummary>,
-    /// End of the time that the last line covers.
-    last_line_time: Duration,
+pub(super) struct ProgressLines {
+    overview: RunOverview,
+    /// End of the last second received.
+    run_time: Duration,
+    violation_count: u64,
+    /// The seconds since the last progress line.
+    updates: Vec<ProgressUpdate>,
 }
 
-impl<W: Write> ProgressLineWriter<W> {
-    /// Continues from an existing state. Writes nothing yet.
-    pub(crate) fn new(out: W, state: ProgressState) -> Self {
-        let last_line_time = state.run_time;
-        Self { out, state, summaries_since_last_line: BTreeMap::new(), last_line_time }
+impl ProgressLines {
+    pub(super) fn new(overview: RunOverview) -> Self {
+        Self { overview, run_time: Duration::ZERO, violation_count: 0, updates: Vec::new() }
     }
 
-    /// Writes the plan of the run.
-    pub(crate) fn write_overview(&mut self) {
-        for line in describe_planned_run(&self.state.overview) {
-            self.write_line(&line);
-        }
-    }
-
-    /// Adds one second of the run.
-    pub(crate) fn add_update(&mut self, update: &ProgressUpdate) {
-        let violated_before = self.state.violation_count > 0;
-        self.state.add_update(update);
-        for metric in DISPLAYED_METRICS {
-            if let Some(value) =
-                update.column_values.get(metric.column).filter(|value| value.is_finite())
-            {
-                self.summaries_since_last_line.entry(metric.column).or_default().add_value(*value);
-            }
-        }
-        for note in &update.notes {
-            self.write_new_note(note);
-        }
-        if update.violation_count > 0 && !violated_before {
-            let violation = update.first_violation.as_deref().unwrap_or("see the result");
-            self.write_new_note(&format!("VIOLATION: {violation}"));
-        }
-        if update.run_time >= self.last_line_time + PROGRESS_LINE_INTERVAL {
-            self.write_progress_line();
-        }
-    }
-
-    /// Writes a new note at once.
-    pub(crate) fn write_new_note(&mut self, text: &str) {
-        self.write_note(&ProgressNote {
-            run_time: self.state.run_time,
-            text: replace_control_characters(text),
-        });
-    }
-
-    /// Writes a note with its original time.
-    pub(crate) fn write_note(&mut self, progress_note: &ProgressNote) {
-        self.write_line(&format!(
-            "{:>7}  ! {}",
-            format_run_time(progress_note.run_time),
-            progress_note.text
-        ));
-    }
-
-    /// Writes a last line for the remaining seconds.
-    pub(crate) fn write_last_progress_line(&mut self) {
-        if self.state.run_time > self.last_line_time {
-            self.write_progress_line();
-        }
-    }
-
-    fn write_progress_line(&mut self) {
-        let line = self.format_progress_line();
-        self.write_line(&line);
-        self.summaries_since_last_line.clear();
-        self.last_line_time = self.state.run_time;
-    }
-
-    fn format_progress_line(&self) -> String {
-        let second_start = self.state.run_time.saturating_sub(Duration::from_secs(1));
-        let phase = self.state.overview.phase_at(second_start);
-        let phase = phase.map_or_else(
-            || NOT_MEASURED.to_owned(),
-            |(.., phase)| replace_control_characters(&phase.name),
-        );
-        let mut line = format!(
-            "{:>7}  {phase:<12}  sent {:>7}/s  delivered {:>7}/s  receipt p50 {:>6} p99 {:>6} ms  \
-             connections {:>7}  waiting {:>6}",
-            format_run_time(self.state.run_time),
-            self.format_column_value(SENT_COLUMN),
-            self.format_column_value(DELIVERED_COLUMN),
-            self.format_column_value(RECEIPT_P50_COLUMN),
-            self.format_column_value(RECEIPT_P99_COLUMN),
-            self.format_column_value(CONNECTIONS_COLUMN),
-            self.format_column_value(WAITING_COLUMN),
-        );
-        // Leave the server out when its CPU time and memory are not measured.
-        if self.summaries_since_last_line.contains_key(SERVER_CORES_COLUMN)
-            || self.summaries_since_last_line.contains_key(SERVER_MIB_COLUMN)
-        {
-            let (cores, mib) = (
-                self.format_column_value(SERVER_CORES_COLUMN),
-                self.format_column_value(SERVER_MIB_COLUMN),
-            );
-            line.push_str(&format!("  server {cores:>5} cores {mib:>6} MiB"));
-        }
-        let violations = match self.state.violation_count {
-            0 => "no violations".to_owned(),
-            1 => "1 VIOLATION".to_owned(),
-            count => format!("{} VIOLATIONS", format_whole_number(count as f64)),
+    pub(super) fn describe_planned_run(&self) -> Vec<String> {
+        let RunOverview { scenario, targets, worker_count } = &self.overview;
+        let model = match scenario.open_or_closed_model() {
+            LoadModel::Open => "open model",
+            LoadModel::Closed => "closed model",
         };
-        line + "  " + &violations
-    }
-
-    /// The value of a column since the last line: the last one for levels, the worst second for
-    /// latencies (percentiles cannot be averaged), and the mean for all others.
-    fn format_column_value(&self, column: &str) -> String {
-        let value = self.summaries_since_last_line.get(column).and_then(|summary| {
-            let kind = DISPLAYED_METRICS.iter().find(|metric| metric.column == column)?.kind;
-            let value = match kind {
-                DisplayedMetricKind::Gauge => summary.latest?,
-                DisplayedMetricKind::Latency => summary.peak,
-                DisplayedMetricKind::Rate
-                | DisplayedMetricKind::Fractional
-                | DisplayedMetricKind::Share => summary.mean()?,
-            };
-            Some(kind.format_value(value))
+        let length = format_time(self.overview.total_duration());
+        let workers = format_count_with_noun(u64::from(*worker_count), "worker");
+        let phases = self.overview.timed_phases().map(|(time, phase)| {
+            format!("{} {}–{}", phase.name, format_time(time.start), format_time(time.end))
         });
-        value.unwrap_or_else(|| NOT_MEASURED.to_owned())
+        let mut lines = vec![
+            format!("{}  {}", scenario.name, scenario.description),
+            format!("{model}, {length}, {workers}, against {}", targets.join(", ")),
+            format!("phases: {}", phases.collect::<Vec<_>>().join(", ")),
+        ];
+        if !scenario.faults.is_empty() {
+            let faults = scenario.faults.iter();
+            let faults =
+                faults.map(|fault| format!("{} {}", fault.name, format_time(fault.planned_at)));
+            lines.push(format!("faults: {}", faults.collect::<Vec<_>>().join(", ")));
+        }
+        lines
     }
 
-    fn write_line(&mut self, text: &str) {
-        // A failure here cannot be reported to anybody.
-        let _ = writeln!(self.out, "{}", text.trim_end()).and_then(|()| self.out.flush());
+    /// Adds one second of the run, and returns the lines that are due.
+    pub(super) fn add_update(&mut self, update: ProgressUpdate) -> Vec<String> {
+        self.run_time = update.run_time;
+        let mut lines: Vec<_> = update.notes.iter().map(|note| self.format_note(note)).collect();
+        if update.violation_count > 0 && self.violation_count == 0 {
+            let violation = update.first_violation.as_deref().unwrap_or("see the result");
+            lines.push(self.format_note(&format!("VIOLATION: {violation}")));
+        }
+        self.violation_count = update.violation_count;
+        self.updates.push(update);
+        if self.updates.len() == SECONDS_PER_LINE {
+            lines.extend(self.take_progress_line());
+        }
+        lines
+    }
+
+    pub(super) fn format_note(&self, text: &str) -> String {
+        format!("{:>7}  ! {text}", format_time(self.run_time))
+    }
+
+    /// The phase in which the last second began.
+    pub(super) fn phase_name(&self) -> String {
+        let second_start = self.run_time.saturating_sub(Duration::from_secs(1));
+        let phase = self.overview.timed_phases().find(|(time, _)| time.contains(&second_start));
+        phase.map_or("–", |(_, phase)| &phase.name).replace(char::is_control, " ")
+    }
+
+    pub(super) fn describe_violations(&self) -> String {
+        match self.violation_count {
+            0 => "no violations".to_owned(),
+            count => format_count_with_noun(count, "violation").to_uppercase(),
+        }
+    }
+
+    /// Sums up the seconds since the last line, if there are any. Rates show their mean, levels
+    /// their last value, and latencies their worst second, because percentiles have no mean.
+    pub(super) fn take_progress_line(&mut self) -> Option<String> {
+        let updates = Some(std::mem::take(&mut self.updates)).filter(|all| !all.is_empty())?;
+        let values = |column: &'static str| {
+            updates.iter().filter_map(move |update| update.column_values.get(column).copied())
+        };
+        let format = |value: Option<f64>| format_number(value.unwrap_or(f64::NAN));
+        let mean = |name| format_number(values(name).sum::<f64>() / values(name).count() as f64);
+        let worst = |name| format(values(name).reduce(f64::max));
+        let last = |name| format(values(name).next_back());
+        let server = values("server_mib").next().map(|_| {
+            format!("server {:>5} cores {:>6} MiB  ", mean("server_cores_used"), last("server_mib"))
+        });
+        Some(format!(
+            "{:>7}  {:<12}  sent {:>7}/s  delivered {:>7}/s  receipt p50 {:>6} p99 {:>6} ms  \
+             connections {:>7}  waiting {:>6}  {}{}",
+            format_time(self.run_time),
+            self.phase_name(),
+            mean("sent_per_s"),
+            mean("delivered_per_s"),
+            worst("receipt_p50_ms"),
+            worst("receipt_p99_ms"),
+            last("connections"),
+            last("waiting"),
+            server.unwrap_or_default(),
+            self.describe_violations(),
+        ))
     }
 }
 
-/// Describes the plan in a few lines.
-fn describe_planned_run(overview: &RunOverview) -> Vec<String> {
-    let RunOverview { scenario, targets, worker_count: workers } = overview;
-    let model = match scenario.open_or_closed_model() {
-        LoadModel::Open => "open model",
-        LoadModel::Closed => "closed model",
-    };
-    let description = replace_control_characters(&scenario.description);
-    let mut lines = vec![
-        format!("{}  {description}", replace_control_characters(&scenario.name)),
-        format!(
-            "{model}, {}, {}, against {}",
-            format_run_time(overview.total_duration()),
-            format_count_with_noun(u64::from(*workers), "worker"),
-            targets.join(", ")
-        ),
-    ];
-    let phases = overview.timed_phases().map(|(time, phase)| {
-        format!(
-            "{} {}–{}",
-            replace_control_characters(&phase.name),
-            format_run_time(time.start),
-            format_run_time(time.end)
-        )
-    });
-    lines.push(format!("phases: {}", phases.collect::<Vec<_>>().join(", ")));
-    if !scenario.faults.is_empty() {
-        let faults = scenario.faults.iter();
-        let faults = faults.map(|fault| {
-            format!(
-                "{} {}",
-                replace_control_characters(&fault.name),
-                format_run_time(fault.planned_at)
-            )
-        });
-        lines.push(format!("faults: {}", faults.collect::<Vec<_>>().join(", ")));
-    }
-    lines
+fn format_time(time: Duration) -> String {
+    format_elapsed_time(time.as_secs_f64())
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
-    use crate::progress_view::progress_state::tests::{
-        sample_failover_overview, sample_update_with_values,
-    };
+    use crate::scenario::Scenario;
 
-    /// All lines that these updates produce until the end of the run.
-    fn written_lines(updates: &[ProgressUpdate]) -> Vec<String> {
-        let mut line_writer =
-            ProgressLineWriter::new(Vec::new(), ProgressState::new(sample_failover_overview()));
-        updates.iter().for_each(|update| line_writer.add_update(update));
-        line_writer.write_last_progress_line();
-        let text = String::from_utf8(line_writer.out).unwrap();
-        text.lines().map(str::to_owned).collect()
+    const FAILOVER_SCENARIO: &str = r#"
+        name = "failover"
+        agents.count = 1
+        conversation.messages = 8
+        [[phases]]
+        name = "steady"
+        kind = "steady"
+        seconds = 20
+        conversations_per_second = 5
+        [[faults]]
+        name = "kill-owner"
+        at_seconds = 15
+        command = "true"
+    "#;
+
+    pub(crate) fn sample_overview() -> RunOverview {
+        RunOverview {
+            scenario: Scenario::parse_scenario("failover", FAILOVER_SCENARIO).unwrap(),
+            targets: vec!["http://127.0.0.1:8080".into()],
+            worker_count: 2,
+        }
     }
 
-    fn sample_progress_update(at: u64) -> ProgressUpdate {
-        sample_update_with_values(
-            at,
-            &[
-                ("sent_per_s", 5_000.0),
-                ("delivered_per_s", 4_000.0 + at as f64),
-                ("receipt_p50_ms", 3.0),
-                ("receipt_p99_ms", if at == 3 { 250.0 } else { 12.0 }),
-                ("connections", at as f64 * 100.0),
-                ("waiting", 7.0),
-                ("server_cores_used", 0.5),
-                ("server_mib", 210.0),
-            ],
-        )
+    pub(crate) fn sample_update(second: u64) -> ProgressUpdate {
+        let columns = [
+            ("delivered_per_s", 4_000.0 + second as f64),
+            ("receipt_p99_ms", if second == 3 { 250.0 } else { 12.0 }),
+            ("connections", second as f64 * 100.0),
+        ];
+        ProgressUpdate {
+            run_time: Duration::from_secs(second),
+            column_values: columns.map(|(name, value)| (name.to_owned(), value)).into(),
+            ..ProgressUpdate::default()
+        }
+    }
+
+    /// The lines of these updates, without the padding of their columns.
+    fn describe_updates(updates: impl Iterator<Item = ProgressUpdate>) -> Vec<String> {
+        let mut lines = ProgressLines::new(sample_overview());
+        let lines = updates.flat_map(|update| lines.add_update(update));
+        lines.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
     }
 
     #[test]
-    fn progress_line_covers_five_seconds() {
-        let lines = written_lines(&(1..=10).map(sample_progress_update).collect::<Vec<_>>());
+    fn line_shows_mean_rate_worst_latency_and_last_level_of_five_seconds() {
         assert_eq!(
-            lines,
+            describe_updates((1..=10).map(sample_update)),
             [
-                "   0:05  warm-up       sent   5,000/s  delivered   4,003/s  receipt p50   3.00 \
-                 p99    250 ms  connections     500  waiting      7  server  0.50 cores    210 MiB  \
-                 no violations",
-                "   0:10  warm-up       sent   5,000/s  delivered   4,008/s  receipt p50   3.00 \
-                 p99   12.0 ms  connections   1,000  waiting      7  server  0.50 cores    210 MiB  \
-                 no violations",
+                "0:05 steady sent –/s delivered 4,003/s receipt p50 – p99 250 ms \
+                 connections 500 waiting – no violations",
+                "0:10 steady sent –/s delivered 4,008/s receipt p50 – p99 12 ms \
+                 connections 1,000 waiting – no violations",
             ]
         );
     }
 
     #[test]
-    fn notes_are_written_at_once_and_violations_announced_once() {
-        let mut updates =
-            vec![sample_progress_update(1), sample_progress_update(2), sample_progress_update(3)];
+    fn notes_are_shown_at_once_and_violations_announced_once() {
+        let mut updates: Vec<_> = (1..=5).map(sample_update).collect();
         updates[1].notes.push("fault kill-owner".into());
         for update in &mut updates[1..] {
             update.violation_count = 2;
             update.first_violation = Some("lost: conversation 1".into());
         }
-        let lines = written_lines(&updates);
-        assert_eq!(lines[0], "   0:02  ! fault kill-owner");
-        assert_eq!(lines[1], "   0:02  ! VIOLATION: lost: conversation 1");
-        assert!(lines[2].starts_with("   0:03  warm-up") && lines[2].ends_with("  2 VIOLATIONS"));
-        assert_eq!(lines.len(), 3);
-    }
-
-    #[test]
-    fn unmeasured_values_are_shown_as_dashes() {
-        let lines = written_lines(&[sample_update_with_values(5, &[("connections", 10.0)])]);
-        assert!(lines[0].contains("delivered       –/s") && !lines[0].contains("server"));
-    }
-
-    #[test]
-    fn overview_lists_phases_and_faults() {
-        let mut line_writer =
-            ProgressLineWriter::new(Vec::new(), ProgressState::new(sample_failover_overview()));
-        line_writer.write_overview();
+        let lines = describe_updates(updates.into_iter());
         assert_eq!(
-            String::from_utf8(line_writer.out).unwrap(),
-            "failover  One owner dies under load.\n\
-             open model, 0:30, 2 workers, against http://127.0.0.1:8080, http://127.0.0.1:8081\n\
-             phases: warm-up 0:00–0:10, steady 0:10–0:30\n\
-             faults: kill-owner 0:15\n"
+            lines[..2],
+            ["0:02 ! fault kill-owner", "0:02 ! VIOLATION: lost: conversation 1"]
         );
+        assert!(lines[2].ends_with(" 2 VIOLATIONS"), "{lines:?}");
     }
 }

@@ -1,6 +1,5 @@
 //! The plan of a run, and its measurements second by second.
 
-use crate::fault_injection::PlannedFault;
 use crate::scenario::{LoadPhase, Scenario};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -43,21 +42,5 @@ impl RunOverview {
             let second = |second: u32| Duration::from_secs(second.into());
             (second(from)..second(from + phase.seconds), phase)
         })
-    }
-
-    /// The phase at this time and its index; `None` after the end.
-    pub(crate) fn phase_at(
-        &self,
-        run_time: Duration,
-    ) -> Option<(usize, Range<Duration>, &LoadPhase)> {
-        let mut phases = self.timed_phases().enumerate();
-        let (index, (time_range, phase)) =
-            phases.find(|(_, (time_range, _))| time_range.contains(&run_time))?;
-        Some((index, time_range, phase))
-    }
-
-    /// The next fault after this time.
-    pub(crate) fn next_fault(&self, run_time: Duration) -> Option<&PlannedFault> {
-        self.scenario.faults.iter().find(|fault| fault.planned_at >= run_time)
     }
 }
