@@ -41,7 +41,7 @@ pub(crate) async fn explain_queue_choice(
         now,
         calendars: &site.calendars,
     };
-    let routed = queue_routes::choose_route(&site.routes, &visit);
+    let routed = routes::choose_route(&site.routes, &visit);
     let missed = routed.rejected_routes.iter().map(|(route, condition)| v1::RejectedRoute {
         route: route.name.clone(),
         failed_condition: condition.to_string(),

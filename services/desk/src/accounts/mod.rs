@@ -93,7 +93,7 @@ impl DeskService {
         let password = Password::random();
         let hash = self.password_checker.hash_password(&password).await?;
         let details = json!({ "email": account.email });
-        self.write_audit_entry(audit_log::account_change_audit_entry(
+        self.write_audit_entry(audit::account_change_audit_entry(
             &account,
             AuditAction::CHANGE_PASSWORD,
             author,
@@ -114,7 +114,7 @@ impl DeskService {
     ) -> Result<TokenRevocationResult, DeskError> {
         let account = self.find_account_by_id_or_email(site, id_or_email).await?;
         let details = json!({ "email": account.email });
-        self.write_audit_entry(audit_log::account_change_audit_entry(
+        self.write_audit_entry(audit::account_change_audit_entry(
             &account,
             AuditAction::SIGN_OUT_ACCOUNT,
             author,
@@ -144,7 +144,7 @@ impl DeskService {
         if !removed_identities.is_empty() {
             let details =
                 json!({ "email": account.email, "removed_identities": removed_identities });
-            self.write_audit_entry(audit_log::account_change_audit_entry(
+            self.write_audit_entry(audit::account_change_audit_entry(
                 &account,
                 AuditAction::UNLINK_PROVIDER,
                 author,

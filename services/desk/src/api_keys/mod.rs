@@ -67,7 +67,7 @@ impl DeskService {
             let key = add_api_key(settings, new_key, account.id, author)?;
             let details = json!({ "email": account.email, "key_id": key.id, "scopes": key.scopes });
             let (action, author) = (AuditAction::CREATE_API_KEY, author.clone());
-            Ok((key, audit_log::account_change_audit_entry(&account, action, author, details)))
+            Ok((key, audit::account_change_audit_entry(&account, action, author, details)))
         };
         let key = self.change_sign_in_settings(site, add_key).await?;
         Ok(ApiKeyWithAccount { key, account })
@@ -89,7 +89,7 @@ impl DeskService {
             return Ok(account);
         }
         let (action, details) = (AuditAction::CREATE_ACCOUNT, json!({ "bot": true }));
-        let mut entry = audit_log::site_change_audit_entry(site, action, author.clone(), &details);
+        let mut entry = audit::site_change_audit_entry(site, action, author.clone(), &details);
         entry.subject = email.clone();
         self.write_audit_entry(entry).await?;
         let profile = AgentProfile {
@@ -133,7 +133,7 @@ impl DeskService {
             settings.api_keys.retain(|key| key.id != id);
             let details = json!({ "email": account.email, "key_id": id });
             let (action, author) = (AuditAction::REVOKE_API_KEY, author.clone());
-            Ok(((), audit_log::account_change_audit_entry(account, action, author, details)))
+            Ok(((), audit::account_change_audit_entry(account, action, author, details)))
         })
         .await?;
         Ok(found)

@@ -115,12 +115,8 @@ impl DeskService {
                 .push(CreatedAccountWithPassword { email, password: password.reveal().into() });
         }
         let lines = &plan.change_lines;
-        let entry = audit_log::config_change_audit_entry(
-            site.clone(),
-            author.clone(),
-            number.into(),
-            lines,
-        );
+        let entry =
+            audit::config_change_audit_entry(site.clone(), author.clone(), number.into(), lines);
         self.write_audit_entry(entry).await?;
         let widgets = [&current.site.value.widget, &plan.site.widget];
         let used_images: Vec<_> = widgets.iter().flat_map(|widget| widget.image_ids()).collect();

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 /// A series ends after this time without a refusal. The failures of the login throttle are cleared
 /// after the same time.
-const SERIES_QUIET_PERIOD: Duration = login_throttle::FORGET_FAILURES_AFTER;
+const SERIES_QUIET_PERIOD: Duration = throttle::FORGET_FAILURES_AFTER;
 /// Maximum number of accounts with a series: 400 KB of ids.
 const MAX_REFUSAL_SERIES: usize = 10_000;
 /// Maximum number of entries that are written at the same time. The store accepts a thousand.
@@ -98,7 +98,7 @@ impl DeskService {
         method: &SignInMethod,
         origin: &SignInTimeAndAddress,
     ) {
-        let entry = audit_log::refused_sign_in_audit_entry(&account, reason, method, origin);
+        let entry = audit::refused_sign_in_audit_entry(&account, reason, method, origin);
         let writer = RefusalEntryWriter::new(self, account.id);
         self.refused_sign_in_log.spawn_write_task(writer.write_if_first_of_series(entry));
     }
@@ -126,7 +126,7 @@ impl DeskService {
                             "failed to read an account's earlier sign-ins, its owner may be delayed"
                         );
                     }
-                    let entry = audit_log::refused_sign_in_audit_entry(
+                    let entry = audit::refused_sign_in_audit_entry(
                         &account,
                         SignInRefusalReason::TooManyFailures,
                         &SignInMethod::Password,

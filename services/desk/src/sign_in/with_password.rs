@@ -104,7 +104,7 @@ impl DeskService {
         method: &SignInMethod,
         origin: &SignInTimeAndAddress,
     ) -> Result<(), DeskError> {
-        self.write_audit_entry(audit_log::sign_in_audit_entry(account, method, origin)).await?;
+        self.write_audit_entry(audit::sign_in_audit_entry(account, method, origin)).await?;
         self.known_networks.remember_sign_in(account, &origin.client_address);
         self.refused_sign_in_log.end_refusal_series(account.id);
         metrics::count_sign_in(SignInOutcome::Ok);

@@ -61,6 +61,6 @@ fn current_rules_choose_same_queue(
         now: first_episode.began_at,
         calendars: &site.calendars,
     };
-    let chosen = queue_routes::choose_route(&site.routes, &visit).route.map(|route| &route.queue);
+    let chosen = routes::choose_route(&site.routes, &visit).route.map(|route| &route.queue);
     first_episode.queue == *chosen.unwrap_or(&site.default_queue)
 }

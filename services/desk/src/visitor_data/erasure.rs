@@ -32,7 +32,7 @@ impl VisitorDataService {
         }
         let Some(author) = author else { return Ok(response) };
         for (visitor, conversations) in &found {
-            let entry = audit_log::visitor_erasure_audit_entry(
+            let entry = audit::visitor_erasure_audit_entry(
                 site,
                 *visitor,
                 author.clone(),

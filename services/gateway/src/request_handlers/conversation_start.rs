@@ -185,7 +185,7 @@ fn check_accepted_consent(
 
 /// The queue that the site's routes select, and the minutes that the route adds to the priority.
 fn route_to_queue(site: &SiteConfig, visit: &VisitContext<'_>) -> (QueueId, i32) {
-    let Some(route) = queue_routes::choose_route(&site.routes, visit).route else {
+    let Some(route) = routes::choose_route(&site.routes, visit).route else {
         return (site.default_queue.clone(), 0);
     };
     // At most about 1,440.

@@ -259,7 +259,7 @@ fn choose_episode_queues(
         calendars: &site.calendars,
     };
     let first = record.episodes.first().map(|episode| &episode.queue);
-    let chosen = queue_routes::choose_route(&site.routes, &visit).route.map(|route| &route.queue);
+    let chosen = routes::choose_route(&site.routes, &visit).route.map(|route| &route.queue);
     let chosen = chosen.unwrap_or(&site.default_queue);
     let queue_of_episode = |queue: &QueueId| {
         if chosen_by_rules && first == Some(queue) {
