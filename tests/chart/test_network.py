@@ -242,9 +242,9 @@ class Routes(unittest.TestCase):
     """Compares the public paths of routes and ingresses with the paths that gateways serve."""
 
     def setUp(self):
-        text = (chart.REPOSITORY_FOLDER / "services/gateway/src/http/openapi.json").read_text()
+        text = (chart.REPOSITORY_FOLDER / "services/gateway/src/api/openapi.json").read_text()
         self.paths = {re.sub(r"\{[^}]*\}", "x", path) for path in json.loads(text)["paths"]}
-        sources = (chart.REPOSITORY_FOLDER / "services/gateway/src/http/mod.rs").read_text()
+        sources = (chart.REPOSITORY_FOLDER / "services/gateway/src/routes/mod.rs").read_text()
         pages = re.findall(r'\.add_(?:get|post)_route\(\s*"(/[^"]*)"', sources)
         self.paths |= {re.sub(r"\{[^}]*\}", "x", path) for path in pages}
         protos = (chart.REPOSITORY_FOLDER / "proto/frontdesk/v1").glob("*.proto")

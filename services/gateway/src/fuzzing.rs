@@ -2,27 +2,27 @@
 //! bytes were accepted, and panics when accepted bytes break a rule. Exists only with the feature
 //! `fuzzing`; the server never calls it.
 
-pub use crate::http::fuzzing::{
-    fuzz_cookies, fuzz_file_name, fuzz_file_type, fuzz_forwarded_for, fuzz_frames_query,
-    fuzz_sign_in_body, fuzz_visitor_token_body, fuzz_websocket_handshake,
-};
-pub use crate::oidc::fuzzing::{
+pub use crate::identity::oidc::fuzzing::{
     fuzz_discovery_document, fuzz_id_token, fuzz_id_token_claims, fuzz_pending_sign_in,
     fuzz_provider_endpoint, fuzz_provider_key_set, fuzz_sealed_cookie, sample_id_token,
     sample_key_set,
 };
-pub use crate::transports::fuzzing::fuzz_websocket;
+pub use crate::live::transports::fuzzing::fuzz_websocket;
+pub use crate::routes::fuzzing::{
+    fuzz_cookies, fuzz_file_name, fuzz_file_type, fuzz_forwarded_for, fuzz_frames_query,
+    fuzz_sign_in_body, fuzz_visitor_token_body, fuzz_websocket_handshake,
+};
 
-use crate::audit::{decode_page_token, encode_page_token};
-use crate::auth::parse_bearer_token;
-use crate::codec::{
+use crate::api::audit_log_page::{decode_page_token, encode_page_token};
+use crate::identity::auth::parse_bearer_token;
+use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::tokens::{TokenContent, TokenIssuer};
+use crate::live::frames::codec::{
     MAX_BATCH_BYTES, MAX_BATCH_FRAMES, SharedEventEncoder, SharedPushEncoder, WireFormat,
     append_encoded_frame, decode_client_batch, write_batch_end, write_batch_start,
 };
-use crate::identity_token::{IdentityKeys, verify_identity_token};
-use crate::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
-use crate::tokens::{TokenContent, TokenIssuer};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use frontdesk_core::ids::SiteId;
@@ -140,7 +140,8 @@ pub fn fuzz_token(bytes: &[u8]) -> bool {
         .issue(grant, NOW, Millis::from_secs(60))
         .expect("a verified token can be issued again");
     if let Ok(reissued) = tokens.verify(&issued.token, NOW) {
-        let token_content = |v: crate::tokens::VerifiedToken| (v.principal, v.basis, v.generation);
+        let token_content =
+            |v: crate::identity::tokens::VerifiedToken| (v.principal, v.basis, v.generation);
         assert_eq!(token_content(reissued), token_content(verified));
     }
     true

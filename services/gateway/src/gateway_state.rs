@@ -1,20 +1,21 @@
 //! State shared by all connections and handlers of a gateway.
 
-use crate::connection_table::ConnectionTable;
+use crate::admission::limiter::Limiter;
+use crate::admission::login_throttle::NetworkLoginThrottle;
+use crate::api::rule_counter::RuleCounter;
 use crate::deps::GatewayDeps;
-use crate::http::{ImageCache, WidgetDocumentCache};
-use crate::limiter::Limiter;
-use crate::login_throttle::NetworkLoginThrottle;
+use crate::identity::oidc::OidcClient;
+use crate::identity::page_origins::RefusedPages;
+use crate::identity::tokens::TokenIssuer;
+use crate::live::agents::pollers::PollerTable;
+use crate::live::delivery::registry::ReaderRegistry;
+use crate::live::frames::outbox::Outbox;
+use crate::live::open_connections::connection_table::ConnectionTable;
+use crate::live::supervisor_board::BoardWatchers;
 use crate::metrics::{GatewayMetrics, TransportKind};
-use crate::oidc::OidcClient;
-use crate::outbox::Outbox;
-use crate::page_origins::RefusedPages;
-use crate::pollers::PollerTable;
-use crate::registry::ReaderRegistry;
-use crate::rule_counter::RuleCounter;
+use crate::pages::images::ImageCache;
+use crate::pages::widget_document::WidgetDocumentCache;
 use crate::settings::GatewaySettings;
-use crate::supervisor_board::BoardWatchers;
-use crate::tokens::TokenIssuer;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::client_errors::CloseCode;

@@ -1,7 +1,7 @@
 //! The metrics of the gateway. Their handles are created once, and all labels have a closed set of
 //! values.
 
-use crate::outbox::HARD_LIMIT_FRAMES;
+use crate::live::frames::outbox::HARD_LIMIT_FRAMES;
 use frontdesk_proto::client_errors::CloseCode;
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 

@@ -1,22 +1,22 @@
 //! Starts and stops a gateway.
 
-use crate::admin::GrpcAdminService;
-use crate::agent_profiles;
-use crate::call_traces;
-use crate::connection_inspector::ConnectionInspector;
+use crate::admission::call_traces;
+use crate::admission::listener;
+use crate::api::admin::GrpcAdminService;
+use crate::api::grpc_auth::GrpcAuthService;
+use crate::api::rule_counter;
 use crate::deps::GatewayDeps;
-use crate::dispatch;
-use crate::drain;
 use crate::gateway_state::GatewayState;
-use crate::grpc_auth::GrpcAuthService;
-use crate::http;
-use crate::listener;
-use crate::oidc;
-use crate::revoked_sessions;
-use crate::rule_counter;
+use crate::identity::oidc;
+use crate::identity::tokens::{TokenIssuer, TokenKeyError};
+use crate::live::agents::agent_profiles;
+use crate::live::delivery::dispatch;
+use crate::live::open_connections::connection_inspector::ConnectionInspector;
+use crate::live::open_connections::drain;
+use crate::live::open_connections::revoked_sessions;
+use crate::live::transports::grpc::GrpcChatService;
+use crate::routes;
 use crate::settings::{GatewaySettings, TokenKey};
-use crate::tokens::{TokenIssuer, TokenKeyError};
-use crate::transports::grpc::GrpcChatService;
 use axum::Router;
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::client_errors::CloseCode;
@@ -241,7 +241,10 @@ fn build_gateway_router(shared: &Arc<GatewayState>) -> Result<Router, GatewaySta
     }
     let grpc = grpc.prepare().into_axum_router();
     // The fallback of the HTTP routes answers all unknown paths.
-    Ok(grpc.reset_fallback().merge(traced_services).merge(http::build_http_router(shared.clone())))
+    Ok(grpc
+        .reset_fallback()
+        .merge(traced_services)
+        .merge(routes::build_http_router(shared.clone())))
 }
 
 fn add_reflection(

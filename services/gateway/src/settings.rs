@@ -3,7 +3,7 @@
 //! Names contain their units. Limits that the protocol defines are constants in the code that
 //! enforces them, not settings.
 
-use crate::oidc::OidcSettings;
+use crate::identity::oidc::OidcSettings;
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::tls::TlsFiles;

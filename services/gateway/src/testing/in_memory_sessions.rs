@@ -237,7 +237,7 @@ impl ConversationOwner for InMemorySessions {
                 by: None,
                 typing: *typing,
             };
-            let frame = crate::codec::build_push_frame(
+            let frame = crate::live::frames::codec::build_push_frame(
                 frontdesk_proto::v1::server_frame::Frame::Typing(push),
             );
             let kind = Kind::Hint(HintDelivery {

@@ -12,14 +12,14 @@ pub(crate) use fake_roles::{FakeAttachmentBlobs, FakePresence, FakeQueueing, Fak
 pub(crate) use in_memory_sessions::InMemorySessions;
 pub(crate) use test_client::TestClient;
 
-use crate::codec::WireFormat;
 use crate::deps::GatewayDeps;
-use crate::outbox::Outbox;
-use crate::registry::ReaderConnection;
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::tokens::{TokenContent, TokenIssuer};
+use crate::live::delivery::registry::ReaderConnection;
+use crate::live::frames::codec::WireFormat;
+use crate::live::frames::outbox::Outbox;
 use crate::server::{Gateway, RunningGateway};
-use crate::session_basis::SessionBasis;
 use crate::settings::{GatewaySettings, TokenAlgorithm, TokenKey};
-use crate::tokens::{TokenContent, TokenIssuer};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_bus::LocalBus;

@@ -1,0 +1,141 @@
+//! Limits the time that the gateway works for one network.
+//!
+//! The other limits count requests and bytes. Some input costs time without being either: pings of
+//! HTTP/2, empty WebSocket fragments, or a batch that is only padding. This limit covers all of it.
+
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::GatewayState;
+use frontdesk_core::limits::{LimitExceeded, Resource};
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+use tokio::task::coop;
+use tokio::time::{Instant, Sleep, sleep};
+
+/// A task collects this much time before it pays, so most polls take no lock.
+const MIN_PAYMENT_MICROS: u32 = 500;
+/// A longer poll means that the operating system has interrupted the thread.
+const MAX_POLL_MICROS: u32 = 10_000;
+/// A network that would have to wait longer loses its connections instead.
+const MAX_PAUSE: Duration = Duration::from_secs(2);
+/// Tokio lets a task do 128 operations before other tasks run. So many bytes count as one.
+const BYTES_PER_OPERATION: usize = 256;
+
+/// Runs `work`, and pauses it while the network of `peer` is over its budget.
+pub(crate) fn limit_busy_time<F: Future + Unpin>(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    work: F,
+) -> LimitedWork<'_, F> {
+    LimitedWork { shared, peer, work, unpaid_micros: 0, pause: None }
+}
+
+/// Refuses a network that is so far over its budget that its connections are being closed.
+pub(crate) fn check_busy_time(
+    shared: &GatewayState,
+    peer: PeerAddress,
+) -> Result<(), LimitExceeded> {
+    pay_busy_time(shared, peer, 0).map(drop)
+}
+
+/// Lets other tasks run after about 32 KiB, even if the socket has more.
+pub(crate) fn yield_after_large_reads(cx: &mut Context<'_>, read_bytes: usize) {
+    for _ in 0..read_bytes / BYTES_PER_OPERATION {
+        match coop::poll_proceed(cx) {
+            Poll::Ready(operation) => operation.made_progress(),
+            Poll::Pending => return,
+        }
+    }
+}
+
+/// Returns how long the task must pause.
+fn pay_busy_time(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    micros: u32,
+) -> Result<Option<Duration>, LimitExceeded> {
+    let requester = peer.anonymous_requester();
+    match shared.limiter.spend_afterwards(Resource::BusyTime, &requester, micros.into()) {
+        Ok(()) => Ok(None),
+        Err(overdraft) if overdraft.retry_after <= MAX_PAUSE => Ok(Some(overdraft.retry_after)),
+        Err(overdraft) => Err(overdraft),
+    }
+}
+
+pub(crate) struct LimitedWork<'a, F> {
+    shared: &'a GatewayState,
+    peer: PeerAddress,
+    work: F,
+    unpaid_micros: u32,
+    pause: Option<Pin<Box<Sleep>>>,
+}
+
+impl<F: Future + Unpin> Future for LimitedWork<'_, F> {
+    type Output = Result<F::Output, LimitExceeded>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        if let Some(pause) = &mut self.pause {
+            ready!(pause.as_mut().poll(cx));
+            self.pause = None;
+        }
+        let started_at = Instant::now();
+        let outcome = Pin::new(&mut self.work).poll(cx);
+        self.unpaid_micros += started_at.elapsed().as_micros().min(MAX_POLL_MICROS.into()) as u32;
+        if outcome.is_ready() || self.unpaid_micros >= MIN_PAYMENT_MICROS {
+            let micros = std::mem::take(&mut self.unpaid_micros);
+            let payment = pay_busy_time(self.shared, self.peer, micros);
+            if outcome.is_pending() {
+                // The work has registered its waker. The pause begins to matter when it wakes.
+                self.pause = payment?.map(|pause| Box::pin(sleep(pause)));
+            }
+        }
+        outcome.map(Ok)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::GatewayFixture;
+    use futures::FutureExt as _;
+    use std::pin::pin;
+
+    const LIMIT: &str = "network_busy_microseconds_per_second";
+
+    fn peer(host: u8) -> PeerAddress {
+        PeerAddress([192, 0, 2, host].into())
+    }
+
+    /// Each poll takes 10 ms on the paused clock.
+    async fn work_for(polls: u32) {
+        for _ in 0..polls {
+            let _ = tokio::time::advance(Duration::from_millis(10)).now_or_never();
+            tokio::task::yield_now().await;
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn busy_network_gets_only_its_share_of_the_time() {
+        let fixture = GatewayFixture::start_with_limit(LIMIT, 100_000).await;
+        let (shared, started_at) = (&fixture.gateway.shared, Instant::now());
+        limit_busy_time(shared, peer(1), pin!(work_for(120))).await.unwrap();
+        // The burst covers 0.2 s of the 1.2 s, and the rest takes ten times as long.
+        assert_eq!(started_at.elapsed().as_secs(), 10);
+
+        let started_at = Instant::now();
+        limit_busy_time(shared, peer(2), pin!(work_for(10))).await.unwrap();
+        assert_eq!(started_at.elapsed().as_millis(), 100);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn network_far_over_its_budget_is_refused_until_it_has_recovered() {
+        let fixture = GatewayFixture::start_with_limit(LIMIT, 1_000).await;
+        let shared = &fixture.gateway.shared;
+        let refusal = limit_busy_time(shared, peer(1), pin!(work_for(2))).await.unwrap_err();
+        assert_eq!(refusal.limit.name, LIMIT);
+        assert!(check_busy_time(shared, peer(1)).is_err());
+        assert!(check_busy_time(shared, peer(2)).is_ok());
+        tokio::time::advance(refusal.retry_after).await;
+        assert!(check_busy_time(shared, peer(1)).is_ok());
+    }
+}

@@ -1,0 +1,199 @@
+//! The listener for all protocols. It accepts sockets and serves HTTP on them, with or without TLS.
+//! Sockets above the limits are closed at once, without an answer.
+
+mod paced_download;
+mod peeked_socket;
+mod request_admission;
+mod request_body;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use peeked_socket::PeekedSocket;
+
+use crate::admission::busy_time::{check_busy_time, limit_busy_time};
+use crate::admission::limiter::LimitPermit;
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::GatewayState;
+use axum::Router;
+use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
+use frontdesk_rpc::tls::TlsIdentity;
+use frontdesk_telemetry::tasks;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::server::conn::auto::Builder;
+use paced_download::{AbortableStreamExecutor, run_abortable, with_paced_downloads};
+use request_admission::SocketService;
+use std::net::SocketAddr;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::timeout;
+
+/// The time limit for the TLS handshake with the first bytes, and for the headers of each request.
+const REQUEST_HEADERS_DEADLINE: Duration = Duration::from_secs(10);
+/// The interval of HTTP/2 pings and the time limit for their answers.
+const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(20);
+/// Maximum number of streams per HTTP/2 connection.
+const MAX_HTTP2_STREAMS: u32 = 256;
+/// Bytes that a client may send on an HTTP/2 stream before the gateway reads them.
+const HTTP2_STREAM_WINDOW_BYTES: u32 = 128 * 1024;
+/// Maximum size of a request's headers in bytes.
+const MAX_REQUEST_HEADER_BYTES: usize = 64 * 1024;
+/// The pause after a failed accept. The process may be out of file descriptors.
+const ACCEPT_RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+/// State shared by all sockets.
+#[derive(Clone)]
+struct ListenerContext {
+    shared: Arc<GatewayState>,
+    router: Router,
+    tls: Option<TlsIdentity>,
+}
+
+struct SocketPermits {
+    _socket: LimitPermit,
+    /// Held until the TLS handshake has ended.
+    handshake: Option<LimitPermit>,
+}
+
+impl ListenerContext {
+    fn admit_socket(&self, peer: PeerAddress) -> Result<SocketPermits, LimitExceeded> {
+        let requester = if peer.is_in_networks(&self.shared.settings.trusted_proxies) {
+            Requester::from_proxy(peer.0)
+        } else {
+            check_busy_time(&self.shared, peer)?;
+            peer.anonymous_requester()
+        };
+        let limiter = &self.shared.limiter;
+        limiter.spend(Resource::NewSockets, &requester, 1)?;
+        let socket = limiter.hold(Resource::Sockets, &requester, 1)?;
+        let hold_handshake = |_| limiter.hold(Resource::TlsHandshakes, &requester, 1);
+        let handshake = self.tls.as_ref().map(hold_handshake).transpose()?;
+        Ok(SocketPermits { _socket: socket, handshake })
+    }
+}
+
+/// Accepts sockets until the gateway stops. Reloads the certificates when they change.
+pub(crate) async fn accept_sockets(
+    shared: Arc<GatewayState>,
+    listener: TcpListener,
+    tls: Option<TlsIdentity>,
+    router: Router,
+) {
+    let router = with_paced_downloads(router, shared.tasks.clone());
+    // Ends with this task.
+    let _reload = tls.as_ref().map(TlsIdentity::watch_files);
+    let context = ListenerContext { shared, router, tls };
+    let shared = &context.shared;
+    loop {
+        let accepted = tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            accepted = listener.accept() => accepted,
+        };
+        match accepted {
+            Ok((stream, address)) => {
+                // The limiter counts a refusal, and dropping the stream closes it.
+                let Ok(permits) = context.admit_socket(PeerAddress::from(address)) else {
+                    continue;
+                };
+                // One task per socket. It ends with the socket or soon after the gateway stops.
+                tasks::spawn_tracked(
+                    &shared.tasks,
+                    "gateway.socket",
+                    run_abortable(serve_limited_socket(context.clone(), stream, address, permits)),
+                );
+            }
+            Err(error) => {
+                tracing::warn!(
+                    event = "gateway.accept_failed",
+                    %error,
+                    "failed to accept client connection, retrying"
+                );
+                tokio::time::sleep(ACCEPT_RETRY_PAUSE).await;
+            }
+        }
+    }
+}
+
+async fn serve_limited_socket(
+    context: ListenerContext,
+    stream: TcpStream,
+    address: SocketAddr,
+    permits: SocketPermits,
+) {
+    let (shared, peer) = (context.shared.clone(), PeerAddress::from(address));
+    let serving = pin!(serve_http_socket(context, stream, address, permits));
+    // The socket of a proxy carries the requests of many networks.
+    if peer.is_in_networks(&shared.settings.trusted_proxies) {
+        return serving.await;
+    }
+    // The limiter counts a refusal, and dropping the future closes the socket.
+    let _ = limit_busy_time(&shared, peer, serving).await;
+}
+
+/// Serves HTTP on one socket until it ends or becomes a WebSocket.
+async fn serve_http_socket(
+    context: ListenerContext,
+    stream: TcpStream,
+    address: SocketAddr,
+    mut permits: SocketPermits,
+) {
+    // Without this, a reply could wait for the client's next acknowledgement.
+    let _ = stream.set_nodelay(true);
+    let opening = timeout(
+        REQUEST_HEADERS_DEADLINE,
+        PeekedSocket::accept_and_peek(stream, context.tls.as_ref()),
+    );
+    let socket = match context.shared.stopping.run_until_cancelled(opening).await {
+        Some(Ok(Ok(socket))) => socket,
+        Some(Ok(Err(error))) => {
+            tracing::debug!(%address, %error, "client connection ended before its first request");
+            return;
+        }
+        Some(Err(_)) | None => return,
+    };
+    drop(permits.handshake.take());
+    let ListenerContext { shared, router, .. } = context;
+    let socket_peer = PeerAddress::from(address);
+    let service = SocketService::new(shared.clone(), router, socket_peer);
+    let flooded = service.flooded.clone();
+    let mut builder = http_server_builder();
+    if socket_peer.is_in_networks(&shared.settings.trusted_proxies) {
+        // The streams belong to different clients, so stalled streams must not block the others.
+        builder
+            .http2()
+            .initial_connection_window_size(MAX_HTTP2_STREAMS * HTTP2_STREAM_WINDOW_BYTES);
+    }
+    let mut connection =
+        pin!(builder.serve_connection_with_upgrades(TokioIo::new(socket), service));
+    let result = tokio::select! {
+        result = connection.as_mut() => result,
+        () = flooded.cancelled() => return,
+        () = shared.stopping.cancelled() => {
+            connection.as_mut().graceful_shutdown();
+            connection.await
+        }
+    };
+    if let Err(error) = result {
+        tracing::debug!(%address, %error, "HTTP connection ended with an error");
+    }
+}
+
+fn http_server_builder() -> Builder<AbortableStreamExecutor> {
+    let mut builder = Builder::new(AbortableStreamExecutor);
+    builder
+        .http1()
+        .timer(TokioTimer::new())
+        .header_read_timeout(REQUEST_HEADERS_DEADLINE)
+        .max_buf_size(MAX_REQUEST_HEADER_BYTES);
+    builder
+        .http2()
+        .timer(TokioTimer::new())
+        .keep_alive_interval(HTTP2_PING_INTERVAL)
+        .keep_alive_timeout(HTTP2_PING_INTERVAL)
+        .max_concurrent_streams(MAX_HTTP2_STREAMS)
+        .initial_stream_window_size(HTTP2_STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(2 * HTTP2_STREAM_WINDOW_BYTES)
+        .max_header_list_size(MAX_REQUEST_HEADER_BYTES as u32);
+    builder
+}

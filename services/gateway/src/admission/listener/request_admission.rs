@@ -1,0 +1,140 @@
+//! Applies the limits of a network to every HTTP request and gRPC call, before it reaches a route.
+//!
+//! These budgets are not shared between networks, so a flood never makes a health check fail.
+
+use super::request_body::{BodyMemory, LimitedRequestBody};
+use crate::admission::busy_time::{check_busy_time, limit_busy_time};
+use crate::admission::http_error;
+use crate::admission::limiter::LimitPermit;
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::GatewayState;
+use crate::live::transports::grpc::CHAT_METHOD_PATH;
+use axum::Router;
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::{Version, header};
+use axum::response::Response;
+use bytes::Bytes;
+use frontdesk_core::limits::{LimitExceeded, Resource};
+use frontdesk_proto::client_errors::error_to_client_grpc_status;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use http_body_util::BodyExt as _;
+use hyper::body::Incoming;
+use std::convert::Infallible;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use tokio_util::sync::CancellationToken;
+use tonic::codegen::Service as _;
+
+/// A socket is closed after so many refusals in a row. Even a refusal costs time, and HTTP/2 lets
+/// a client open and reset streams without waiting for answers.
+const MAX_REFUSALS_IN_A_ROW: u32 = 20;
+
+/// Serves the requests of one socket.
+pub(super) struct SocketService {
+    shared: Arc<GatewayState>,
+    router: Router,
+    socket_peer: PeerAddress,
+    refusals_in_a_row: AtomicU32,
+    /// Cancelled when the socket must be closed.
+    pub(super) flooded: CancellationToken,
+}
+
+impl SocketService {
+    pub(super) fn new(shared: Arc<GatewayState>, router: Router, socket_peer: PeerAddress) -> Self {
+        let (refusals_in_a_row, flooded) = (AtomicU32::new(0), CancellationToken::new());
+        Self { shared, router, socket_peer, refusals_in_a_row, flooded }
+    }
+
+    fn admit_request(&self, peer: PeerAddress) -> Result<LimitPermit, LimitExceeded> {
+        let requester = peer.anonymous_requester();
+        check_busy_time(&self.shared, peer)?;
+        self.shared.limiter.spend(Resource::HttpRequests, &requester, 1)?;
+        self.shared.limiter.hold(Resource::OpenHttpRequests, &requester, 1)
+    }
+
+    fn refuse_request(&self, request: &Request<Incoming>, refusal: LimitExceeded) -> Response {
+        // The socket of a proxy also carries the requests of other clients.
+        if !self.socket_peer.is_in_networks(&self.shared.settings.trusted_proxies)
+            && self.refusals_in_a_row.fetch_add(1, Ordering::Relaxed) >= MAX_REFUSALS_IN_A_ROW
+        {
+            self.flooded.cancel();
+        }
+        choose_refusal_format(request)(refusal)
+    }
+}
+
+fn choose_refusal_format(request: &Request<Incoming>) -> fn(LimitExceeded) -> Response {
+    let content_type = request.headers().get(header::CONTENT_TYPE);
+    if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
+        |refusal| error_to_client_grpc_status(&refusal.into()).into_http()
+    } else {
+        http_error::build_refusal_response
+    }
+}
+
+impl hyper::service::Service<Request<Incoming>> for SocketService {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+
+    fn call(&self, mut request: Request<Incoming>) -> Self::Future {
+        let trusted_proxies = &self.shared.settings.trusted_proxies;
+        let peer = self.socket_peer.resolve_forwarded_client(trusted_proxies, request.headers());
+        let permit = match self.admit_request(peer) {
+            Ok(permit) => permit,
+            Err(refusal) => {
+                return std::future::ready(Ok(self.refuse_request(&request, refusal))).boxed();
+            }
+        };
+        self.refusals_in_a_row.store(0, Ordering::Relaxed);
+        request.extensions_mut().insert(peer);
+        let path = request.uri().path();
+        if path == CHAT_METHOD_PATH {
+            // A chat connection has its own deadlines and budgets.
+            return self.router.clone().call(request.map(Body::new)).boxed();
+        }
+        // An uploaded file draws on the budgets for uploads instead.
+        let is_upload = path == "/v1/mail"
+            || path.starts_with("/v1/conversations/") && path.ends_with("/attachments");
+        let memory = (!is_upload).then(|| BodyMemory::new(self.shared.clone(), peer));
+        // HTTP/1.1 runs a request in the task of its socket, which pays unless it is a proxy's.
+        let is_paid_by_socket = request.version() != Version::HTTP_2 && peer == self.socket_peer;
+        let (shared, build_refusal) = (self.shared.clone(), choose_refusal_format(&request));
+        let request = request.map(|body| LimitedRequestBody::new(Body::new(body), memory));
+        let answer = self.router.clone().call(request);
+        async move {
+            let response = if is_paid_by_socket {
+                answer.await?
+            } else {
+                let answer = limit_busy_time(&shared, peer, pin!(answer)).await;
+                answer.unwrap_or_else(|refusal| Ok(build_refusal(refusal)))?
+            };
+            Ok(response.map(|body| hold_permit_until_sent(body, permit)))
+        }
+        .boxed()
+    }
+}
+
+/// A part of a response that keeps its request counted as open.
+struct CountedChunk {
+    data: Bytes,
+    _permit: Arc<LimitPermit>,
+}
+
+impl AsRef<[u8]> for CountedChunk {
+    fn as_ref(&self) -> &[u8] {
+        &self.data
+    }
+}
+
+/// Each chunk shares the permit, because HTTP/2 keeps chunks that the client does not accept even
+/// after the body has ended.
+fn hold_permit_until_sent(body: Body, permit: LimitPermit) -> Body {
+    let permit = Arc::new(permit);
+    Body::new(body.map_frame(move |frame| {
+        frame.map_data(|data| Bytes::from_owner(CountedChunk { data, _permit: permit.clone() }))
+    }))
+}

@@ -1,0 +1,48 @@
+//! Default security headers of all responses. Browsers must not guess types, frame pages, cache
+//! responses or send referrers, unless a route allows it. Also sets which calls pages of other
+//! sites may make.
+
+use axum::http::{HeaderName, HeaderValue, Method, header};
+use std::time::Duration;
+use tower_http::cors::{Any, CorsLayer};
+use tower_http::set_header::SetResponseHeaderLayer;
+
+/// The policy for responses that are not pages: nothing runs or loads.
+const NO_PAGE_CSP: &str = "default-src 'none'; frame-ancestors 'none'";
+/// One year. Sent only when the gateway itself serves TLS; otherwise the proxy in front must send
+/// it.
+const HSTS: (HeaderName, &str) = (header::STRICT_TRANSPORT_SECURITY, "max-age=31536000");
+/// How long browsers may cache the answer to a preflight request.
+const PREFLIGHT_CACHE_TIME: Duration = Duration::from_secs(600);
+
+const DEFAULT_HEADERS: [(HeaderName, &str); 5] = [
+    (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    (header::REFERRER_POLICY, "no-referrer"),
+    (header::CONTENT_SECURITY_POLICY, NO_PAGE_CSP),
+    (header::CACHE_CONTROL, "no-store"),
+    (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
+];
+
+/// Each layer adds one header if the response does not have it.
+pub(crate) fn default_header_layers(
+    tls: bool,
+) -> impl Iterator<Item = SetResponseHeaderLayer<HeaderValue>> {
+    DEFAULT_HEADERS.into_iter().chain(tls.then_some(HSTS)).map(|(name, value)| {
+        SetResponseHeaderLayer::if_not_present(name, HeaderValue::from_static(value))
+    })
+}
+
+/// Any page may call and read the response, because no call uses cookies. Each handler refuses
+/// pages that the site does not allow, and a refused page can read the reason.
+pub(crate) fn cors_layer() -> CorsLayer {
+    CorsLayer::new()
+        .allow_origin(Any)
+        .allow_methods([Method::GET, Method::POST])
+        .allow_headers([
+            header::AUTHORIZATION,
+            header::CONTENT_TYPE,
+            HeaderName::from_static("x-file-name"),
+        ])
+        .expose_headers([header::RETRY_AFTER, header::CONTENT_DISPOSITION])
+        .max_age(PREFLIGHT_CACHE_TIME)
+}

@@ -1,0 +1,70 @@
+//! `POST /v1/conversation-link`: exchanges the secret of a mail's link for a token. A mail may be
+//! forwarded, so the token opens none of the visitor's other conversations.
+
+use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::peer_address::PeerAddress;
+use crate::admission::small_bodies::read_json_body;
+use crate::api::people::refuse_pages_of_other_origins;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::auth::issue_token_with_lifetime;
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::tokens::TokenContent;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use frontdesk_core::limits::Resource;
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::time::Millis;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, is_link_for_address};
+use std::sync::Arc;
+
+/// An open page loses its access at most this long after its link has expired.
+const LINK_TOKEN_LIFETIME: Millis = Millis::from_mins(60);
+
+pub(crate) async fn serve_conversation_link(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    refuse_pages_of_other_origins(&headers)?;
+    let request: v1::OpenConversationLinkRequest = read_json_body(body).await?;
+    let opened = open_conversation_link(&shared, peer, &request.secret).await?;
+    Ok(json_response(StatusCode::OK, &opened))
+}
+
+async fn open_conversation_link(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    secret: &str,
+) -> Result<v1::OpenConversationLinkResponse, ApiError> {
+    shared.limiter.spend(Resource::VisitorTokens, &peer.anonymous_requester(), 1)?;
+    let (desk, now) = (&shared.deps.desk, shared.now());
+    let link =
+        with_deadline(CALL_DEADLINE, "desk", desk.read_conversation_link(secret, now)).await?;
+    let site = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(&link.site)).await?;
+    let call = shared.deps.sessions.read_conversation_summary(link.conversation, None);
+    let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let is_valid = !summary.erased
+        && summary.mail_address.is_some_and(|address| is_link_for_address(secret, &address));
+    let site = site.filter(|_| is_valid).ok_or_else(|| ApiError::NotFound("link".into()))?;
+    let principal = Principal {
+        site: link.site,
+        role: UserRole::Visitor,
+        id: summary.visitor.id,
+        name: summary.visitor.name,
+        is_bot: false,
+    };
+    let basis = SessionBasis::ConversationLink(link.conversation);
+    let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
+    Ok(v1::OpenConversationLinkResponse {
+        token: Some(issue_token_with_lifetime(shared, content, now, LINK_TOKEN_LIFETIME)?),
+        conversation_id: link.conversation.to_string(),
+        site_key: site.widget_key.clone(),
+        site_title: site.title.clone(),
+        language: summary.language.to_string(),
+    })
+}

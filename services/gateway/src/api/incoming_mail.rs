@@ -1,0 +1,107 @@
+//! `POST /v1/mail`: a mail server hands over one mail. It must get a success only after the mail is
+//! stored, and 413 or 422 only if another attempt cannot help.
+
+use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::{GatewayState, with_deadline};
+use crate::identity::api_keys::{sign_in_with_api_key, site_of_api_key};
+use crate::identity::auth::{authenticate_token, parse_bearer_token};
+use crate::pages::files::upload_body::unfinished_upload_error;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::Response;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::mail::incoming::MAX_MAIL_BYTES;
+use frontdesk_core::principal::Principal;
+use frontdesk_rpc::{ApiError, MailReceipt, RECEIVE_MAIL_DEADLINE, RawMail};
+use futures::StreamExt as _;
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Bytes beyond `MAX_MAIL_BYTES` are read, but not kept.
+const MAX_BODY_BYTES: usize = 100 * 1024 * 1024;
+const BODY_DEADLINE: Duration = Duration::from_secs(300);
+
+pub(crate) async fn serve_incoming_mail(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    let caller = authenticate_mail_server(&shared, peer, &headers).await?;
+    let media_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    if !media_type.is_some_and(|value| value.to_ascii_lowercase().starts_with("message/rfc822")) {
+        let error = ApiError::InvalidArgument("the Content-Type must be message/rfc822".into());
+        return Err(HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error));
+    }
+    let requester = peer.signed_in_requester(&caller);
+    let _place = shared.limiter.hold(Resource::MailUploads, &requester, 1)?;
+    let reading = timeout(BODY_DEADLINE, read_mail_body(&shared, &requester, body));
+    let mail = reading.await.map_err(|_| unfinished_upload_error())??;
+    let call = shared.deps.courier.incoming_mail.receive_mail(&caller.site, mail);
+    let receipt = with_deadline(RECEIVE_MAIL_DEADLINE, "courier", call).await?;
+    let outcome = receipt.outcome_name();
+    let answer = match receipt {
+        MailReceipt::Started(id) | MailReceipt::Continued(id) => {
+            json!({ "outcome": outcome, "conversationId": id })
+        }
+        MailReceipt::Duplicate | MailReceipt::Bounce | MailReceipt::Robot => {
+            json!({ "outcome": outcome })
+        }
+        MailReceipt::Refused(reason) => {
+            let error = ApiError::InvalidArgument(reason);
+            return Err(HttpError::with_status(StatusCode::UNPROCESSABLE_ENTITY, error));
+        }
+    };
+    Ok(json_response(StatusCode::OK, &answer))
+}
+
+/// Accepts the API key itself beside its token, because a mail server makes one request per mail.
+async fn authenticate_mail_server(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    headers: &HeaderMap,
+) -> Result<Principal, HttpError> {
+    let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    let secret = parse_bearer_token(value)?;
+    let token = match site_of_api_key(secret) {
+        "" => secret.to_owned(),
+        _ => sign_in_with_api_key(shared, peer.0, secret).await?.token,
+    };
+    let (caller, _) = authenticate_token(shared, peer, &token, ApiKeyScope::Mail).await?;
+    // The caller can write in the name of any address, which no person may.
+    let verified = shared.token_issuer.verify(&token, shared.now());
+    if !verified.is_ok_and(|verified| verified.basis.api_key_id().is_some()) {
+        return Err(ApiError::Forbidden(
+            "only an API key with the scope `mail` may do this".into(),
+        )
+        .into());
+    }
+    Ok(caller)
+}
+
+async fn read_mail_body(
+    shared: &GatewayState,
+    requester: &Requester,
+    body: Body,
+) -> Result<RawMail, HttpError> {
+    let (mut chunks, mut bytes, mut size) = (body.into_data_stream(), Vec::new(), 0);
+    while let Some(chunk) = chunks.next().await {
+        let chunk = chunk.map_err(|_| unfinished_upload_error())?;
+        shared.limiter.spend(Resource::MailUploadBytes, requester, chunk.len() as u64)?;
+        size += chunk.len();
+        if size > MAX_BODY_BYTES {
+            let error = ApiError::InvalidArgument("the mail is larger than 100 MiB".into());
+            return Err(HttpError::with_status(StatusCode::PAYLOAD_TOO_LARGE, error));
+        }
+        if bytes.len() <= MAX_MAIL_BYTES {
+            bytes.extend_from_slice(&chunk);
+        }
+    }
+    Ok(RawMail::from_bytes(bytes))
+}

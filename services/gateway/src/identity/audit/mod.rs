@@ -1,0 +1,188 @@
+//! Records supervisors' actions in the audit log before they are carried out. An action that cannot
+//! be recorded is refused. Actions of agents and visitors are not recorded here, because the
+//! conversation itself contains them.
+
+#[cfg(test)]
+mod tests;
+
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{AuditId, ConversationId};
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_rpc::ApiError;
+use metrics::counter;
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use std::collections::HashSet;
+use uuid::Uuid;
+
+/// Maximum number of conversations that a connection remembers as recorded. Above this it forgets
+/// all of them, and their next access is recorded again.
+const MAX_RECORDED_ACCESSES: usize = 1_000;
+
+/// The accesses of one connection that are already in the audit log.
+#[derive(Default)]
+pub(crate) struct RecordedAccesses(Mutex<HashSet<(AuditAction, ConversationId)>>);
+
+impl RecordedAccesses {
+    fn has_recorded_access(&self, act: &AuditAction, id: ConversationId) -> bool {
+        self.lock_accesses().contains(&(act.clone(), id))
+    }
+
+    fn insert_recorded_access(&self, act: AuditAction, id: ConversationId) {
+        let mut recorded = self.lock_accesses();
+        if recorded.len() >= MAX_RECORDED_ACCESSES {
+            recorded.clear();
+        }
+        recorded.insert((act, id));
+    }
+
+    fn lock_accesses(&self) -> parking_lot::MutexGuard<'_, HashSet<(AuditAction, ConversationId)>> {
+        // The set is always consistent, also after a panic.
+        self.0.lock()
+    }
+}
+
+/// Records what a supervisor is about to do. Does nothing for other callers. `details` is a JSON
+/// object and must not contain chat text.
+pub(crate) async fn record_action_if_supervisor(
+    client: &ConnectedClient,
+    act: AuditAction,
+    subject: impl ToString + Send,
+    details: Value,
+) -> Result<(), ApiError> {
+    record_principal_action_if_supervisor(
+        &client.shared,
+        client.principal(),
+        client.peer,
+        act,
+        subject,
+        details,
+    )
+    .await
+}
+
+/// Like `record_action_if_supervisor`, for a caller without a connection.
+pub(crate) async fn record_principal_action_if_supervisor(
+    shared: &GatewayState,
+    principal: &Principal,
+    peer: PeerAddress,
+    act: AuditAction,
+    subject: impl ToString + Send,
+    details: Value,
+) -> Result<(), ApiError> {
+    let Some(author) =
+        audit_author(shared, principal, peer).filter(|author| author.role == UserRole::Supervisor)
+    else {
+        return Ok(());
+    };
+    let mut details = details.to_string();
+    if details.len() > MAX_DETAILS_BYTES {
+        details = json!({ "omitted_bytes": details.len() }).to_string();
+    }
+    let (id, site) = (AuditId::from_uuid(Uuid::now_v7()), principal.site.clone());
+    let entry = AuditEntry { id, site, author, action: act, subject: subject.to_string(), details };
+    let call = shared.deps.desk.record_audit_entry(entry);
+    with_deadline(CALL_DEADLINE, "desk", call).await.map_err(|error| {
+        counter!("frontdesk_gateway_audit_failures_total").increment(1);
+        tracing::warn!(
+            event = "gateway.audit_failed",
+            site = %principal.site,
+            by = %principal.id,
+            %error,
+            "failed to write audit log, refusing the request"
+        );
+        ApiError::unavailable(format!("the audit log cannot be written: {error}"))
+    })
+}
+
+/// The caller as named in the audit log; `None` for a visitor.
+pub(crate) fn audit_author(
+    shared: &GatewayState,
+    principal: &Principal,
+    peer: PeerAddress,
+) -> Option<AuditAuthor> {
+    AuditAuthor::from_principal(principal, shared.now(), peer.0.to_string())
+}
+
+/// Records that a supervisor reads a conversation of somebody else, once per connection.
+///
+/// Returns `NotFound` when the caller may not know that the conversation exists.
+pub(crate) async fn record_access_once_unless_own(
+    client: &ConnectedClient,
+    act: AuditAction,
+    id: ConversationId,
+) -> Result<(), ApiError> {
+    if client.principal().role != UserRole::Supervisor
+        || client.recorded_accesses().has_recorded_access(&act, id)
+    {
+        return Ok(());
+    }
+    let summary = client.load_conversation_summary(id).await?;
+    if !is_own_conversation(client.principal(), &summary) {
+        record_action_if_supervisor(client, act.clone(), id, conversation_audit_details(&summary))
+            .await?;
+        client.recorded_accesses().insert_recorded_access(act, id);
+    }
+    Ok(())
+}
+
+/// Records that a supervisor is about to change a conversation of somebody else.
+///
+/// Returns `NotFound` when the caller may not know that the conversation exists.
+pub(crate) async fn record_action_unless_own(
+    client: &ConnectedClient,
+    act: AuditAction,
+    id: ConversationId,
+    details: Value,
+) -> Result<(), ApiError> {
+    if client.principal().role != UserRole::Supervisor {
+        return Ok(());
+    }
+    let summary = client.load_conversation_summary(id).await?;
+    if is_own_conversation(client.principal(), &summary) {
+        return Ok(());
+    }
+    record_action_if_supervisor(client, act, id, details).await
+}
+
+/// Like `record_access_once_unless_own`, for a caller without a connection. Records every access.
+pub(crate) async fn record_every_access_unless_own(
+    shared: &GatewayState,
+    principal: &Principal,
+    peer: PeerAddress,
+    act: AuditAction,
+    summary: &ConversationSummary,
+) -> Result<(), ApiError> {
+    if is_own_conversation(principal, summary) {
+        return Ok(());
+    }
+    record_principal_action_if_supervisor(
+        shared,
+        principal,
+        peer,
+        act,
+        summary.id,
+        conversation_audit_details(summary),
+    )
+    .await
+}
+
+/// The queue and agent of the conversation, for the log entry.
+fn conversation_audit_details(summary: &ConversationSummary) -> Value {
+    let agent = summary.assigned_or_offered_agent().map(|agent| agent.to_string());
+    json!({ "queue": summary.queue.as_str(), "agent": agent })
+}
+
+/// Whether the caller has the conversation, is offered it, or had it when it was closed or parked.
+fn is_own_conversation(principal: &Principal, summary: &ConversationSummary) -> bool {
+    let was_last_agent =
+        || summary.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id);
+    match summary.phase.assigned_or_offered_agent() {
+        Some(agent) => agent.id == principal.id,
+        None => !summary.phase.is_live() && was_last_agent(),
+    }
+}

@@ -1,0 +1,325 @@
+//! Issues tokens and checks callers, in the same way for HTTP and gRPC.
+
+use crate::admission::limiter::LimitPermit;
+use crate::admission::peer_address::PeerAddress;
+use crate::admission::proof_of_work::verify_proof;
+use crate::admission::token_refusal::TokenRefusal;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::api_keys::{is_api_key_revoked, sign_in_with_api_key};
+use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
+use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
+use crate::identity::page_origins::{CallingPage, check_page_origin};
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::token_lifetimes::token_lifetime;
+use crate::identity::tokens::TokenContent;
+use crate::live::open_connections::connection_table::ConnectionCredentials;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::{customer_to_proto, participant_to_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{
+    AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig, SitelessSignIn,
+};
+use metrics::counter;
+use std::net::IpAddr;
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// An expired token can still identify its visitor for this long.
+const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
+const MAX_EMAIL_BYTES: usize = 254;
+pub(crate) const MAX_PASSWORD_BYTES: usize = 200;
+pub(crate) const MAX_SITE_KEY_BYTES: usize = 200;
+
+/// The site of a widget's key, if the calling page may use the widget.
+pub(crate) async fn find_widget_site_checking_origin(
+    shared: &GatewayState,
+    key: &str,
+    page: Option<&CallingPage>,
+) -> Result<Arc<SiteConfig>, ApiError> {
+    if key.is_empty() || key.len() > MAX_SITE_KEY_BYTES {
+        return Err(ApiError::InvalidArgument("site_key is missing or too long".into()));
+    }
+    let site = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_by_widget_key(key))
+        .await?
+        .ok_or_else(|| ApiError::Unauthenticated("no site has this site_key".into()))?;
+    check_page_origin(shared, &site, page)?;
+    Ok(site)
+}
+
+/// Issues a token for an anonymous visitor or a customer of a site.
+pub(crate) async fn issue_visitor_token(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    config: &SiteConfig,
+    request: &v1::IssueVisitorTokenRequest,
+) -> Result<v1::Token, TokenRefusal> {
+    let (site, now) = (&config.id, shared.now());
+    // An earlier token that fails verification is ignored. A visitor who comes back after a year is
+    // a new visitor. A customer's token is ignored too, because only a new JWT may renew it.
+    let earlier = shared
+        .token_issuer
+        .verify_with_grace(&request.previous_token, now, EXPIRED_VISITOR_TOKEN_GRACE)
+        .ok()
+        .filter(|v| v.principal.role == UserRole::Visitor && v.principal.site == *site)
+        .filter(|v| v.basis.is_ordinary());
+    if !request.identity_token.is_empty() {
+        let anonymous = earlier.map(|earlier| VisitorId::from_uuid(earlier.principal.id));
+        return issue_customer_token(shared, peer, config, &request.identity_token, anonymous)
+            .await;
+    }
+    check_anonymous_visitors_allowed(config)
+        .map_err(|error| TokenRefusal::with_reason("anonymous_not_allowed", error))?;
+    let principal = match earlier {
+        // A known visitor does not depend on the budget that a flood of new visitors uses up.
+        Some(earlier) => {
+            let requester = peer.signed_in_requester(&earlier.principal);
+            shared.limiter.spend(Resource::Requests, &requester, 1)?;
+            earlier.principal
+        }
+        None => {
+            let id = admit_new_visitor(shared, peer, config, request.proof.as_ref())?;
+            Principal {
+                site: site.clone(),
+                role: UserRole::Visitor,
+                id,
+                name: "".into(),
+                is_bot: false,
+            }
+        }
+    };
+    let basis = &SessionBasis::Ordinary;
+    Ok(issue_token(shared, TokenContent { principal: &principal, basis, generation: 0 })?)
+}
+
+/// Returns the id of the new visitor. A proof of work replaces the site's budget: otherwise many
+/// networks could use the budget up by repeating one proof.
+fn admit_new_visitor(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    site: &SiteConfig,
+    proof: Option<&v1::ProofOfWork>,
+) -> Result<Uuid, ApiError> {
+    let network = peer.anonymous_requester();
+    let (id, requester) = match site.proof_of_work_bits {
+        Some(_) => (verify_proof(&shared.token_issuer, site, proof, shared.now())?, network),
+        None => (Uuid::now_v7(), network.with_site(site.id.clone())),
+    };
+    shared.limiter.spend(Resource::VisitorTokens, &requester, 1)?;
+    Ok(id)
+}
+
+/// Issues a token for an account, with its password or with an API key.
+pub(crate) async fn sign_in_to_account(
+    shared: &GatewayState,
+    address: IpAddr,
+    request: &v1::SignInRequest,
+) -> Result<v1::Token, TokenRefusal> {
+    if request.api_key.is_empty() {
+        sign_in_with_password(shared, address, request).await
+    } else {
+        sign_in_with_api_key(shared, address, &request.api_key).await
+    }
+}
+
+/// Issues a token for an agent or supervisor with a password.
+pub(crate) async fn sign_in_with_password(
+    shared: &GatewayState,
+    address: IpAddr,
+    request: &v1::SignInRequest,
+) -> Result<v1::Token, TokenRefusal> {
+    if request.email.len() > MAX_EMAIL_BYTES
+        || request.site.len() > SiteId::MAX_BYTES
+        || request.password.is_empty()
+        || request.password.len() > MAX_PASSWORD_BYTES
+    {
+        let problem = "site, email or password is missing or too long";
+        return Err(ApiError::InvalidArgument(problem.into()).into());
+    }
+    check_password_allowed(shared, &request.email)?;
+    let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
+        counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
+    })?;
+    let attempt = PasswordSignIn {
+        site: request.site.clone(),
+        email: request.email.clone(),
+        password: request.password.clone(),
+        is_known_browser: is_known_browser(shared, request, shared.now()).await,
+        origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
+    };
+    let call = async {
+        if attempt.site.is_empty() {
+            return shared.deps.desk.sign_in_without_site(attempt).await;
+        }
+        let account = shared.deps.desk.sign_in_with_password(attempt).await?;
+        Ok(SitelessSignIn::SignedIn(Box::new(account)))
+    };
+    let result = with_deadline(CALL_DEADLINE, "desk", call).await;
+    if !matches!(result, Err(ApiError::Unauthenticated(_))) {
+        shared.login_throttle.forgive_attempt(address);
+    }
+    let label = if result.is_ok() { "ok" } else { "refused" };
+    counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
+    match result? {
+        SitelessSignIn::SignedIn(account) => {
+            Ok(issue_tokens_after_password(shared, request, &account)?)
+        }
+        SitelessSignIn::SiteRequired(sites) => {
+            let error =
+                ApiError::InvalidState("the account exists in several sites, name one".into());
+            let details =
+                sites.into_iter().map(|(site, title)| (site.to_string(), title)).collect();
+            Err(TokenRefusal { error, reason: Some("site_required"), details })
+        }
+    }
+}
+
+/// Issues a staff token with a browser token. The person must have proved or set the password.
+pub(crate) fn issue_tokens_after_password(
+    shared: &GatewayState,
+    request: &v1::SignInRequest,
+    account: &AgentAccount,
+) -> Result<v1::Token, ApiError> {
+    if account.disabled {
+        return Err(ApiError::Unauthenticated("site, email or password is wrong".into()));
+    }
+    let browser_token = issue_browser_token(&shared.token_issuer, request, account, shared.now())
+        .map_err(|e| ApiError::Internal(e.to_string()))?;
+    Ok(v1::Token { browser_token, ..issue_staff_token(shared, account)? })
+}
+
+/// Refuses addresses that must sign in with the OpenID provider.
+pub(crate) fn check_password_allowed(shared: &GatewayState, email: &str) -> Result<(), ApiError> {
+    match &shared.oidc {
+        Some(oidc) if !oidc.settings.allows_password_sign_in(email) => Err(ApiError::Forbidden(
+            format!("this account cannot use a password, sign in with {}", oidc.settings.label),
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Applies all limits of the network before the check takes a place that other networks share. The
+/// attempt counts as failed until it is forgiven.
+pub(crate) fn admit_password_check(
+    shared: &GatewayState,
+    address: IpAddr,
+) -> Result<LimitPermit, ApiError> {
+    let requester = Requester::from_address(address);
+    shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
+    let throttled = |retry_after| ApiError::RateLimited { retry_after };
+    shared.login_throttle.begin_attempt(address).map_err(throttled)?;
+    let permit = shared.limiter.hold(Resource::PasswordChecks, &requester, 1);
+    Ok(permit.inspect_err(|_| shared.login_throttle.forgive_attempt(address))?)
+}
+
+/// Issues a token for an account. The caller must have verified the person before.
+pub(crate) fn issue_staff_token(
+    shared: &GatewayState,
+    account: &AgentAccount,
+) -> Result<v1::Token, ApiError> {
+    issue_account_token(shared, account, &SessionBasis::Ordinary)
+}
+
+pub(crate) fn issue_account_token(
+    shared: &GatewayState,
+    account: &AgentAccount,
+    basis: &SessionBasis,
+) -> Result<v1::Token, ApiError> {
+    let principal = Principal {
+        site: account.site.clone(),
+        role: account.role,
+        id: account.id.as_uuid(),
+        name: account.profile.name.clone(),
+        is_bot: account.profile.bot,
+    };
+    let grant = TokenContent { principal: &principal, basis, generation: account.token_generation };
+    issue_token(shared, grant)
+}
+
+/// The caller of a bearer token, with the key and generation of the token. Refuses disabled
+/// accounts, and API keys that are revoked or lack `scope`. Counts the call as one request of the
+/// caller.
+pub(crate) async fn authenticate_token(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    token: &str,
+    scope: ApiKeyScope,
+) -> Result<(Principal, ConnectionCredentials), ApiError> {
+    let verified = shared
+        .token_issuer
+        .verify(token, shared.now())
+        .map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
+    let (mut principal, generation) = (verified.principal, verified.generation);
+    if let Some(agent) = principal.agent_id() {
+        let call = shared.deps.desk.find_agent_account(&principal.site, agent);
+        let account = with_deadline(CALL_DEADLINE, "desk", call)
+            .await?
+            .filter(|account| account_accepts_token(account, &principal, generation))
+            .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
+        // The token keeps the name from the time of the sign-in.
+        principal.name = account.profile.name.clone();
+    }
+    if is_api_key_revoked(shared, &principal.site, &verified.basis).await? {
+        return Err(ApiError::Unauthenticated("the API key was revoked".into()));
+    }
+    // Only now, so that a revoked token cannot use up the budget of its owner.
+    shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
+    verified.basis.check_scope(scope)?;
+    let credentials =
+        ConnectionCredentials::new(&principal, generation, verified.kid, &verified.basis);
+    Ok((principal, credentials))
+}
+
+/// Whether the account still accepts a token of this generation. A bot's token ends when the
+/// account becomes a person's.
+pub(crate) fn account_accepts_token(
+    account: &AgentAccount,
+    principal: &Principal,
+    generation: u32,
+) -> bool {
+    !account.disabled
+        && account.role == principal.role
+        && account.token_generation <= generation
+        && (account.profile.bot || !principal.is_bot)
+}
+
+/// Extracts the token from an `Authorization` value.
+pub(crate) fn parse_bearer_token(value: Option<&str>) -> Result<&str, ApiError> {
+    let (scheme, token) = value.and_then(|v| v.split_once(' ')).unwrap_or_default();
+    if scheme.eq_ignore_ascii_case("bearer") && !token.is_empty() {
+        Ok(token.trim())
+    } else {
+        Err(ApiError::Unauthenticated("the header `authorization: Bearer TOKEN` is missing".into()))
+    }
+}
+
+fn issue_token(shared: &GatewayState, grant: TokenContent<'_>) -> Result<v1::Token, ApiError> {
+    let lifetime = token_lifetime(&shared.settings, grant.principal.role);
+    issue_token_with_lifetime(shared, grant, shared.now(), lifetime)
+}
+
+pub(crate) fn issue_token_with_lifetime(
+    shared: &GatewayState,
+    grant: TokenContent<'_>,
+    now: Timestamp,
+    lifetime: Millis,
+) -> Result<v1::Token, ApiError> {
+    let principal = grant.principal;
+    let issued = shared
+        .token_issuer
+        .issue(grant, now, lifetime)
+        .map_err(|e| ApiError::Internal(e.to_string()))?;
+    Ok(v1::Token {
+        token: issued.token,
+        expires_at: Some(timestamp_to_proto(issued.expires_at)),
+        issued_at: Some(timestamp_to_proto(now)),
+        subject: Some(participant_to_proto(&principal.to_participant())),
+        site: principal.site.to_string(),
+        browser_token: String::new(),
+        customer: grant.basis.customer().map(Arc::as_ref).map(customer_to_proto),
+        scopes: Vec::new(),
+    })
+}

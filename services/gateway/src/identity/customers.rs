@@ -1,0 +1,125 @@
+//! Signs a site's customers in with a JWT. Only an anonymous visitor's conversations may move to a
+//! customer, never those of another customer.
+
+use crate::admission::peer_address::PeerAddress;
+use crate::admission::token_refusal::TokenRefusal;
+use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_deadline};
+use crate::identity::auth::issue_token_with_lifetime;
+use crate::identity::identity_secrets::derive_valid_secrets;
+use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::tokens::TokenContent;
+use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
+use frontdesk_core::identity::sign_in_settings::AnonymousVisitors;
+use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::limits::Resource;
+use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
+use ring::digest::{SHA256, digest};
+use std::sync::Arc;
+
+/// Selects a customer by the claim `sub` in exports and erasures.
+const CUSTOMER_SELECTOR_PREFIX: &str = "customer:";
+/// The open conversations of an anonymous visitor are searched among this many newest ones.
+const MAX_SEARCHED_CONVERSATIONS: u32 = 100;
+
+/// The same on every device. It is a UUIDv8, and does not depend on any key.
+fn customer_visitor_id(site: &SiteId, customer_id: &str) -> VisitorId {
+    let hash = digest(&SHA256, format!("customer/{site}/{customer_id}").as_bytes());
+    let mut bytes = [0; 16];
+    bytes.copy_from_slice(&hash.as_ref()[..16]);
+    VisitorId::from_uuid(uuid::Builder::from_custom_bytes(bytes).into_uuid())
+}
+
+/// Replaces `customer:SUB` by the customer's visitor id. Other selectors stay as they are.
+pub(crate) fn resolve_visitor_selector(site: &SiteId, selector: &str) -> String {
+    match selector.strip_prefix(CUSTOMER_SELECTOR_PREFIX) {
+        Some(customer_id) => customer_visitor_id(site, customer_id).to_string(),
+        None => selector.to_owned(),
+    }
+}
+
+pub(crate) fn check_anonymous_visitors_allowed(site: &SiteConfig) -> Result<(), ApiError> {
+    match site.sign_in.anonymous_visitors {
+        AnonymousVisitors::Allowed => Ok(()),
+        AnonymousVisitors::Refused => {
+            Err(ApiError::Forbidden("only signed-in customers may chat on this site".into()))
+        }
+    }
+}
+
+/// Issues a token that expires with the JWT. The caller must have verified `anonymous_visitor`.
+pub(crate) async fn issue_customer_token(
+    shared: &GatewayState,
+    peer: PeerAddress,
+    site: &SiteConfig,
+    jwt: &str,
+    anonymous_visitor: Option<VisitorId>,
+) -> Result<v1::Token, TokenRefusal> {
+    let now = shared.now();
+    let secrets = derive_valid_secrets(&shared.token_issuer, site, now);
+    let public_keys = &site.sign_in.identity_public_keys;
+    let keys = IdentityKeys { site: &site.id, secrets: &secrets, public_keys };
+    let identity = verify_identity_token(jwt, &keys, now)?;
+    let customer = Arc::new(identity.customer);
+    let visitor = customer_visitor_id(&site.id, &customer.id);
+    let principal = Principal {
+        site: site.id.clone(),
+        role: UserRole::Visitor,
+        id: visitor.as_uuid(),
+        name: customer.name.clone(),
+        is_bot: false,
+    };
+    // A customer does not depend on the budget that a flood of new visitors uses up.
+    shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
+    if let Some(anonymous_visitor) = anonymous_visitor {
+        let sign_in = CustomerSignIn { anonymous_visitor, visitor, customer: customer.clone() };
+        move_open_conversations(shared, &site.id, &sign_in).await?;
+    }
+    let basis = SessionBasis::Customer(customer);
+    let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
+    Ok(issue_token_with_lifetime(shared, content, now, identity.expires_at.since(now))?)
+}
+
+/// After an error, the client's next request moves the remaining conversations.
+async fn move_open_conversations(
+    shared: &GatewayState,
+    site: &SiteId,
+    sign_in: &CustomerSignIn,
+) -> Result<(), ApiError> {
+    let sessions = &shared.deps.sessions;
+    let filter = ConversationFilter::OfVisitor(sign_in.anonymous_visitor);
+    let call = sessions.list_conversation_summaries(
+        Some(site.clone()),
+        filter,
+        MAX_SEARCHED_CONVERSATIONS,
+    );
+    let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Closed { .. }));
+    for summary in summaries {
+        let command = Command::IdentifyCustomer(sign_in.clone());
+        let envelope =
+            CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
+        match with_deadline(COMMAND_DEADLINE, "sessions", sessions.submit_command(envelope)).await {
+            // It was closed meanwhile, or another customer was first.
+            Ok(_) | Err(ApiError::InvalidState(_) | ApiError::NotFound(_)) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A change of the derivation would take their conversations from all customers.
+    #[test]
+    fn visitor_id_is_derived_from_site_and_subject() {
+        let id = |site: &str, sub| customer_visitor_id(&site.parse().unwrap(), sub).to_string();
+        assert_eq!(id("demo", "4711"), "22d2b866-daa8-8312-9535-5e9c6deff8e2");
+        assert_ne!(id("bank", "4711"), id("demo", "4711"));
+        assert_ne!(id("demo", "4712"), id("demo", "4711"));
+    }
+}

@@ -1,0 +1,280 @@
+//! Routes for signing in with an identity provider: `GET /auth/methods`, `GET /auth/oidc/start`,
+//! `GET /auth/oidc/callback`, `POST /auth/oidc/token`. See `crate::identity::oidc`.
+
+use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::auth;
+use crate::identity::oidc::{
+    CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInPage, SignInProblem, SignInRefusal,
+    TICKET_LIFETIME,
+};
+use crate::identity::page_origins::CallingPage;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Extension, Query, State};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use frontdesk_core::identity::page_origins::PageOrigin;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::time::Millis;
+use frontdesk_rpc::ApiError;
+use metrics::counter;
+use serde::Deserialize;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+/// Kept while the person is at the provider. `Lax`, because the browser returns from another site.
+const PENDING_SIGN_IN_COOKIE: SignInCookieAttributes =
+    SignInCookieAttributes { name: "frontdesk-sign-in", same_site: "Lax" };
+/// Kept until the page has fetched its token.
+const TICKET_COOKIE: SignInCookieAttributes =
+    SignInCookieAttributes { name: "frontdesk-sign-in-ticket", same_site: "Strict" };
+
+struct SignInCookieAttributes {
+    name: &'static str,
+    same_site: &'static str,
+}
+
+impl SignInCookieAttributes {
+    /// The name of the cookie. With TLS it has a prefix that prevents other hosts of the domain
+    /// from setting it.
+    fn prefixed_cookie_name(&self, oidc: &OidcClient) -> String {
+        let prefix = if oidc.is_public_address_https() { "__Host-" } else { "" };
+        format!("{prefix}{}", self.name)
+    }
+
+    fn build_set_cookie_header(
+        &self,
+        oidc: &OidcClient,
+        value: &str,
+        lifetime: Millis,
+    ) -> Option<(HeaderName, HeaderValue)> {
+        let (name, seconds) = (self.prefixed_cookie_name(oidc), lifetime.get() / 1_000);
+        let secure = if oidc.is_public_address_https() { "; Secure" } else { "" };
+        let same_site = self.same_site;
+        let text = format!(
+            "{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}"
+        );
+        Some((header::SET_COOKIE, HeaderValue::try_from(text).ok()?))
+    }
+
+    fn build_clear_cookie_header(&self, oidc: &OidcClient) -> Option<(HeaderName, HeaderValue)> {
+        self.build_set_cookie_header(oidc, "", Millis::ZERO)
+    }
+
+    fn read_cookie_value<'a>(&self, oidc: &OidcClient, headers: &'a HeaderMap) -> &'a str {
+        find_cookie_value(headers, &self.prefixed_cookie_name(oidc))
+    }
+}
+
+/// The value of a cookie; empty when it is missing.
+pub(crate) fn find_cookie_value<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
+    let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
+    let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|c| c.split_once('='));
+    pairs.find(|(key, _)| key.trim() == name).map_or("", |(_, value)| value.trim())
+}
+
+/// Lists the available ways to sign in.
+pub(crate) async fn serve_sign_in_methods(State(shared): State<Arc<GatewayState>>) -> Response {
+    let oidc = shared.oidc.as_deref();
+    let password = oidc
+        .and_then(|oidc| oidc.settings.password_sign_in_emails.as_ref())
+        .is_none_or(|only| !only.is_empty());
+    let provider = oidc.map(|oidc| {
+        serde_json::json!({
+            "label": oidc.settings.label,
+            "start": format!("{}/auth/oidc/start", oidc.settings.public_address),
+        })
+    });
+    json_response(StatusCode::OK, &serde_json::json!({ "password": password, "oidc": provider }))
+}
+
+/// The parameters with which a page starts a sign-in.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct SignInStartQuery {
+    #[serde(default)]
+    page: SignInPage,
+    site: Option<SiteId>,
+}
+
+pub(crate) async fn serve_sign_in_start(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(PeerAddress(address)): Extension<PeerAddress>,
+    query: Result<Query<SignInStartQuery>, QueryRejection>,
+) -> Result<Response, HttpError> {
+    let oidc = require_oidc_client(&shared)?;
+    let Query(SignInStartQuery { page, site }) =
+        query.map_err(|e| ApiError::InvalidArgument(e.body_text()))?;
+    if spend_sign_in_step(&shared, address).is_err() {
+        return Ok(redirect_rate_limited(oidc, page));
+    }
+    Ok(match oidc.begin_sign_in(page, site, shared.now()).await {
+        Ok((url, handshake)) => build_redirect(
+            &url,
+            [
+                PENDING_SIGN_IN_COOKIE.build_set_cookie_header(
+                    oidc,
+                    &handshake,
+                    PENDING_SIGN_IN_LIFETIME,
+                ),
+                None,
+            ],
+        ),
+        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), [None, None]),
+    })
+}
+
+pub(crate) async fn serve_provider_callback(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+    query: Result<Query<CallbackQuery>, QueryRejection>,
+) -> Result<Response, HttpError> {
+    let oidc = require_oidc_client(&shared)?;
+    let cookie = PENDING_SIGN_IN_COOKIE.read_cookie_value(oidc, &headers);
+    let page = oidc.requesting_page(cookie);
+    let returned = query.map(|Query(returned)| returned).unwrap_or_default();
+    let address = peer.0;
+    if spend_sign_in_step(&shared, address).is_err()
+        || shared.login_throttle.begin_attempt(address).is_err()
+    {
+        return Ok(redirect_rate_limited(oidc, page));
+    }
+    let signed_in = complete_sign_in(&shared, oidc, peer, (cookie, returned)).await;
+    if !signed_in.as_ref().is_err_and(|refusal| refusal.problem.counts_as_failed_attempt()) {
+        shared.login_throttle.forgive_attempt(address);
+    }
+    let outcome = if signed_in.is_ok() { "ok" } else { "refused" };
+    counter!("frontdesk_gateway_sign_ins_total", "outcome" => outcome).increment(1);
+    let clear_cookie = PENDING_SIGN_IN_COOKIE.build_clear_cookie_header(oidc);
+    Ok(match signed_in {
+        Ok(ticket) => redirect_with_result(
+            oidc,
+            page,
+            Ok(()),
+            [clear_cookie, TICKET_COOKIE.build_set_cookie_header(oidc, &ticket, TICKET_LIFETIME)],
+        ),
+        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), [clear_cookie, None]),
+    })
+}
+
+async fn complete_sign_in(
+    shared: &GatewayState,
+    oidc: &OidcClient,
+    peer: PeerAddress,
+    (cookie, callback): (&str, CallbackQuery),
+) -> Result<String, SignInRefusal> {
+    let origin = peer.0.to_string();
+    let verified_person = oidc.finish_sign_in(cookie, callback, (shared.now(), &origin)).await?;
+    let account = with_deadline(
+        CALL_DEADLINE,
+        "desk",
+        shared.deps.desk.sign_in_with_provider(verified_person),
+    )
+    .await?;
+    oidc.issue_sign_in_ticket(&account, shared.now())
+}
+
+/// Issues the token to the page after the sign-in. The ticket is in a cookie that pages of
+/// other sites cannot send.
+pub(crate) async fn serve_staff_token(
+    State(shared): State<Arc<GatewayState>>,
+    Extension(PeerAddress(address)): Extension<PeerAddress>,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let oidc = require_oidc_client(&shared)?;
+    if let Some(page) = CallingPage::from_headers(&headers)
+        && !page.is_served_by_gateway()
+        && page.origin != PageOrigin::from_header(&oidc.public_origin())
+    {
+        return Err(ApiError::Forbidden(
+            "only pages of this gateway may fetch a sign-in token".into(),
+        )
+        .into());
+    }
+    // Checked only now: a request that another page caused must not count for this address.
+    let limited = |retry_after| ApiError::RateLimited { retry_after };
+    spend_sign_in_step(&shared, address)?;
+    shared.login_throttle.begin_attempt(address).map_err(limited)?;
+    let expired = |r: SignInRefusal| ApiError::Unauthenticated(r.details.into_owned());
+    let ticket = oidc
+        .redeem_sign_in_ticket(TICKET_COOKIE.read_cookie_value(oidc, &headers), shared.now())
+        .map_err(expired)?;
+    shared.login_throttle.forgive_attempt(address);
+    let call = shared.deps.desk.find_agent_account(&ticket.site, ticket.agent);
+    let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let account = account
+        .filter(|account| !account.disabled)
+        .ok_or_else(|| ApiError::Unauthenticated("the account is disabled".into()))?;
+    let mut response = json_response(StatusCode::OK, &auth::issue_staff_token(&shared, &account)?);
+    response.headers_mut().extend(TICKET_COOKIE.build_clear_cookie_header(oidc));
+    Ok(response)
+}
+
+fn spend_sign_in_step(shared: &GatewayState, address: IpAddr) -> Result<(), ApiError> {
+    Ok(shared.limiter.spend(Resource::ProviderSignInSteps, &Requester::from_address(address), 1)?)
+}
+
+fn require_oidc_client(shared: &GatewayState) -> Result<&OidcClient, ApiError> {
+    shared
+        .oidc
+        .as_deref()
+        .ok_or_else(|| ApiError::NotFound("this gateway has no OpenID provider".into()))
+}
+
+/// Sends a browser back because its address has made too many attempts.
+fn redirect_rate_limited(oidc: &OidcClient, page: SignInPage) -> Response {
+    counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
+    build_redirect(&sign_in_result_url(oidc, page, SignInProblem::Busy.url_code()), [None, None])
+}
+
+fn sign_in_result_url(oidc: &OidcClient, page: SignInPage, result_code: &str) -> String {
+    let (gateway, path) = (&oidc.settings.public_address, page.page_path());
+    format!("{gateway}{path}#sign-in={result_code}")
+}
+
+/// Sends a browser back to one of our pages, with the result as one word.
+fn redirect_with_result(
+    oidc: &OidcClient,
+    page: SignInPage,
+    result: Result<(), &SignInRefusal>,
+    cookies: [Option<(HeaderName, HeaderValue)>; 2],
+) -> Response {
+    let result_code = match result {
+        Ok(()) => "ok",
+        Err(refusal) => {
+            let (problem, reason) = (refusal.problem.url_code(), &refusal.details);
+            if matches!(
+                refusal.problem,
+                SignInProblem::UntrustedAnswer | SignInProblem::Unavailable
+            ) {
+                tracing::warn!(
+                    event = "sign_in.provider_failed",
+                    problem,
+                    %reason,
+                    "sign-in through the OpenID provider failed"
+                );
+            } else {
+                tracing::info!(problem, %reason, "sign-in through the OpenID provider was refused");
+            }
+            problem
+        }
+    };
+    build_redirect(&sign_in_result_url(oidc, page, result_code), cookies)
+}
+
+fn build_redirect(url: &str, cookies: [Option<(HeaderName, HeaderValue)>; 2]) -> Response {
+    let Ok(url) = HeaderValue::try_from(url) else {
+        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
+    };
+    let mut response = StatusCode::SEE_OTHER.into_response();
+    let headers = response.headers_mut();
+    headers.insert(header::LOCATION, url);
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
+    for (name, value) in cookies.into_iter().flatten() {
+        headers.append(name, value);
+    }
+    response
+}

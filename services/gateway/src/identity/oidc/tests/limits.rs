@@ -1,0 +1,81 @@
+//! Tests of the limits on sign-in attempts per address.
+
+use super::browser::{Browser, start_gateway};
+use super::provider::HostileProvider;
+use crate::testing::{AGENT_EMAIL, PASSWORD};
+use axum::http::StatusCode;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use std::sync::atomic::Ordering;
+
+#[tokio::test]
+async fn refused_provider_sign_ins_throttle_the_address() {
+    let provider = HostileProvider::start().await;
+    let fixture = start_gateway(&provider).await;
+    // Requests without a started sign-in do not count, because any page can cause them.
+    for _ in 0..200 {
+        let answer =
+            Browser::default().send_get(&fixture, "/auth/oidc/callback?code=x&state=y").await;
+        assert_eq!(answer.sign_in_result(), "expired");
+    }
+    fixture.desk.linked_to_other_person.store(true, Ordering::SeqCst);
+    let mut tried = 0;
+    while Browser::default().complete_sign_in(&fixture, &provider).await == "not-allowed" {
+        tried += 1;
+        assert!(tried < 150, "the attempts are not limited");
+    }
+    // From here on no request reaches the provider, and the pauses have not passed yet.
+    tokio::time::pause();
+    assert!(tried > 100, "{tried}");
+    fixture.desk.linked_to_other_person.store(false, Ordering::SeqCst);
+    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "busy");
+    let limited = Browser::default().fetch_token(&fixture).await;
+    assert_eq!(limited.status, StatusCode::TOO_MANY_REQUESTS);
+    assert!(limited.headers.contains_key("retry-after"));
+    // Passwords are throttled too, because the address is the same.
+    let request = v1::SignInRequest {
+        site: "demo".into(),
+        email: AGENT_EMAIL.into(),
+        password: PASSWORD.into(),
+        ..Default::default()
+    };
+    let address = crate::admission::peer_address::PeerAddress::default().0;
+    let refused =
+        crate::identity::auth::sign_in_with_password(&fixture.gateway.shared, address, &request)
+            .await
+            .map_err(|refusal| refusal.error);
+    assert!(matches!(refused, Err(ApiError::RateLimited { .. })), "{refused:?}");
+    let other_address = [192, 0, 2, 9].into();
+    assert!(
+        crate::identity::auth::sign_in_with_password(
+            &fixture.gateway.shared,
+            other_address,
+            &request
+        )
+        .await
+        .is_ok()
+    );
+}
+
+#[tokio::test]
+async fn started_sign_ins_are_limited_per_address() {
+    let provider = HostileProvider::start().await;
+    let fixture = start_gateway(&provider).await;
+    let begin = async || {
+        let answer =
+            Browser::default().send_get(&fixture, "/auth/oidc/start?page=supervisor").await;
+        answer.location().to_owned()
+    };
+    assert!(begin().await.starts_with(&provider.issuer));
+    // From here on no request reaches the provider.
+    tokio::time::pause();
+    let mut begun = 1;
+    while begin().await.starts_with(&provider.issuer) {
+        begun += 1;
+        assert!(begun < 1_000, "the attempts are not limited");
+    }
+    assert!(begun >= 500, "an office must be able to sign in: {begun}");
+    assert_eq!(begin().await, "http://127.0.0.1:8080/supervisor/#sign-in=busy");
+    tokio::time::advance(std::time::Duration::from_secs(1)).await;
+    assert!(begin().await.starts_with(&provider.issuer));
+}

@@ -1,0 +1,80 @@
+//! Decides how long a token is valid. No token of an agent or supervisor outlives their session,
+//! so a stolen token cannot be renewed for ever.
+
+use crate::settings::GatewaySettings;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::{Millis, Timestamp};
+
+/// The times of a connection's current token.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct TokenTimes {
+    pub(crate) signed_in_at: Timestamp,
+    pub(crate) expires_at: Timestamp,
+}
+
+/// The lifetime of the first token of a session.
+pub(crate) fn token_lifetime(settings: &GatewaySettings, role: UserRole) -> Millis {
+    match role {
+        UserRole::Visitor => Millis::from_secs(settings.visitor_token_seconds),
+        _ => Millis::from_mins(settings.agent_token_hours.min(settings.agent_session_hours) * 60),
+    }
+}
+
+/// The lifetime of a token that replaces the current one. `None` when the current one already lasts
+/// until the end of the session.
+pub(crate) fn renewed_token_lifetime(
+    settings: &GatewaySettings,
+    role: UserRole,
+    current: TokenTimes,
+    now: Timestamp,
+) -> Option<Millis> {
+    let lifetime = token_lifetime(settings, role);
+    if role == UserRole::Visitor {
+        return Some(lifetime);
+    }
+    let session_end = current.signed_in_at + Millis::from_mins(settings.agent_session_hours * 60);
+    (current.expires_at < session_end).then(|| lifetime.min(session_end.since(now)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::identity::session_basis::SessionBasis;
+    use crate::identity::tokens::TokenContent;
+    use crate::testing::{GatewayFixture, TestClient, system_time, test_agent_id, test_principal};
+    use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
+
+    #[tokio::test]
+    async fn staff_session_is_not_extended_beyond_its_greatest_age() {
+        let fixture = GatewayFixture::start().await;
+        let (issuer, now) = (&fixture.gateway.shared.token_issuer, system_time());
+        let signed_in_at = Timestamp::from_millis((now.as_millis() / 1_000 - 23 * 3_600) * 1_000);
+        let agent = test_principal(UserRole::Agent, test_agent_id().as_uuid());
+        let grant =
+            TokenContent { principal: &agent, basis: &SessionBasis::Ordinary, generation: 0 };
+        let old = issuer.issue_in_session(grant, signed_in_at, now, Millis::from_mins(10)).unwrap();
+        let refresh = Request::RefreshToken(v1::RefreshToken::default());
+
+        let (mut first, _) =
+            TestClient::connect_and_sign_in(&fixture, true, old.token, vec![]).await;
+        let Frame::TokenRefreshed(last) = first.send_and_wait(refresh.clone()).await else {
+            panic!("not refreshed")
+        };
+        let expires_at = issuer.verify(&last.token, now).unwrap().expires_at;
+        assert_eq!(expires_at, signed_in_at + Millis::from_mins(24 * 60));
+        let (second, _) = TestClient::connect_and_sign_in(&fixture, true, last.token, vec![]).await;
+        for mut client in [first, second] {
+            let Frame::Error(error) = client.send_and_wait(refresh.clone()).await else {
+                panic!("the session was extended")
+            };
+            assert_eq!(error.code(), v1::ErrorCode::Unauthenticated);
+        }
+    }
+
+    #[test]
+    fn visitor_session_has_no_greatest_age() {
+        let (settings, now) = (GatewaySettings::default(), system_time());
+        let current = TokenTimes { signed_in_at: Timestamp::ZERO, expires_at: now };
+        assert!(renewed_token_lifetime(&settings, UserRole::Visitor, current, now).is_some());
+    }
+}

@@ -1,0 +1,175 @@
+//! Keeps presence up to date about the agents who are connected here: repeats failed calls, sends
+//! changed profiles and removes closed connections. Notifies no other role.
+
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
+use frontdesk_core::ids::AgentId;
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_rpc::{ApiError, NewAgentConnection};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// How often `desk` is asked. It caches accounts for some seconds itself.
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
+/// Pause before a closed connection is reported to presence again.
+const REMOVAL_RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Runs until the gateway stops.
+pub(crate) async fn sync_profiles_to_presence(shared: Arc<GatewayState>) {
+    loop {
+        tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            () = sleep(CHECK_INTERVAL) => {}
+        }
+        for connection in shared.registry.agent_connections.list_agent_connections() {
+            if shared.stopping.is_cancelled() {
+                return;
+            }
+            if let Err(error) = update_changed_profile_in_presence(&shared, &connection).await {
+                // The next round tries again. The failing role logs the problem itself.
+                tracing::debug!(%error, "failed to update agent's profile, retrying");
+            }
+        }
+    }
+}
+
+async fn update_changed_profile_in_presence(
+    shared: &GatewayState,
+    connection: &AgentConnection,
+) -> Result<(), ApiError> {
+    let AgentConnection { reader, profile, needs_registration, .. } = connection;
+    let Some(agent) = reader.principal.agent_id() else { return Ok(()) };
+    let call = shared.deps.desk.find_agent_account(&reader.principal.site, agent);
+    match with_deadline(CALL_DEADLINE, "desk", call).await? {
+        Some(account) if *needs_registration || account.profile != *profile => {
+            register_agent_again(shared, reader, agent, &account.profile).await
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Registers an open connection with presence again. After an error, `sync_profiles_to_presence`
+/// repeats it.
+pub(crate) async fn register_agent_again(
+    shared: &GatewayState,
+    reader: &ReaderConnection,
+    agent: AgentId,
+    profile: &AgentProfile,
+) -> Result<(), ApiError> {
+    let connections = &shared.registry.agent_connections;
+    if !connections.set_agent_profile(reader, profile, true) {
+        // The connection was closed meanwhile and must stay removed.
+        return Ok(());
+    }
+    let request = NewAgentConnection {
+        site: reader.principal.site.clone(),
+        agent,
+        profile: profile.clone(),
+        gateway: shared.deps.node_id.clone(),
+        connection: reader.connection_id,
+    };
+    let call = shared.deps.presence.add_agent_connection(request);
+    let registered = with_deadline(CALL_DEADLINE, "presence", call).await;
+    if !connections.set_agent_profile(reader, profile, registered.is_err()) {
+        // The connection was closed during the call, which may have undone its removal.
+        remove_closed_connection(shared, reader, agent).await;
+    }
+    registered.map(drop)
+}
+
+/// Removes a closed connection from presence. Retries until presence has answered or the gateway
+/// stops. Presence removes all connections of a gateway that leaves the cluster.
+pub(crate) async fn remove_closed_connection(
+    shared: &GatewayState,
+    reader: &ReaderConnection,
+    agent: AgentId,
+) {
+    let remove_connection = || {
+        let (site, gateway) = (&reader.principal.site, &shared.deps.node_id);
+        let presence = &shared.deps.presence;
+        let call = presence.remove_agent_connection(site, agent, gateway, reader.connection_id);
+        with_deadline(CALL_DEADLINE, "presence", call)
+    };
+    let mut removed = remove_connection().await;
+    if let Err(error) = &removed {
+        tracing::warn!(
+            event = "gateway.agent_disconnect_failed",
+            %agent,
+            %error,
+            "failed to report agent's disconnect to presence, retrying"
+        );
+    }
+    while removed.is_err_and(|error| error.is_retryable()) {
+        tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            () = sleep(REMOVAL_RETRY_PAUSE) => {}
+        }
+        removed = remove_connection().await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::admission::peer_address::PeerAddress;
+    use crate::identity::session_basis::SessionBasis;
+    use crate::live::connection::ConnectedClient;
+    use crate::testing::{GatewayFixture, demo_site, new_reader, test_agent_id};
+    use frontdesk_core::limits::Resource;
+    use frontdesk_core::principal::UserRole;
+    use frontdesk_rpc::Desk as _;
+    use std::sync::atomic::Ordering;
+
+    fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {
+        let shared = fixture.gateway.shared.clone();
+        let reader = new_reader(UserRole::Agent, test_agent_id().as_uuid());
+        let person = shared
+            .limiter
+            .hold(Resource::SignedInConnections, &PeerAddress::default().anonymous_requester(), 1)
+            .unwrap();
+        let (peer, basis) = (PeerAddress::default(), SessionBasis::Ordinary);
+        ConnectedClient::new(shared, reader, peer, Some(profile), basis, person)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn changed_profile_is_sent_until_presence_answers() {
+        let fixture = GatewayFixture::start().await;
+        fixture.presence.is_unavailable.store(true, Ordering::SeqCst);
+        // The agent's account has another profile.
+        let _client = connect_agent(&fixture, AgentProfile::default());
+        sleep(CHECK_INTERVAL + REMOVAL_RETRY_PAUSE).await;
+        assert_eq!(fixture.presence.connection_count(), 0);
+        fixture.presence.is_unavailable.store(false, Ordering::SeqCst);
+        sleep(CHECK_INTERVAL).await;
+        assert_eq!(fixture.presence.connection_count(), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn rejoin_registers_agents_until_presence_answers() {
+        let fixture = GatewayFixture::start().await;
+        let account = fixture.desk.find_agent_account(&demo_site(), test_agent_id()).await;
+        let _client = connect_agent(&fixture, account.unwrap().unwrap().profile.clone());
+        fixture.presence.is_unavailable.store(true, Ordering::SeqCst);
+        fixture.rejoin_count.send_modify(|count| *count += 1);
+        sleep(REMOVAL_RETRY_PAUSE).await;
+        assert_eq!(fixture.presence.connection_count(), 0);
+        fixture.presence.is_unavailable.store(false, Ordering::SeqCst);
+        sleep(CHECK_INTERVAL).await;
+        assert_eq!(fixture.presence.connection_count(), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn closed_connection_is_reported_until_presence_answers() {
+        let fixture = GatewayFixture::start().await;
+        let client = connect_agent(&fixture, AgentProfile::default());
+        client.register_with_presence().await.unwrap();
+        fixture.presence.is_unavailable.store(true, Ordering::SeqCst);
+        drop(client);
+        sleep(REMOVAL_RETRY_PAUSE / 2).await;
+        assert_eq!(fixture.presence.connection_count(), 1);
+        fixture.presence.is_unavailable.store(false, Ordering::SeqCst);
+        sleep(REMOVAL_RETRY_PAUSE).await;
+        assert_eq!(fixture.presence.connection_count(), 0);
+    }
+}

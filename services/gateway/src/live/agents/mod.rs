@@ -1,0 +1,5 @@
+//! Keeps presence and the connected agents informed about each other.
+
+pub(crate) mod agent_profiles;
+pub(crate) mod open_requests;
+pub(crate) mod pollers;

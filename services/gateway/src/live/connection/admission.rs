@@ -1,0 +1,131 @@
+//! Applies the limits to a connection: to the connection itself, to each batch of requests, and to
+//! a batch that has arrived only in part.
+//!
+//! A batch draws once on each budget, however many requests it has. A client whose batch is refused
+//! is not read for a while, so a flood costs the gateway little.
+
+use super::{ClientConnection, ConnectionOrigin, ConnectionStage};
+use crate::admission::limiter::LimitPermit;
+use crate::gateway_state::GatewayState;
+use crate::live::frames::codec::MAX_BATCH_BYTES;
+use crate::live::transports::ClientTransport;
+use frontdesk_core::limits::{Counting, LimitExceeded, Resource};
+use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_proto::v1::{ClientFrame, client_frame::Request};
+use frontdesk_rpc::ApiError;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a client is not read after a refusal.
+const READ_PAUSE: Duration = Duration::from_secs(1);
+/// The protocol tells clients to wait at least this long after the close codes 4100 and 4101.
+const MIN_RECONNECT_SECONDS: u128 = 5;
+/// About what the journal stores with each event besides its text: ids, author and time.
+const EVENT_OVERHEAD_BYTES: usize = 128;
+const MESSAGE_RESOURCES: [Resource; 2] = [Resource::MessageBurstBytes, Resource::MessageBytes];
+/// A connection may keep this much of an unfinished batch without drawing on a budget.
+const FREE_UNFINISHED_BYTES: usize = 2 * 1024;
+
+/// Counts a new connection for its network and this process, until the permit is dropped.
+pub(super) fn admit_connection(
+    shared: &GatewayState,
+    origin: &ConnectionOrigin,
+) -> Result<LimitPermit, LimitExceeded> {
+    let requester = origin.peer.anonymous_requester();
+    // The held budget comes first: a network without a free place must not spend the shared rate.
+    let permit = shared.limiter.hold(Resource::Connections, &requester, 1)?;
+    // A short request draws on the budgets for HTTP requests and for its person's requests instead.
+    if !origin.is_short_lived() {
+        shared.limiter.spend(Resource::NewConnections, &requester, 1)?;
+    }
+    Ok(permit)
+}
+
+pub(super) fn refusal_close_code(refusal: &LimitExceeded) -> CloseCode {
+    match refusal.limit.resource.counting() {
+        Counting::Held => CloseCode::TooManyConnections,
+        Counting::Rate(_) => CloseCode::Overloaded,
+    }
+}
+
+pub(super) fn refusal_close_reason(refusal: &LimitExceeded) -> String {
+    let seconds = refusal.retry_after.as_millis().div_ceil(1_000).max(MIN_RECONNECT_SECONDS);
+    format!("{refusal}, try again in {seconds} s")
+}
+
+impl<C: ClientTransport> ClientConnection<C> {
+    /// Draws on the budgets for the requests in the backlog, and removes those that are refused.
+    /// Input without requests, such as a WebSocket ping, counts as one request.
+    pub(super) fn admit_backlog(&mut self) {
+        let limiter = &self.shared.limiter;
+        let anonymous;
+        let requester = match &self.stage {
+            ConnectionStage::Open(open) => &open.client.requester,
+            // The backlog begins with the Hello. The rest is admitted when the person is known.
+            _ if !self.backlog.is_empty() => return,
+            _ => {
+                anonymous = self.origin.peer.anonymous_requester();
+                &anonymous
+            }
+        };
+        let count = self.backlog.len().max(1) as u64;
+        if let Err(refusal) = limiter.spend(Resource::Requests, requester, count) {
+            return self.refuse_backlog(refusal, |_| true);
+        }
+        let bytes: usize = self.backlog.iter().map(stored_bytes).sum();
+        if bytes > 0
+            && let Err(refusal) = limiter.spend_both(MESSAGE_RESOURCES, requester, bytes as u64)
+        {
+            self.refuse_backlog(refusal, |frame| stored_bytes(frame) > 0);
+        }
+    }
+
+    fn refuse_backlog(&mut self, refusal: LimitExceeded, is_refused: fn(&ClientFrame) -> bool) {
+        let error = ApiError::from(refusal);
+        for frame in std::mem::take(&mut self.backlog) {
+            if !is_refused(&frame) {
+                self.backlog.push_back(frame);
+            } else if !matches!(frame.request, Some(Request::Pong(_) | Request::Typing(_))) {
+                self.refuse_request(frame.id, &error);
+            }
+        }
+        self.reading_resumes_at = Some(Instant::now() + READ_PAUSE);
+        self.reset_deadline_timer();
+    }
+
+    /// Counts the memory of a large batch while the connection waits for the rest of it.
+    pub(super) fn admit_unfinished_batch(&mut self) -> Result<(), LimitExceeded> {
+        if self.unfinished_batch_permit.is_none()
+            && self.transport.unfinished_batch_bytes() > FREE_UNFINISHED_BYTES
+        {
+            let (requester, bytes) = (self.origin.peer.anonymous_requester(), MAX_BATCH_BYTES);
+            let permit =
+                self.shared.limiter.hold(Resource::IncomingBytes, &requester, bytes as u64)?;
+            self.unfinished_batch_permit = Some(Box::new(permit));
+        }
+        Ok(())
+    }
+}
+
+/// About how many bytes a request with text adds to the journal. 0 for all other requests.
+fn stored_bytes(frame: &ClientFrame) -> usize {
+    match &frame.request {
+        Some(
+            request @ (Request::Send(_)
+            | Request::Start(_)
+            | Request::Rate(_)
+            | Request::ProvideContact(_)
+            | Request::AddNote(_)
+            | Request::Whisper(_)
+            | Request::Transfer(_)
+            | Request::Invite(_)
+            | Request::Park(_)
+            | Request::Wake(_)
+            | Request::SetFields(_)
+            | Request::SetPriority(_)
+            | Request::RunMacro(_)
+            | Request::SetTags(_)),
+        ) => request.encoded_len() + EVENT_OVERHEAD_BYTES,
+        _ => 0,
+    }
+}

@@ -1,0 +1,183 @@
+//! An open connection as its requests see it. When it is dropped, the connection is removed from
+//! all other roles.
+
+use crate::admission::limiter::LimitPermit;
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::audit::RecordedAccesses;
+use crate::identity::session_basis::SessionBasis;
+use crate::live::agents::agent_profiles::remove_closed_connection;
+use crate::live::agents::pollers::AgentStandIn;
+use crate::live::delivery::following;
+use crate::live::delivery::registry::ReaderConnection;
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::limits::Requester;
+use frontdesk_core::presence::{AgentProfile, AgentView};
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_proto::convert::{
+    build_offer_push, millis_to_proto, summary_to_conversation_state, timestamp_to_proto,
+};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, NewAgentConnection};
+use frontdesk_telemetry::tasks;
+use std::sync::{Arc, OnceLock};
+
+/// The caller of requests. Dropping the last reference signs the connection off everywhere.
+pub(crate) struct ConnectedClient {
+    pub(crate) shared: Arc<GatewayState>,
+    pub(crate) reader: Arc<ReaderConnection>,
+    pub(crate) peer: PeerAddress,
+    /// Names the budgets that this client draws on.
+    pub(crate) requester: Requester,
+    /// Conversations that this supervisor has read, as recorded in the audit log.
+    recorded_accesses: RecordedAccesses,
+    /// Set for the poll of an agent.
+    pub(crate) stand_in: OnceLock<Arc<AgentStandIn>>,
+    /// The agent's profile from `desk`; `None` if presence must not know this connection.
+    agent_profile: Option<AgentProfile>,
+    /// From the token of the Hello.
+    pub(crate) basis: SessionBasis,
+    _person: LimitPermit,
+}
+
+impl ConnectedClient {
+    pub(crate) fn new(
+        shared: Arc<GatewayState>,
+        reader: Arc<ReaderConnection>,
+        peer: PeerAddress,
+        agent_profile: Option<AgentProfile>,
+        basis: SessionBasis,
+        person: LimitPermit,
+    ) -> Arc<Self> {
+        if let Some(profile) = &agent_profile {
+            shared.registry.agent_connections.add_agent_connection(&reader, profile);
+        }
+        let recorded_accesses = RecordedAccesses::default();
+        Arc::new(Self {
+            requester: peer.signed_in_requester(&reader.principal),
+            shared,
+            reader,
+            peer,
+            recorded_accesses,
+            stand_in: OnceLock::new(),
+            agent_profile,
+            basis,
+            _person: person,
+        })
+    }
+
+    pub(crate) fn principal(&self) -> &Principal {
+        &self.reader.principal
+    }
+
+    pub(crate) fn recorded_accesses(&self) -> &RecordedAccesses {
+        self.stand_in.get().map_or(&self.recorded_accesses, |stand_in| &stand_in.recorded_accesses)
+    }
+
+    /// Returns the caller if it is a visitor, otherwise an error.
+    pub(crate) fn require_visitor(&self) -> Result<&Principal, ApiError> {
+        match self.principal().role {
+            UserRole::Visitor => Ok(self.principal()),
+            _ => Err(ApiError::Forbidden("only a visitor may do this".into())),
+        }
+    }
+
+    /// Returns the caller's id if it is an agent or supervisor, otherwise an error.
+    pub(crate) fn require_agent_or_supervisor(&self) -> Result<AgentId, ApiError> {
+        self.principal()
+            .agent_id()
+            .ok_or_else(|| ApiError::Forbidden("only an agent may do this".into()))
+    }
+
+    /// Returns the caller's id if it is a supervisor, otherwise an error.
+    pub(crate) fn require_supervisor(&self) -> Result<AgentId, ApiError> {
+        let supervisor =
+            self.principal().agent_id().filter(|_| self.principal().role == UserRole::Supervisor);
+        supervisor.ok_or_else(|| ApiError::Forbidden("only a supervisor may do this".into()))
+    }
+
+    /// Registers the agent's connection with presence. Returns `None` for a visitor.
+    pub(crate) async fn register_with_presence(&self) -> Result<Option<AgentView>, ApiError> {
+        let (Some(agent), Some(profile)) = (self.principal().agent_id(), &self.agent_profile)
+        else {
+            return Ok(None);
+        };
+        let request = NewAgentConnection {
+            site: self.principal().site.clone(),
+            agent,
+            profile: profile.clone(),
+            gateway: self.shared.deps.node_id.clone(),
+            connection: self.reader.connection_id,
+        };
+        with_deadline(
+            CALL_DEADLINE,
+            "presence",
+            self.shared.deps.presence.add_agent_connection(request),
+        )
+        .await
+        .map(Some)
+    }
+
+    /// The state of a conversation as this client may see it, with its queue position or its offer.
+    pub(crate) async fn visible_conversation_state(
+        &self,
+        summary: &ConversationSummary,
+    ) -> v1::ConversationState {
+        let mut state = summary_to_conversation_state(summary, self.reader.audience());
+        if let ConversationPhase::Offered(offer) = &summary.phase
+            && self.principal().agent_id().is_some_and(|a| a.as_uuid() == offer.agent.id)
+        {
+            state.offer = Some(build_offer_push(summary, offer));
+        }
+        if matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_)) {
+            state.queue_position = self.load_queue_position(summary).await;
+        }
+        state
+    }
+
+    /// Also `None` when `queueing` does not answer: the position is only a hint.
+    async fn load_queue_position(
+        &self,
+        summary: &ConversationSummary,
+    ) -> Option<v1::QueuePosition> {
+        let call = self.shared.deps.queueing.find_queue_position(&summary.site, summary.id);
+        let position = with_deadline(CALL_DEADLINE, "queueing", call).await.ok()??;
+        Some(v1::QueuePosition {
+            conversation_id: summary.id.to_string(),
+            position: position.position,
+            estimated_wait: position.estimated_wait.map(millis_to_proto),
+            has_agents_online: position.has_agents_online,
+            opens_at: position.opens_at.map(timestamp_to_proto),
+            estimated_wait_p90: position.estimated_wait_p90.map(millis_to_proto),
+        })
+    }
+
+    /// The current state from the conversation's owner.
+    pub(crate) async fn load_conversation_summary(
+        &self,
+        id: ConversationId,
+    ) -> Result<ConversationSummary, ApiError> {
+        let call =
+            self.shared.deps.sessions.read_conversation_summary(id, Some(self.principal().clone()));
+        with_deadline(CALL_DEADLINE, "sessions", call).await
+    }
+}
+
+impl Drop for ConnectedClient {
+    fn drop(&mut self) {
+        for id in self.shared.registry.remove_reader(&self.reader) {
+            following::detach_or_report_visitor_left(&self.shared, id);
+        }
+        self.shared.registry.agent_connections.remove_agent_connection(&self.reader);
+        self.shared.supervisor_boards.remove_watcher(&self.reader);
+        let (Some(agent), Some(_)) = (self.reader.principal.agent_id(), &self.agent_profile) else {
+            return;
+        };
+        let (shared, reader) = (self.shared.clone(), self.reader.clone());
+        // The task ends when presence has answered or the gateway stops.
+        tasks::spawn_tracked(&self.shared.tasks, "gateway.agent_disconnect", async move {
+            remove_closed_connection(&shared, &reader, agent).await;
+        });
+    }
+}

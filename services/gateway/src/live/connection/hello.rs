@@ -1,0 +1,410 @@
+//! Opens a connection: checks the token and resumes the client's conversations.
+
+use super::admission::refusal_close_code;
+use super::client::ConnectedClient;
+use super::requests::{RequestReply, token_expiry_instant};
+use super::{ConnectionOrigin, HttpMode, agent_poll};
+use crate::admission::limiter::LimitPermit;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::api_keys::is_api_key_revoked;
+use crate::identity::audit;
+use crate::identity::auth;
+use crate::identity::page_origins::{CallingPage, check_page_origin};
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::token_lifetimes::TokenTimes;
+use crate::identity::tokens::{ClientTokenError, VerifiedToken};
+use crate::live::agents::open_requests;
+use crate::live::delivery::following;
+use crate::live::delivery::registry::ReaderConnection;
+use crate::live::frames::codec::{self, build_push_frame};
+use crate::live::frames::outbox::{FrameDurability, Outbox};
+use crate::live::open_connections::connection_table::ConnectionCredentials;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::ids::{ConnectionId, ConversationId};
+use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
+use frontdesk_core::presence::{AgentProfile, AgentView};
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_proto::convert::{
+    agent_view_to_agent_state, build_offer_push, consent_text_to_proto, duration_to_proto,
+    field_definition_to_proto, named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
+};
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{ApiError, ConversationFilter};
+use futures::future::BoxFuture;
+use futures::stream::{self, StreamExt as _};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Maximum number of cursors in a Hello.
+const MAX_RESUMED_CONVERSATIONS: usize = 100;
+/// A Hello counts as at most so many requests of its person, so that the tabs of an agent can
+/// reconnect together. Further cursors count only for the network.
+const MAX_REQUESTS_FOR_HELLO: usize = 10;
+/// The same for a poll, which a client repeats several times a second.
+const MAX_REQUESTS_FOR_POLL: usize = 3;
+/// Conversations that are resumed at the same time.
+const MAX_CONCURRENT_RESUMES: usize = 16;
+/// Maximum length of `Hello.client_program` in bytes.
+const MAX_CLIENT_NAME_BYTES: usize = 100;
+/// Pause before the agent's connection is registered with presence again.
+const PRESENCE_RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Maximum number of conversations that an agent may have or be offered.
+const MAX_AGENT_CONVERSATIONS: u32 = 200;
+
+pub(super) struct HelloRefusal {
+    pub(super) id: u32,
+    pub(super) code: CloseCode,
+    pub(super) error: ApiError,
+}
+
+pub(super) struct AuthenticatedConnection {
+    pub(super) client: Arc<ConnectedClient>,
+    pub(super) hello_id: u32,
+    pub(super) token_expires_at: Instant,
+    pub(super) token_times: TokenTimes,
+    /// Must be sent before any other frame.
+    pub(super) welcome: Option<Box<v1::Welcome>>,
+    /// Conversations that could not be resumed, with their errors.
+    pub(super) resume_errors: Vec<(String, ApiError)>,
+    /// Work that continues after the connection is open.
+    pub(super) startup_tasks: Vec<BoxFuture<'static, RequestReply>>,
+    /// Whether the connection is an HTTP request that waits for news.
+    pub(super) is_polling: bool,
+}
+
+type HelloError = (CloseCode, ApiError);
+
+/// Opens a connection, or returns the code with which it must end.
+pub(super) async fn open_connection(
+    shared: Arc<GatewayState>,
+    outbox: Arc<Outbox>,
+    connection: ConnectionId,
+    origin: ConnectionOrigin,
+    hello: v1::Hello,
+    hello_id: u32,
+) -> Result<Box<AuthenticatedConnection>, HelloError> {
+    check_hello_limits(&hello)?;
+    let (peer, page, http_mode) = (origin.peer, &origin.page, origin.http_mode.as_deref());
+    let verified = shared
+        .token_issuer
+        .verify(&hello.token, shared.now())
+        .map_err(token_error_to_hello_error)?;
+    let VerifiedToken { mut principal, expires_at, signed_in_at, basis, generation, kid } =
+        verified;
+    check_connection_origin(&shared, &principal, page.as_ref()).await?;
+    let profile = check_account_and_load_profile(&shared, &mut principal, generation).await?;
+    check_api_key(&shared, &principal, &basis).await?;
+    let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
+        .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
+    let token_expires_at = token_expiry_instant(expires_at, shared.now());
+    shared.connection_table.set_credentials(
+        connection,
+        ConnectionCredentials::new(&principal, generation, kid, &basis),
+        &shared.token_issuer,
+    );
+    let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
+    // Presence must not know a short request, so its client gets no profile.
+    let (profile, short_lived_profile) =
+        if origin.is_short_lived() { (None, profile) } else { (profile, None) };
+    let client = ConnectedClient::new(shared.clone(), reader, peer, profile, basis, person);
+    let mut startup_tasks = Vec::new();
+    let agent_view = match short_lived_profile {
+        Some(profile) => {
+            agent_poll::open_if_poll(&client, &profile, http_mode, &mut startup_tasks).await
+        }
+        None => register_agent_with_presence(&client, &mut startup_tasks).await,
+    };
+    let (resumed_conversations, resume_errors) =
+        resume_conversations(&client, hello.resume_cursors).await;
+
+    let site_fields = load_site_fields_of_welcome(&shared, client.principal()).await?;
+    let settings = &shared.settings;
+    let welcome = Some(Box::new(v1::Welcome {
+        session_id: connection.to_string(),
+        participant: Some(participant_to_proto(&client.principal().to_participant())),
+        site: client.principal().site.to_string(),
+        server_time: Some(timestamp_to_proto(shared.now())),
+        ping_interval: Some(duration_to_proto(settings.ping_interval())),
+        max_batch_bytes: codec::MAX_BATCH_BYTES as u32,
+        max_batch_frames: codec::MAX_BATCH_FRAMES as u32,
+        max_text_bytes: MAX_TEXT_BYTES as u32,
+        token_expires_at: Some(timestamp_to_proto(expires_at)),
+        resumed_conversations,
+        agent_state: agent_view.as_ref().map(agent_view_to_agent_state),
+        max_file_bytes: u32::try_from(settings.attachment_max_bytes).unwrap_or(u32::MAX),
+        ..site_fields
+    }));
+    tracing::debug!(%connection, client = hello.client_program, "client connection opened");
+    Ok(Box::new(AuthenticatedConnection {
+        client,
+        hello_id,
+        token_expires_at,
+        token_times: TokenTimes { signed_in_at, expires_at },
+        welcome,
+        resume_errors,
+        startup_tasks,
+        is_polling: http_mode.is_some_and(|mode| !matches!(mode, HttpMode::Plain)),
+    }))
+}
+
+/// Counts the connection for its person and site. Each resumed conversation counts as a request.
+fn admit_person(
+    shared: &GatewayState,
+    requester: &Requester,
+    hello: &v1::Hello,
+    origin: &ConnectionOrigin,
+) -> Result<LimitPermit, LimitExceeded> {
+    let permit = shared.limiter.hold(Resource::SignedInConnections, requester, 1)?;
+    let max_requests =
+        if origin.is_short_lived() { MAX_REQUESTS_FOR_POLL } else { MAX_REQUESTS_FOR_HELLO };
+    let requests = hello.resume_cursors.len().clamp(1, max_requests);
+    shared.limiter.spend(Resource::Requests, requester, requests as u64)?;
+    if let Some(further @ 1..) = hello.resume_cursors.len().checked_sub(requests) {
+        let network = Requester::from_address(requester.address());
+        shared.limiter.spend(Resource::Requests, &network, further as u64)?;
+    }
+    Ok(permit)
+}
+
+fn check_hello_limits(hello: &v1::Hello) -> Result<(), HelloError> {
+    let problem = if hello.resume_cursors.len() > MAX_RESUMED_CONVERSATIONS {
+        "at most 100 conversations can be resumed"
+    } else if hello.client_program.len() > MAX_CLIENT_NAME_BYTES {
+        "client is at most 100 bytes"
+    } else {
+        return Ok(());
+    };
+    Err((CloseCode::ProtocolError, ApiError::InvalidArgument(problem.into())))
+}
+
+fn token_error_to_hello_error(error: ClientTokenError) -> HelloError {
+    let code = match error {
+        ClientTokenError::Expired => CloseCode::TokenExpired,
+        _ => CloseCode::TokenRefused,
+    };
+    (code, ApiError::Unauthenticated(error.to_string()))
+}
+
+/// A role does not answer, so the client must try again later.
+fn overloaded_hello_error(error: ApiError) -> HelloError {
+    (CloseCode::Overloaded, error)
+}
+
+fn unauthenticated_hello_error(reason: &str) -> HelloError {
+    (CloseCode::TokenRefused, ApiError::Unauthenticated(reason.into()))
+}
+
+/// A web page may connect only if the site allows its origin.
+async fn check_connection_origin(
+    shared: &GatewayState,
+    principal: &Principal,
+    page: Option<&CallingPage>,
+) -> Result<(), HelloError> {
+    if page.is_none() {
+        return Ok(());
+    }
+    let site =
+        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&principal.site))
+            .await
+            .map_err(overloaded_hello_error)?
+            .ok_or_else(|| unauthenticated_hello_error("the site does not exist"))?;
+    check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRefused, error))
+}
+
+/// The fields that depend on the configuration of the site.
+async fn load_site_fields_of_welcome(
+    shared: &GatewayState,
+    principal: &Principal,
+) -> Result<v1::Welcome, HelloError> {
+    let site =
+        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&principal.site));
+    let Some(site) = site.await.map_err(overloaded_hello_error)? else {
+        return Ok(v1::Welcome::default());
+    };
+    let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
+    let queues = site.queues.iter().filter(|_| principal.role != UserRole::Visitor);
+    let tickets = Some(&site.tickets).filter(|_| principal.role != UserRole::Visitor);
+    let fields = tickets.iter().flat_map(|tickets| &tickets.fields);
+    Ok(v1::Welcome {
+        consent: consent.map(consent_text_to_proto),
+        file_extensions: site.privacy.file_extensions.clone(),
+        priorities: tickets.map(|t| named_priorities_to_proto(&t.priorities)).unwrap_or_default(),
+        fields: fields.map(field_definition_to_proto).collect(),
+        sends_mail: site.mail.sends_mail(),
+        queue_titles: queues.filter_map(|q| Some((q.id.to_string(), q.title.clone()?))).collect(),
+        ..v1::Welcome::default()
+    })
+}
+
+/// A connection receives offers and events, so it needs the scope `read`.
+async fn check_api_key(
+    shared: &GatewayState,
+    principal: &Principal,
+    basis: &SessionBasis,
+) -> Result<(), HelloError> {
+    if is_api_key_revoked(shared, &principal.site, basis).await.map_err(overloaded_hello_error)? {
+        return Err(unauthenticated_hello_error("the API key was revoked"));
+    }
+    basis.check_scope(ApiKeyScope::Read).map_err(|error| (CloseCode::TokenRefused, error))
+}
+
+/// The account of an agent's token. It may have been disabled since the token was issued.
+async fn check_account_and_load_profile(
+    shared: &GatewayState,
+    principal: &mut Principal,
+    generation: u32,
+) -> Result<Option<AgentProfile>, HelloError> {
+    let Some(agent) = principal.agent_id() else {
+        return Ok(None);
+    };
+    let account = with_deadline(
+        CALL_DEADLINE,
+        "desk",
+        shared.deps.desk.find_agent_account(&principal.site, agent),
+    )
+    .await
+    .map_err(overloaded_hello_error)?
+    .filter(|account| auth::account_accepts_token(account, principal, generation))
+    .ok_or_else(|| {
+        unauthenticated_hello_error("the account is disabled, signed out or has another role")
+    })?;
+    principal.name = account.profile.name.clone();
+    principal.is_bot = account.profile.bot;
+    Ok(Some(account.profile.clone()))
+}
+
+/// Registers the connection with presence, now or as soon as presence answers again. Open chats
+/// continue meanwhile.
+async fn register_agent_with_presence(
+    client: &Arc<ConnectedClient>,
+    startup_tasks: &mut Vec<BoxFuture<'static, RequestReply>>,
+) -> Option<AgentView> {
+    client.principal().agent_id()?;
+    startup_tasks.push(send_open_offers(client.clone()));
+    startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
+    match client.register_with_presence().await {
+        Ok(view) => view,
+        Err(error) => {
+            tracing::warn!(
+                event = "gateway.agent_connect_failed",
+                %error,
+                "failed to report connected agent to presence, retrying"
+            );
+            startup_tasks.push(retry_presence_registration(client.clone()));
+            None
+        }
+    }
+}
+
+fn retry_presence_registration(client: Arc<ConnectedClient>) -> BoxFuture<'static, RequestReply> {
+    Box::pin(async move {
+        let answer = loop {
+            tokio::time::sleep(PRESENCE_RETRY_PAUSE).await;
+            match client.register_with_presence().await {
+                Ok(view) => {
+                    break Ok(view.map(|v| Frame::AgentState(agent_view_to_agent_state(&v))));
+                }
+                Err(error) if error.is_retryable() => {}
+                Err(error) => break Err(error),
+            }
+        };
+        if let Ok(Some(frame)) = &answer {
+            push_to_client(&client, frame.clone(), FrameDurability::Durable);
+        }
+        RequestReply { id: 0, answer: answer.map(|_| None), conversation: None, is_traced: false }
+    })
+}
+
+/// The open conversations that an agent has or is offered.
+pub(super) async fn list_agent_conversations(
+    client: &ConnectedClient,
+) -> Result<Vec<ConversationSummary>, ApiError> {
+    let Some(agent) = client.principal().agent_id() else { return Ok(Vec::new()) };
+    let filter = ConversationFilter::OfAgent { agent, include_closed: false };
+    let (sessions, site) = (&client.shared.deps.sessions, Some(client.principal().site.clone()));
+    let call = sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS);
+    with_deadline(CALL_DEADLINE, "sessions", call).await
+}
+
+/// Sends an agent the offers that were open before the connection.
+fn send_open_offers(client: Arc<ConnectedClient>) -> BoxFuture<'static, RequestReply> {
+    Box::pin(async move {
+        let answer = list_agent_conversations(&client).await;
+        for summary in answer.iter().flatten() {
+            if let ConversationPhase::Offered(offer) = &summary.phase
+                && offer.agent.id == client.principal().id
+            {
+                push_to_client(
+                    &client,
+                    Frame::Offer(build_offer_push(summary, offer)),
+                    FrameDurability::Durable,
+                );
+            }
+        }
+        RequestReply { id: 0, answer: answer.map(|_| None), conversation: None, is_traced: false }
+    })
+}
+
+/// Sends an agent the invitations and mentions from before the connection.
+pub(super) fn send_open_invitations_and_mentions(
+    client: Arc<ConnectedClient>,
+) -> BoxFuture<'static, RequestReply> {
+    Box::pin(async move {
+        if let Some(agent) = client.principal().agent_id() {
+            for frame in open_requests::load_invitation_and_mention_frames(
+                &client.shared,
+                &client.principal().site,
+                agent,
+            )
+            .await
+            {
+                push_to_client(&client, frame, FrameDurability::Reminder);
+            }
+        }
+        RequestReply { id: 0, answer: Ok(None), conversation: None, is_traced: false }
+    })
+}
+
+pub(super) fn push_to_client(client: &ConnectedClient, frame: Frame, durability: FrameDurability) {
+    let outbox = &client.reader.outbox;
+    outbox.push_frame(&codec::encode_frame(outbox.format(), &build_push_frame(frame)), durability);
+}
+
+/// Resumes the conversations that the client names.
+async fn resume_conversations(
+    client: &Arc<ConnectedClient>,
+    cursors: Vec<v1::Cursor>,
+) -> (Vec<v1::ConversationState>, Vec<(String, ApiError)>) {
+    let results: Vec<_> = stream::iter(cursors)
+        .map(|cursor| async move {
+            let state = resume_conversation(client, &cursor).await;
+            (cursor.conversation_id, state)
+        })
+        .buffered(MAX_CONCURRENT_RESUMES)
+        .collect()
+        .await;
+    let (mut resumed, mut errors) = (Vec::new(), Vec::new());
+    for (id, result) in results {
+        match result {
+            Ok(state) => resumed.push(state),
+            Err(error) => errors.push((id, error)),
+        }
+    }
+    (resumed, errors)
+}
+
+async fn resume_conversation(
+    client: &Arc<ConnectedClient>,
+    cursor: &v1::Cursor,
+) -> Result<v1::ConversationState, ApiError> {
+    let id: ConversationId = cursor.conversation_id.parse()?;
+    client.basis.conversation_scope().check_conversation(id)?;
+    let (shared, reader) = (&client.shared, &client.reader);
+    audit::record_access_once_unless_own(client, AuditAction::WATCH, id).await?;
+    let attached = following::follow_conversation(shared, reader, id, cursor).await?;
+    Ok(client.visible_conversation_state(&attached.summary).await)
+}

@@ -1,0 +1,145 @@
+//! Sends replies and errors to the client, and the reason why the connection ends.
+
+use super::admission::{refusal_close_code, refusal_close_reason};
+use super::requests::RequestReply;
+use super::{ClientConnection, ConnectionEnd};
+use crate::admission::busy_time::limit_busy_time;
+use crate::live::frames::codec::{self, build_push_frame};
+use crate::live::frames::outbox::FrameDurability;
+use crate::live::transports::ClientTransport;
+use frontdesk_proto::client_errors::{self, CloseCode};
+use frontdesk_proto::convert::MessageAcknowledgement;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::traces;
+use std::future::poll_fn;
+use std::task::Context;
+use std::time::Duration;
+
+/// The time limit for sending the reason and closing.
+const CLOSE_DEADLINE: Duration = Duration::from_secs(1);
+/// One in this many acknowledgements is measured.
+const ACKNOWLEDGEMENT_SAMPLE_INTERVAL: u8 = 16;
+
+impl<C: ClientTransport> ClientConnection<C> {
+    pub(super) fn send_reply(&mut self, request_reply: RequestReply) {
+        match request_reply.answer {
+            Ok(Some(frame)) if request_reply.id != 0 => {
+                self.send_frame(&v1::ServerFrame { id: request_reply.id, frame: Some(frame) });
+            }
+            Ok(_) => {}
+            Err(error) => {
+                if !request_reply.is_traced {
+                    self.trace_failed_request(&error);
+                }
+                self.send_error(request_reply.id, &error, request_reply.conversation);
+            }
+        }
+    }
+
+    /// Records the failure of a request whose trace was not recorded.
+    pub(super) fn trace_failed_request(&self, error: &ApiError) {
+        let (kind, trace) = (traces::TraceSpanKind::Server, self.origin.trace);
+        let Some(mut span) = traces::begin_failed_span("gateway.request", kind, trace) else {
+            return;
+        };
+        span.set_attribute("transport", self.origin.transport_kind.as_str());
+        span.set_attribute("connection", self.id.to_string());
+        span.end_as_failed(error.metric_label());
+    }
+
+    /// Measures one acknowledgement in 16, because a histogram is expensive for a message.
+    pub(super) fn record_acknowledgement_latency(&mut self, duration: Duration) {
+        if self.acknowledgement_count.is_multiple_of(ACKNOWLEDGEMENT_SAMPLE_INTERVAL) {
+            self.shared.metrics.acknowledgement_time.record(duration);
+        }
+        self.acknowledgement_count = self.acknowledgement_count.wrapping_add(1);
+    }
+
+    /// Sends the acknowledgement of a message.
+    pub(super) fn send_acknowledgement(&self, id: u32, acknowledgement: &MessageAcknowledgement) {
+        if id != 0 {
+            let format = self.outbox.format();
+            self.outbox.push_frame_with(FrameDurability::Durable, |out| {
+                codec::append_message_acknowledgement(format, id, acknowledgement, out)
+            });
+        }
+    }
+
+    pub(super) fn send_error(&mut self, id: u32, error: &ApiError, conversation: Option<String>) {
+        match error {
+            ApiError::Internal(_) => {
+                tracing::error!(
+                    event = "gateway.request_failed",
+                    connection = %self.id,
+                    %error,
+                    "request failed with an internal error"
+                );
+            }
+            ApiError::Unavailable { .. } => {
+                tracing::debug!(
+                    connection = %self.id,
+                    %error,
+                    "request failed, the client may retry it"
+                );
+            }
+            _ => {}
+        }
+        let mut frame = client_errors::error_to_client_error(error);
+        frame.conversation_id = conversation.unwrap_or_default();
+        self.send_frame(&v1::ServerFrame { id, frame: Some(Frame::Error(frame)) });
+    }
+
+    pub(super) fn send_frame(&self, frame: &v1::ServerFrame) {
+        self.outbox.push_frame(
+            &codec::encode_frame(self.outbox.format(), frame),
+            FrameDurability::Durable,
+        );
+    }
+
+    pub(super) async fn close_connection(&mut self, end: ConnectionEnd) {
+        self.shared.unregister_connection(self.id);
+        match end {
+            ConnectionEnd::Disconnected => {}
+            ConnectionEnd::AllAnswered => {
+                let _ = tokio::time::timeout(
+                    CLOSE_DEADLINE,
+                    self.transport
+                        .close_with_reason(CloseCode::Draining, "all requests are answered"),
+                )
+                .await;
+            }
+            ConnectionEnd::ClosedByGateway(code, reason) => {
+                self.send_close_reason(code, reason).await;
+            }
+            ConnectionEnd::Refused(refusal) => {
+                let reason = refusal_close_reason(&refusal);
+                self.send_close_reason(refusal_close_code(&refusal), &reason).await;
+            }
+        }
+        let metrics = self.shared.metrics.transport_metrics(self.origin.transport_kind);
+        metrics.bytes_out.increment(self.transport.bytes_written());
+    }
+
+    async fn send_close_reason(&mut self, code: CloseCode, reason: &str) {
+        self.shared.metrics.count_connection_closed_by_gateway(code);
+        let closing =
+            v1::ConnectionClosing { code: code.as_u16().into(), reason: reason.to_owned() };
+        self.outbox.push_last_frame(
+            &codec::encode_frame(
+                self.outbox.format(),
+                &build_push_frame(Frame::ConnectionClosing(closing)),
+            ),
+            code == CloseCode::ClientTooSlow,
+        );
+        let (shared, peer) = (self.shared.clone(), self.origin.peer);
+        let closing = async {
+            let write = |cx: &mut Context<'_>| self.transport.poll_write_outbox(&self.outbox, cx);
+            poll_fn(write).await?;
+            self.transport.close_with_reason(code, reason).await
+        };
+        let closing = limit_busy_time(&shared, peer, Box::pin(closing));
+        // The client no longer reads, so the connection is dropped.
+        let _ = tokio::time::timeout(CLOSE_DEADLINE, closing).await;
+    }
+}

@@ -1,0 +1,305 @@
+//! Starts requests and creates their replies.
+
+use super::hello::{self, AuthenticatedConnection, HelloRefusal};
+use super::{ClientConnection, ConnectionEnd, ConnectionStage};
+use crate::identity::token_lifetimes::{TokenTimes, renewed_token_lifetime};
+use crate::identity::tokens::TokenContent;
+use crate::live::open_connections::connection_table::ConnectionCredentials;
+use crate::live::requests::{self, RequestExecution};
+use crate::live::transports::ClientTransport;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::{self, ClientFrame, client_frame::Request, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::traces::{self, Span};
+use futures::future::BoxFuture;
+use std::collections::VecDeque;
+use tokio::time::Instant;
+
+pub(super) struct RequestReply {
+    pub(super) id: u32,
+    /// `Ok(None)` when the request gets no answer.
+    pub(super) answer: Result<Option<Frame>, ApiError>,
+    /// The conversation to name in an error.
+    pub(super) conversation: Option<String>,
+    /// Whether a failure is already recorded in a trace.
+    pub(super) is_traced: bool,
+}
+
+/// The result of a request that later ones wait for.
+pub(super) enum OrderedRequestResult {
+    Answered(Box<RequestReply>),
+    /// Started in order. The answer follows later.
+    AnswerPending(BoxFuture<'static, RequestReply>),
+    HelloAccepted(Box<AuthenticatedConnection>),
+    HelloRefused(HelloRefusal),
+}
+
+/// The conversation that the error of this request names. An error with the id 0 and a conversation
+/// means that the subscription has ended, so a refused hint without an id names none.
+fn conversation_for_error(id: u32, request: &Request) -> Option<String> {
+    if id == 0 && matches!(request, Request::Typing(_) | Request::MarkRead(_)) {
+        return None;
+    }
+    requests::request_conversation_id(request).map(str::to_owned)
+}
+
+impl<C: ClientTransport> ClientConnection<C> {
+    /// Starts the next request of the backlog. `Some` ends the connection.
+    pub(super) fn start_next_request(&mut self) -> Option<ConnectionEnd> {
+        let frame = self.backlog.pop_front()?;
+        if self.backlog.is_empty() {
+            // Frees the backlog's memory between batches.
+            self.backlog = VecDeque::new();
+        }
+        self.dispatch_request(frame)
+    }
+
+    fn dispatch_request(&mut self, frame: ClientFrame) -> Option<ConnectionEnd> {
+        let ClientFrame { id, request } = frame;
+        match (&self.stage, request) {
+            (ConnectionStage::Open(_), Some(Request::Pong(_))) => None,
+            (ConnectionStage::Open(_), request) => {
+                self.dispatch_after_hello(id, request);
+                None
+            }
+            (ConnectionStage::AwaitingHello { .. }, Some(Request::Hello(hello))) => {
+                self.stage = ConnectionStage::Opening;
+                self.outbox.hold_frames();
+                self.ordered_request = Some(self.begin_opening_connection(id, hello));
+                self.reset_deadline_timer();
+                None
+            }
+            (ConnectionStage::AwaitingHello { .. } | ConnectionStage::Opening, _) => {
+                let error = ApiError::InvalidArgument("the first request must be Hello".into());
+                self.send_error(id, &error, None);
+                Some(ConnectionEnd::ClosedByGateway(
+                    CloseCode::ProtocolError,
+                    "the first request must be Hello",
+                ))
+            }
+        }
+    }
+
+    fn begin_opening_connection(
+        &self,
+        id: u32,
+        hello: v1::Hello,
+    ) -> BoxFuture<'static, OrderedRequestResult> {
+        let origin = self.origin.clone();
+        let (shared, outbox) = (self.shared.clone(), self.outbox.clone());
+        let connection = self.id;
+        Box::pin(async move {
+            match hello::open_connection(shared, outbox, connection, origin, hello, id).await {
+                Ok(opened) => OrderedRequestResult::HelloAccepted(opened),
+                Err((code, error)) => {
+                    OrderedRequestResult::HelloRefused(HelloRefusal { id, code, error })
+                }
+            }
+        })
+    }
+
+    fn dispatch_after_hello(&mut self, id: u32, request: Option<Request>) {
+        if let (ConnectionStage::Open(open), Some(request)) = (&self.stage, &request)
+            && let Err(error) = open.client.basis.check_request_scope(request)
+        {
+            self.trace_failed_request(&error);
+            return self.send_error(id, &error, conversation_for_error(id, request));
+        }
+        let refusal = match request {
+            None => {
+                ApiError::Unimplemented("this gateway does not know this kind of request".into())
+            }
+            Some(Request::Hello(_)) => {
+                ApiError::InvalidArgument("Hello may be sent only once".into())
+            }
+            Some(Request::RefreshToken(refresh)) => match self.refresh_token(&refresh.token) {
+                Ok(frame) => {
+                    let answer = Ok(Some(frame));
+                    let (conversation, is_traced) = (None, false);
+                    return self.send_reply(RequestReply { id, answer, conversation, is_traced });
+                }
+                Err(error) => error,
+            },
+            Some(Request::Send(send))
+                if send.attachment_ids.is_empty() && send.answer.is_none() =>
+            {
+                return self.start_send_message(id, send, Instant::now());
+            }
+            Some(request) => return self.start_request(id, request),
+        };
+        self.refuse_request(id, &refusal);
+    }
+
+    /// Starts a span for a request if its trace is recorded.
+    fn begin_request_span(&self, request: &'static str) -> Option<Span> {
+        let mut span = traces::begin_span(
+            "gateway.request",
+            traces::TraceSpanKind::Server,
+            self.origin.trace,
+        )?;
+        span.set_attribute("request", request);
+        span.set_attribute("transport", self.origin.transport_kind.as_str());
+        span.set_attribute("connection", self.id.to_string());
+        Some(span)
+    }
+
+    pub(super) fn refuse_request(&mut self, id: u32, error: &ApiError) {
+        self.trace_failed_request(error);
+        self.send_error(id, error, None);
+    }
+
+    /// Sends a message. Nearly all requests are of this kind.
+    fn start_send_message(&mut self, id: u32, send: v1::SendMessage, now: Instant) {
+        let ConnectionStage::Open(open) = &self.stage else {
+            return;
+        };
+        let conversation = send.conversation_id.parse();
+        let span = self.begin_request_span("send");
+        let trace = span.as_ref().map(Span::context);
+        let submitted = conversation.map_err(ApiError::from).and_then(|conversation| {
+            let after_msg_id = &*send.previous_client_msg_id;
+            let after_msg_id = (!after_msg_id.is_empty()).then_some(after_msg_id);
+            requests::submit_message(
+                &open.client,
+                conversation,
+                &send.client_msg_id,
+                send.text.into(),
+                vec![],
+                after_msg_id,
+                trace,
+            )
+        });
+        match submitted {
+            Ok(message) => {
+                if self.running_requests.add_message(id, message.with_request_span(span), now) {
+                    self.reset_deadline_timer();
+                }
+            }
+            Err(error) => {
+                match span {
+                    Some(span) => span.end_as_failed(error.metric_label()),
+                    None => self.trace_failed_request(&error),
+                }
+                self.send_error(id, &error, Some(send.conversation_id));
+            }
+        }
+    }
+
+    fn start_request(&mut self, id: u32, request: Request) {
+        let ConnectionStage::Open(open) = &self.stage else {
+            return;
+        };
+        let conversation = conversation_for_error(id, &request);
+        let span = self.begin_request_span(requests::request_name(&request));
+        let is_traced = span.is_some();
+        let to_reply = move |answer| RequestReply { id, answer, conversation, is_traced };
+        let execution = match span {
+            None => requests::handle_request(&open.client, request),
+            Some(span) => {
+                requests::trace_request(span, || requests::handle_request(&open.client, request))
+            }
+        };
+        match execution {
+            RequestExecution::Finished(answer) => self.send_reply(to_reply(*answer)),
+            RequestExecution::Concurrent(future) => {
+                self.running_requests.add_request(Box::pin(async move { to_reply(future.await) }));
+            }
+            RequestExecution::Ordered(future) => {
+                self.ordered_request = Some(Box::pin(async move {
+                    match future.await {
+                        requests::StartedRequest::Answered(answer) => {
+                            OrderedRequestResult::Answered(Box::new(to_reply(*answer)))
+                        }
+                        requests::StartedRequest::AnswerPending(rest) => {
+                            OrderedRequestResult::AnswerPending(Box::pin(async move {
+                                to_reply(rest.await)
+                            }))
+                        }
+                    }
+                }));
+            }
+        }
+    }
+
+    /// Continues with a new token of the same person.
+    fn refresh_token(&mut self, token: &str) -> Result<Frame, ApiError> {
+        let now = self.shared.now();
+        let ConnectionStage::Open(open) = &mut self.stage else {
+            return Err(ApiError::InvalidArgument("the connection is not open yet".into()));
+        };
+        let (principal, basis) = (open.client.principal(), &open.client.basis);
+        if token.is_empty() && !basis.is_extendable() {
+            let reason = "this token cannot be extended, request one with a new JWT or the link";
+            return Err(ApiError::Unauthenticated(reason.into()));
+        }
+        let credentials = self.shared.connection_table.credentials_of(self.id);
+        let account = credentials.and_then(|credentials| credentials.account);
+        // A token that the gateway renews keeps the generation, so that a sign-out also ends it.
+        let generation = account.map_or(0, |account| account.2);
+        let mut signed_in_at = open.token_times.signed_in_at;
+        let (token, expires_at, kid, generation) = if token.is_empty() {
+            let lifetime = renewed_token_lifetime(
+                &self.shared.settings,
+                principal.role,
+                open.token_times,
+                now,
+            );
+            let lifetime = lifetime.ok_or_else(|| {
+                ApiError::Unauthenticated("the session cannot be extended, sign in again".into())
+            })?;
+            let grant = TokenContent { principal, basis, generation };
+            let issued = self
+                .shared
+                .token_issuer
+                .issue_in_session(grant, signed_in_at, now, lifetime)
+                .map_err(|e| ApiError::Internal(e.to_string()))?;
+            (issued.token, issued.expires_at, issued.kid, generation)
+        } else {
+            let verified = self
+                .shared
+                .token_issuer
+                .verify(token, now)
+                .map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
+            let new_principal = &verified.principal;
+            if (&new_principal.site, new_principal.role, new_principal.id)
+                != (&principal.site, principal.role, principal.id)
+            {
+                return Err(ApiError::Unauthenticated(
+                    "the token belongs to another person".into(),
+                ));
+            }
+            if verified.basis.api_key_id() != basis.api_key_id() {
+                return Err(ApiError::Unauthenticated(
+                    "the token belongs to another API key".into(),
+                ));
+            }
+            if verified.basis.conversation_scope() != basis.conversation_scope() {
+                return Err(ApiError::Unauthenticated("the token belongs to another link".into()));
+            }
+            if verified.generation < generation {
+                return Err(ApiError::Unauthenticated("the account has been signed out".into()));
+            }
+            signed_in_at = verified.signed_in_at;
+            (token.to_owned(), verified.expires_at, verified.kid, verified.generation)
+        };
+        self.shared.connection_table.set_credentials(
+            self.id,
+            ConnectionCredentials::new(principal, generation, kid, basis),
+            &self.shared.token_issuer,
+        );
+        open.token_times = TokenTimes { signed_in_at, expires_at };
+        open.token_expires_at = token_expiry_instant(expires_at, now);
+        self.reset_deadline_timer();
+        let expires_at = Some(timestamp_to_proto(expires_at));
+        Ok(Frame::TokenRefreshed(v1::TokenRefreshed { token, expires_at }))
+    }
+}
+
+/// Converts the expiry of a token to this process's clock.
+pub(crate) fn token_expiry_instant(expires_at: Timestamp, now: Timestamp) -> Instant {
+    // No connection lives for a year. The limit prevents an overflow of the addition.
+    let remaining = expires_at.since(now).to_duration();
+    Instant::now() + remaining.min(std::time::Duration::from_secs(365 * 24 * 3_600))
+}

@@ -1,0 +1,232 @@
+//! Streams the events of a conversation to a supervisor: first its history, then new events.
+
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::live::delivery::following;
+use crate::live::delivery::reader_cursor::ReaderCursor;
+use crate::live::delivery::registry::{HistoryReadStep, ReaderConnection};
+use crate::live::frames::codec::WireFormat;
+use crate::live::frames::outbox::Outbox;
+use crate::live::open_connections::connection_table::ConnectionCredentials;
+use crate::metrics::TransportKind;
+use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
+use frontdesk_core::principal::Principal;
+use frontdesk_proto::client_errors::error_to_client_grpc_status;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
+use frontdesk_telemetry::tasks;
+use prost::Message as _;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tonic::Status;
+use uuid::Uuid;
+
+/// Maximum number of events in `GetConversation` and in one page of a follower.
+const MAX_PAGE_EVENTS: u32 = 200;
+/// Pause before a failed read of a page is retried.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+pub(crate) type EventPushSender = mpsc::Sender<Result<v1::EventPush, Status>>;
+
+/// Registers the caller as a connection that follows the conversation, and starts to send events.
+pub(crate) async fn start_conversation_follower(
+    shared: &Arc<GatewayState>,
+    principal: Principal,
+    credentials: ConnectionCredentials,
+    id: ConversationId,
+    cursor: ReaderCursor,
+    events: EventPushSender,
+) -> Result<(), ApiError> {
+    if shared.is_draining() {
+        return Err(ApiError::unavailable("the gateway is stopping"));
+    }
+    let outbox = Arc::new(Outbox::new(WireFormat::Protobuf));
+    let connection = ConnectionId::from_uuid(Uuid::now_v7());
+    shared.register_connection(connection, TransportKind::Grpc, &outbox);
+    shared.connection_table.set_credentials(connection, credentials, &shared.token_issuer);
+    let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
+    let follower = ConversationFollower { shared: shared.clone(), reader };
+    following::follow_conversation(shared, &follower.reader, id, cursor).await?;
+    // The task ends when the caller disconnects or the gateway stops.
+    tasks::spawn_tracked(&shared.tasks, "gateway.conversation_follower", async move {
+        follower.stream_events(id, events).await
+    });
+    Ok(())
+}
+
+pub(crate) async fn load_history_page(
+    shared: &GatewayState,
+    principal: &Principal,
+    conversation: ConversationId,
+    after: Seq,
+) -> Result<EventPage, ApiError> {
+    let principal = Some(principal.clone());
+    let query = EventPageQuery {
+        conversation,
+        principal,
+        exclusive_start: after,
+        limit: MAX_PAGE_EVENTS,
+        backwards: false,
+    };
+    with_deadline(CALL_DEADLINE, "sessions", shared.deps.sessions.read_event_page(query)).await
+}
+
+/// Streams the events of one conversation to a supervisor.
+struct ConversationFollower {
+    shared: Arc<GatewayState>,
+    reader: Arc<ReaderConnection>,
+}
+
+impl ConversationFollower {
+    async fn stream_events(self, id: ConversationId, events: EventPushSender) {
+        let stopping = self.shared.stopping.clone();
+        let end_status = tokio::select! {
+            end_status = self.forward_events(id, &events) => end_status,
+            () = events.closed() => return,
+            () = stopping.cancelled() => Status::unavailable("the gateway is stopping"),
+        };
+        // The follower is removed first, because a slow caller may read the status much later.
+        drop(self);
+        // Sending fails when the caller has disconnected, which is fine here.
+        let _ = events.send(Err(end_status)).await;
+    }
+
+    async fn forward_events(&self, id: ConversationId, events: &EventPushSender) -> Status {
+        loop {
+            for frame in self.take_pushed_frames() {
+                match frame {
+                    Frame::Event(push) => match events.send(Ok(push)).await {
+                        Ok(()) => {}
+                        Err(_) => return Status::cancelled("the caller has disconnected"),
+                    },
+                    // The caller must follow the conversation again at another gateway.
+                    Frame::Reconnect(_) => return Status::unavailable("the gateway is stopping"),
+                    _ => {}
+                }
+            }
+            if let Some(code) = self.reader.outbox.close_code() {
+                return Status::aborted(code.metric_label());
+            }
+            let next = self.shared.registry.next_history_step(id, &self.reader);
+            match next {
+                Some(HistoryReadStep::ReadPage { after, read_number }) => {
+                    match load_history_page(&self.shared, &self.reader.principal, id, after).await {
+                        Ok(page) => {
+                            let registry = &self.shared.registry;
+                            let next =
+                                registry.deliver_history_page(id, &self.reader, read_number, &page);
+                            if next == Some(HistoryReadStep::RetryLater) {
+                                tokio::time::sleep(RETRY_PAUSE).await;
+                            }
+                        }
+                        Err(e) if e.is_retryable() => tokio::time::sleep(RETRY_PAUSE).await,
+                        Err(e) => return error_to_client_grpc_status(&e),
+                    }
+                }
+                Some(HistoryReadStep::RetryLater) => tokio::time::sleep(RETRY_PAUSE).await,
+                Some(HistoryReadStep::AheadOfJournal) => {
+                    let error = following::end_subscription_ahead_of_journal(
+                        &self.shared,
+                        &self.reader,
+                        id,
+                    );
+                    return error_to_client_grpc_status(&error);
+                }
+                Some(HistoryReadStep::UpToDate) => self.wait_for_outbox_activity().await,
+                Some(HistoryReadStep::AccessEnded) | None => {
+                    return Status::ok("the caller no longer has access to the conversation");
+                }
+            }
+        }
+    }
+
+    /// The frames that were pushed since the last call.
+    fn take_pushed_frames(&self) -> Vec<Frame> {
+        let mut pushed_frames = Vec::new();
+        let mut batch = Vec::new();
+        while self.reader.outbox.take_batch(&mut batch) > 0 {
+            // This gateway encoded the batch itself, so it can be decoded.
+            let frames = v1::ServerBatch::decode(&*batch).unwrap_or_default().frames;
+            pushed_frames.extend(frames.into_iter().filter_map(|f| f.frame));
+            batch.clear();
+        }
+        pushed_frames
+    }
+
+    /// Waits until an event is pushed or history must be read.
+    async fn wait_for_outbox_activity(&self) {
+        let outbox = &self.reader.outbox;
+        std::future::poll_fn(|cx| {
+            outbox.register_waker(cx.waker());
+            let is_ready =
+                outbox.depth() > 0 || outbox.has_signals() || outbox.close_code().is_some();
+            if is_ready { std::task::Poll::Ready(()) } else { std::task::Poll::Pending }
+        })
+        .await;
+        outbox.take_signals();
+    }
+}
+
+impl Drop for ConversationFollower {
+    fn drop(&mut self) {
+        self.shared.unregister_connection(self.reader.connection_id);
+        for id in self.shared.registry.remove_reader(&self.reader) {
+            following::detach_or_report_visitor_left(&self.shared, id);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::live::open_connections::drain::drain_clients;
+    use crate::testing::{
+        GatewayFixture, end_code, test_principal, test_supervisor_id, test_token_key,
+    };
+    use frontdesk_core::principal::UserRole;
+    use tokio::time::Instant;
+    use tonic::Code;
+
+    /// Follows a new conversation. `capacity` is the number of events that may wait for the caller.
+    async fn follow_new_conversation(
+        fixture: &GatewayFixture,
+        capacity: usize,
+    ) -> mpsc::Receiver<Result<v1::EventPush, Status>> {
+        let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
+        let id = fixture.sessions.start_conversation(&visitor);
+        let supervisor = test_principal(UserRole::Supervisor, test_supervisor_id().as_uuid());
+        let credentials = ConnectionCredentials::new(
+            &supervisor,
+            0,
+            test_token_key().kid.into(),
+            &Default::default(),
+        );
+        let (events, stream) = mpsc::channel(capacity);
+        let shared = &fixture.gateway.shared;
+        start_conversation_follower(shared, supervisor, credentials, id, Seq::ZERO.into(), events)
+            .await
+            .unwrap();
+        stream
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_caller_learns_that_the_gateway_stops() {
+        let fixture = GatewayFixture::start().await;
+        let stream = follow_new_conversation(&fixture, 1).await;
+        tokio::time::sleep(RETRY_PAUSE).await;
+        assert_eq!(stream.len(), 1, "the second event has no room");
+        fixture.gateway.shared.stopping.cancel();
+        tokio::time::sleep(RETRY_PAUSE).await;
+        assert_eq!(end_code(stream).await, Some(Code::Unavailable));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn follower_does_not_delay_a_drain() {
+        let fixture = GatewayFixture::start().await;
+        let stream = follow_new_conversation(&fixture, 64).await;
+        let started_at = Instant::now();
+        drain_clients(&fixture.gateway.shared).await;
+        assert!(started_at.elapsed() < Duration::from_secs(1), "{:?}", started_at.elapsed());
+        assert_eq!(end_code(stream).await, Some(Code::Unavailable));
+    }
+}

@@ -1,0 +1,402 @@
+//! Forwards deliveries from the bus and from presence to the connections. Each source has one task,
+//! which never waits for a connection.
+
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::live::agents::agent_profiles::register_agent_again;
+use crate::live::agents::open_requests;
+use crate::live::delivery::following;
+use crate::live::delivery::registry::{AgentConnection, DeliveryResult, LiveEvent};
+use crate::live::frames::codec;
+use bytes::Bytes;
+use frontdesk_bus::{Subscription, SubscriptionItem};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::presence::AgentView;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::{
+    ReadAccessChange, agent_view_to_agent_state, build_offer_push, timestamp_from_proto,
+    trace_context_from_proto,
+};
+use frontdesk_proto::internal::{
+    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery, JournalLoss,
+    delivery::Kind,
+};
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{ConversationFilter, PresenceChange};
+use frontdesk_telemetry::slow_steps::MessageStep;
+use frontdesk_telemetry::tasks;
+use prost::Message as _;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::broadcast;
+use tokio::time::sleep;
+use uuid::Uuid;
+
+/// Maximum number of conversations that are checked for an agent after a loss. An agent can have at
+/// most 100 slots.
+pub(crate) const MAX_AGENT_CONVERSATIONS: u32 = 200;
+/// One in this many events is decoded to measure its delivery time.
+const LATENCY_SAMPLE_INTERVAL: u32 = 32;
+/// Pause before the gateway attaches again where an owner has failed.
+const ATTACH_RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Receives deliveries until the gateway stops.
+pub(crate) async fn dispatch_bus_deliveries(
+    shared: Arc<GatewayState>,
+    mut subscription: Box<dyn Subscription>,
+) {
+    loop {
+        let received = tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            received = subscription.recv() => received,
+        };
+        match received {
+            Some(SubscriptionItem::Batch(bytes)) => deliver_batch(&shared, bytes),
+            Some(SubscriptionItem::Lagged) => {
+                shared.metrics.bus_losses.increment(1);
+                tracing::warn!(
+                    event = "bus.deliveries_lost",
+                    "lost deliveries from the bus, checking all conversations for missed events"
+                );
+                recover_lost_deliveries(&shared);
+            }
+            None => {
+                tracing::warn!(
+                    event = "bus.subscription_replaced",
+                    gateway = %shared.deps.node_id,
+                    "bus ended the subscription, the gateway receives no more events: restart it"
+                );
+                return;
+            }
+        }
+    }
+}
+
+fn deliver_batch(shared: &Arc<GatewayState>, bytes: Bytes) {
+    match DeliveryBatch::decode(bytes) {
+        Ok(batch) => {
+            if batch.published_at_ms != 0 {
+                let transit = time_since(shared, batch.published_at_ms);
+                MessageStep::BusTransit.report_if_slow(transit, ("gateway", &shared.deps.node_id));
+            }
+            for delivery in batch.deliveries {
+                deliver_to_connections(shared, delivery);
+            }
+        }
+        Err(error) => {
+            shared.metrics.undecodable_deliveries.increment(1);
+            tracing::error!(
+                event = "bus.batch_unreadable",
+                %error,
+                "cannot decode batch from the bus, skipping it"
+            );
+        }
+    }
+}
+
+fn time_since(shared: &GatewayState, unix_millis: u64) -> Duration {
+    shared.now().since(Timestamp::from_millis(unix_millis)).to_duration()
+}
+
+fn deliver_to_connections(shared: &Arc<GatewayState>, delivery: Delivery) {
+    let result = match delivery.kind {
+        Some(Kind::Event(event)) => deliver_event(shared, &event),
+        Some(Kind::Hint(hint)) => deliver_hint(shared, &hint),
+        Some(Kind::AgentNotice(notice)) => deliver_agent_notice(shared, &notice),
+        Some(Kind::HeadBeacon(beacon)) => detect_gaps_from_head_beacon(shared, &beacon),
+        Some(Kind::JournalLoss(loss)) => handle_journal_loss(shared, &loss),
+        // A newer node sent a kind that this version does not know. It is ignored.
+        None => Some(DeliveryResult::default()),
+    };
+    match result {
+        Some(DeliveryResult {
+            queued_count: pushed,
+            dropped_count: shed,
+            is_undecodable: false,
+            ..
+        }) => {
+            shared.metrics.delivered_frames.increment(pushed);
+            shared.metrics.dropped_hints.increment(shed);
+        }
+        Some(DeliveryResult { is_undecodable: true, .. }) | None => {
+            shared.metrics.undecodable_deliveries.increment(1);
+            tracing::error!(
+                event = "bus.delivery_unreadable",
+                "cannot decode delivery from the bus, skipping it"
+            );
+        }
+    }
+}
+
+fn deliver_event(shared: &Arc<GatewayState>, event: &EventDelivery) -> Option<DeliveryResult> {
+    let conversation = ConversationId::from_uuid(parse_uuid(&event.conversation_id)?);
+    let delivered = shared.registry.deliver_event(&LiveEvent {
+        conversation,
+        seq: Seq::new(event.seq),
+        previous_public_seq: Seq::new(event.previous_public_seq),
+        is_staff_only: event.staff_only,
+        encoded_event: &event.encoded_event,
+        access_change: decode_read_access_change(event),
+        trace: event.trace.as_ref().and_then(trace_context_from_proto),
+    });
+    // After a sign-in, the anonymous visitor follows no more, and the customer may never connect.
+    if delivered.lost_last_follower || !event.customer_visitor_id.is_empty() {
+        following::detach_or_report_visitor_left(shared, conversation);
+    }
+    if delivered.queued_count > 0 && is_latency_sampled(event) {
+        record_delivery_time(shared, &event.encoded_event);
+    }
+    Some(delivered)
+}
+
+/// Selects one in `LATENCY_SAMPLE_INTERVAL` events, the same ones on every gateway. The choice
+/// depends on the conversation, so that no position within conversations is preferred.
+fn is_latency_sampled(event: &EventDelivery) -> bool {
+    let salt = event.conversation_id.last().copied().unwrap_or_default();
+    event.seq.wrapping_add(u32::from(salt)).is_multiple_of(LATENCY_SAMPLE_INTERVAL)
+}
+
+/// Measures the time from the owner's receipt of the command until now.
+fn record_delivery_time(shared: &GatewayState, event: &[u8]) {
+    let decoded = v1::Event::decode(event).ok();
+    let at = decoded.and_then(|event| timestamp_from_proto(event.at.as_ref()?));
+    if let Some(at) = at {
+        shared.metrics.delivery_time.record(shared.now().since(at).to_duration());
+    }
+}
+
+fn decode_read_access_change(event: &EventDelivery) -> Option<ReadAccessChange> {
+    let agent = |bytes: &Bytes| parse_uuid(bytes).map(AgentId::from_uuid);
+    if let Some(agent) = agent(&event.dismissed_agent_id) {
+        return Some(ReadAccessChange::GuestDismissed(agent));
+    }
+    if let Some(id) = parse_uuid(&event.customer_visitor_id) {
+        return Some(ReadAccessChange::CustomerIdentified(VisitorId::from_uuid(id)));
+    }
+    let assigned = agent(&event.assigned_agent_id)?;
+    let readers = event.remaining_reader_ids.iter().filter_map(agent).collect();
+    Some(ReadAccessChange::Assigned { agent: assigned, remaining_readers: readers })
+}
+
+fn deliver_hint(shared: &GatewayState, hint: &HintDelivery) -> Option<DeliveryResult> {
+    let conversation = ConversationId::from_uuid(parse_uuid(&hint.conversation_id)?);
+    Some(shared.registry.deliver_hint(
+        conversation,
+        hint.staff_only,
+        &hint.excluded_participant_id,
+        &hint.encoded_frame,
+    ))
+}
+
+/// Followers who have not seen the latest event have missed something.
+fn detect_gaps_from_head_beacon(
+    shared: &GatewayState,
+    beacon: &HeadBeacon,
+) -> Option<DeliveryResult> {
+    let conversation = ConversationId::from_uuid(parse_uuid(&beacon.conversation_id)?);
+    let (head, public_head) = (Seq::new(beacon.head_seq), Seq::new(beacon.public_head_seq));
+    let behind = shared.registry.detect_missed_events(conversation, head, public_head);
+    shared.metrics.detected_gaps.increment(behind);
+    if behind > 0 {
+        let delay = time_since(shared, beacon.last_event_at_ms);
+        MessageStep::LostDelivery.report_if_slow(delay, ("conversation", conversation));
+    }
+    Some(DeliveryResult::default())
+}
+
+fn handle_journal_loss(shared: &GatewayState, loss: &JournalLoss) -> Option<DeliveryResult> {
+    let conversation = ConversationId::from_uuid(parse_uuid(&loss.conversation_id)?);
+    shared.registry.handle_journal_loss(conversation, Seq::new(loss.head_seq));
+    Some(DeliveryResult::default())
+}
+
+fn deliver_agent_notice(shared: &GatewayState, notice: &AgentNotice) -> Option<DeliveryResult> {
+    let site: SiteId = notice.site.parse().ok()?;
+    let agent = AgentId::from_uuid(parse_uuid(&notice.agent_id)?);
+    let assigned = parse_uuid(&notice.assigned_conversation_id).map(ConversationId::from_uuid);
+    Some(shared.registry.agent_connections.notify_local_agent_connections(
+        &site,
+        agent,
+        &notice.encoded_frame,
+        assigned,
+    ))
+}
+
+fn parse_uuid(bytes: &[u8]) -> Option<Uuid> {
+    Uuid::from_slice(bytes).ok()
+}
+
+/// Makes all followers read missed events from history. Sends all agents their offers and
+/// assignments again, because those may be lost too.
+fn recover_lost_deliveries(shared: &Arc<GatewayState>) {
+    shared.registry.mark_all_behind();
+    let state = shared.clone();
+    // The task ends when every agent here was handled. Each call has a time limit.
+    tasks::spawn_tracked(&shared.tasks, "gateway.resend_to_agents", async move {
+        for (site, agent) in state.registry.agent_connections.connected_agents() {
+            resend_offers_and_assignments(&state, &site, agent).await;
+            resend_invitations_and_mentions(&state, &site, agent).await;
+        }
+    });
+}
+
+async fn resend_offers_and_assignments(shared: &GatewayState, site: &SiteId, agent: AgentId) {
+    let filter = ConversationFilter::OfAgent { agent, include_closed: false };
+    let list = shared.deps.sessions.list_conversation_summaries(
+        Some(site.clone()),
+        filter,
+        MAX_AGENT_CONVERSATIONS,
+    );
+    match with_deadline(CALL_DEADLINE, "sessions", list).await {
+        Ok(conversations) => {
+            conversations.iter().for_each(|s| resend_offer_or_assignment(shared, site, agent, s))
+        }
+        Err(error) => tracing::warn!(
+            event = "gateway.agent_conversations_failed",
+            %agent,
+            %error,
+            "failed to resend agent's offers and assignments, agent may miss one until reconnecting"
+        ),
+    }
+}
+
+async fn resend_invitations_and_mentions(shared: &GatewayState, site: &SiteId, agent: AgentId) {
+    for frame in open_requests::load_invitation_and_mention_frames(shared, site, agent).await {
+        let frame = codec::build_push_frame(frame).encode_to_vec();
+        shared.registry.agent_connections.notify_local_agent_connections(site, agent, &frame, None);
+    }
+}
+
+fn resend_offer_or_assignment(
+    shared: &GatewayState,
+    site: &SiteId,
+    agent: AgentId,
+    summary: &ConversationSummary,
+) {
+    let agents = &shared.registry.agent_connections;
+    match &summary.phase {
+        ConversationPhase::Offered(offer) if offer.agent.id == agent.as_uuid() => {
+            let frame = codec::build_push_frame(Frame::Offer(build_offer_push(summary, offer)));
+            agents.notify_local_agent_connections(site, agent, &frame.encode_to_vec(), None);
+        }
+        ConversationPhase::Assigned { agent: assigned, .. } if assigned.id == agent.as_uuid() => {
+            agents.notify_local_agent_connections(site, agent, &[], Some(summary.id));
+        }
+        _ => {}
+    }
+}
+
+/// Attaches to the new owner when a shard moves, for all followed conversations of the shard.
+/// Retries until the owner answers. Runs until the gateway stops.
+pub(crate) async fn reattach_moved_shards(shared: Arc<GatewayState>) {
+    let mut changes = shared.deps.sessions.subscribe_shard_owner_changes();
+    let mut rejoined = shared.deps.rejoin_count.clone();
+    let mut unattached = BTreeSet::<ConversationId>::new();
+    loop {
+        let shards: BTreeSet<ShardId> = tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            () = sleep(ATTACH_RETRY_PAUSE), if !unattached.is_empty() => BTreeSet::new(),
+            changed = rejoined.changed() => {
+                if changed.is_err() {
+                    return;
+                }
+                let state = shared.clone();
+                // The task ends when every agent here was handled. Each call has a time limit.
+                tasks::spawn_tracked(&shared.tasks, "gateway.register_agents", async move {
+                    register_agents_again(&state).await;
+                });
+                ShardId::all().collect()
+            }
+            change = changes.recv() => match change {
+                Ok(first) => {
+                    let mut shards = BTreeSet::from([first]);
+                    while let Ok(more) = changes.try_recv() {
+                        shards.insert(more);
+                    }
+                    shards
+                }
+                Err(broadcast::error::RecvError::Lagged(_)) => ShardId::all().collect(),
+                Err(broadcast::error::RecvError::Closed) => return,
+            },
+        };
+        let followed = shared.registry.followed_conversations(|id| {
+            unattached.contains(&id) || shards.contains(&ShardId::of_conversation(id))
+        });
+        unattached = following::reattach_conversations(&shared, followed).await;
+        // Retries are not logged again.
+        if !unattached.is_empty() && !shards.is_empty() {
+            tracing::warn!(
+                event = "gateway.reattach_failed",
+                conversations = unattached.len(),
+                "failed to attach to the new owners of conversations, retrying"
+            );
+        }
+    }
+}
+
+/// Registers all agents with presence again, after the group declared this gateway dead.
+async fn register_agents_again(shared: &GatewayState) {
+    tracing::warn!(
+        event = "gateway.declared_dead",
+        "presence group declared this gateway dead, reporting its agents again"
+    );
+    let connections = shared.registry.agent_connections.list_agent_connections();
+    for AgentConnection { reader, profile, .. } in connections {
+        if shared.stopping.is_cancelled() {
+            return;
+        }
+        let Some(agent) = reader.principal.agent_id() else { continue };
+        if let Err(error) = register_agent_again(shared, &reader, agent, &profile).await {
+            tracing::warn!(
+                event = "gateway.agent_reconnect_failed",
+                %agent,
+                %error,
+                "failed to report agent to presence again, retrying"
+            );
+        }
+    }
+}
+
+/// Sends agents here their own status and load until the gateway stops.
+pub(crate) async fn forward_presence_changes(shared: Arc<GatewayState>) {
+    let mut changes = shared.deps.presence.subscribe_presence_changes();
+    loop {
+        let change = tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            change = changes.recv() => change,
+        };
+        match change {
+            Ok(PresenceChange { agent }) => send_own_state_to_agent(&shared, &agent),
+            Err(broadcast::error::RecvError::Lagged(_)) => {
+                reload_and_send_agent_states(&shared).await
+            }
+            Err(broadcast::error::RecvError::Closed) => return,
+        }
+    }
+}
+
+fn send_own_state_to_agent(shared: &GatewayState, agent: &AgentView) {
+    let agents = &shared.registry.agent_connections;
+    if agents.is_agent_connected(&agent.site, agent.id) {
+        let frame = codec::build_push_frame(Frame::AgentState(agent_view_to_agent_state(agent)));
+        agents.notify_local_agent_connections(&agent.site, agent.id, &frame.encode_to_vec(), None);
+    }
+}
+
+async fn reload_and_send_agent_states(shared: &GatewayState) {
+    for (site, agent) in shared.registry.agent_connections.connected_agents() {
+        let call = shared.deps.presence.find_agent(&site, agent);
+        match with_deadline(CALL_DEADLINE, "presence", call).await {
+            Ok(Some(view)) => send_own_state_to_agent(shared, &view),
+            Ok(None) => {}
+            Err(error) => tracing::warn!(
+                event = "gateway.agent_state_failed",
+                %agent,
+                %error,
+                "failed to load agent's state, agent may see an outdated status"
+            ),
+        }
+    }
+}

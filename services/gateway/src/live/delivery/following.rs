@@ -1,0 +1,212 @@
+//! Follows conversations: keeps this gateway attached at their owners while any connection here
+//! follows them.
+
+use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_deadline};
+use crate::live::delivery::reader_cursor::ReaderCursor;
+use crate::live::delivery::registry::ReaderConnection;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
+use frontdesk_telemetry::{LogLimit, tasks};
+use futures::stream::{StreamExt as _, iter};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+
+/// Conversations that are attached again at the same time.
+const MAX_PARALLEL_ATTACHES: usize = 256;
+
+/// Makes the reader follow a conversation after `cursor`. The owner checks whether it may. A reader
+/// that follows already continues from `cursor`; if the owner refuses, nothing changes.
+pub(crate) async fn follow_conversation(
+    shared: &Arc<GatewayState>,
+    reader: &Arc<ReaderConnection>,
+    id: ConversationId,
+    cursor: impl Into<ReaderCursor>,
+) -> Result<GatewayAttachReply, ApiError> {
+    let reader_cursor: ReaderCursor = cursor.into();
+    let cursor = reader_cursor.seq;
+    let was_following = shared.registry.is_following(id, reader);
+    // Join before attaching, so that events published during the owner's answer are noticed.
+    let attach_lock = shared.registry.add_follower(id, reader, cursor).map_err(|_| {
+        ApiError::InvalidState("this connection follows too many conversations".into())
+    })?;
+    let request = GatewayAttachRequest {
+        conversation: id,
+        principal: reader.principal.clone(),
+        gateway: shared.deps.node_id.clone(),
+        cursor,
+    };
+    let attaching = async {
+        let permit = acquire_attach_lock(&attach_lock).await?;
+        let attached = shared.deps.sessions.attach_gateway(request).await?;
+        drop(permit);
+        if reader_cursor.names_lost_event(shared, &reader.principal, &attached.summary).await? {
+            return Err(end_subscription_ahead_of_journal(shared, reader, id));
+        }
+        Ok(attached)
+    };
+    match with_deadline(CALL_DEADLINE, "sessions", attaching).await {
+        Ok(attached) => {
+            shared.registry.start_delivery_after_attach(id, reader, cursor, attached.visible_head);
+            Ok(attached)
+        }
+        Err(error) => {
+            if !was_following {
+                unfollow_conversation(shared, reader, id);
+            }
+            Err(error)
+        }
+    }
+}
+
+pub(crate) fn unfollow_conversation(
+    shared: &Arc<GatewayState>,
+    reader: &ReaderConnection,
+    id: ConversationId,
+) {
+    if shared.registry.remove_follower(id, reader) {
+        detach_or_report_visitor_left(shared, id);
+    }
+}
+
+/// Ends the subscription of a reader who has received events that the journal has lost. Returns the
+/// error that tells the client to read the conversation again.
+pub(crate) fn end_subscription_ahead_of_journal(
+    shared: &Arc<GatewayState>,
+    reader: &ReaderConnection,
+    id: ConversationId,
+) -> ApiError {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    unfollow_conversation(shared, reader, id);
+    ::metrics::counter!("frontdesk_gateway_readers_restarted_total").increment(1);
+    if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
+        tracing::warn!(
+            event = "gateway.reader_ahead_of_journal",
+            conversation = %id,
+            skipped_lines,
+            "a reader has events that the database has lost, asking it to read again"
+        );
+    }
+    ApiError::InvalidArgument("the server has lost events; read the conversation again".into())
+}
+
+/// Detaches this gateway from a conversation, or reports that its visitor has left. Does nothing
+/// when somebody follows again. The task ends with the owner's answer or at its time limit.
+pub(crate) fn detach_or_report_visitor_left(shared: &Arc<GatewayState>, id: ConversationId) {
+    let Some(attach_lock) = shared.registry.attach_lock_if_visitor_absent(id) else {
+        return;
+    };
+    let state = shared.clone();
+    tasks::spawn_tracked(&shared.tasks, "gateway.detach", async move {
+        let detaching = async {
+            let _permit = acquire_attach_lock(&attach_lock).await?;
+            let (sessions, gateway) = (&state.deps.sessions, &state.deps.node_id);
+            if state.registry.attach_lock_if_unfollowed(id).is_some() {
+                sessions.detach_gateway(gateway, id).await;
+                state.registry.remove_unfollowed_conversation(id);
+            } else if state.registry.attach_lock_if_visitor_absent(id).is_some() {
+                sessions.notify_visitor_left(gateway, id).await;
+            }
+            Ok(())
+        };
+        // If the owner does not answer, it keeps publishing to this gateway, which drops the
+        // deliveries. That is harmless.
+        if let Err(error) = with_deadline(CALL_DEADLINE, "sessions", detaching).await {
+            tracing::debug!(
+                conversation = %id,
+                %error,
+                "failed to detach from conversation, ignoring its further events"
+            );
+            state.registry.remove_unfollowed_conversation(id);
+        }
+    });
+}
+
+/// Attaches to the new owners of these conversations. The followers then receive events that they
+/// may have missed. Returns the conversations whose owners have failed.
+pub(crate) async fn reattach_conversations(
+    shared: &Arc<GatewayState>,
+    followed: Vec<ConversationId>,
+) -> BTreeSet<ConversationId> {
+    let attempts = iter(followed).map(|id| async move {
+        let error = reattach_conversation(shared, id).await.err()?;
+        tracing::debug!(conversation = %id, %error, "failed to attach to conversation's new owner");
+        Some(id)
+    });
+    attempts.buffer_unordered(MAX_PARALLEL_ATTACHES).filter_map(std::future::ready).collect().await
+}
+
+async fn reattach_conversation(
+    shared: &Arc<GatewayState>,
+    id: ConversationId,
+) -> Result<(), ApiError> {
+    // The visitor comes first, so that the owner knows that the visitor is connected.
+    for reader in shared.registry.readers_of_conversation(id) {
+        match reattach_for_reader(shared, &reader, id).await {
+            Ok(()) => {
+                shared.registry.mark_conversation_behind(id);
+                return Ok(());
+            }
+            Err(error) if error.is_retryable() => return Err(error),
+            // Another reader may still have access.
+            Err(error) => tracing::debug!(
+                conversation = %id,
+                %error,
+                "conversation's new owner refused this reader, trying another connection"
+            ),
+        }
+    }
+    Ok(())
+}
+
+async fn reattach_for_reader(
+    shared: &Arc<GatewayState>,
+    reader: &Arc<ReaderConnection>,
+    id: ConversationId,
+) -> Result<(), ApiError> {
+    let request = GatewayAttachRequest {
+        conversation: id,
+        principal: reader.principal.clone(),
+        gateway: shared.deps.node_id.clone(),
+        // Each reader then reads missed events from history, after its own cursor.
+        cursor: Seq::ZERO,
+    };
+    with_deadline(COMMAND_DEADLINE, "sessions", shared.deps.sessions.attach_gateway(request))
+        .await
+        .map(|_| ())
+}
+
+async fn acquire_attach_lock(
+    attach_lock: &Semaphore,
+) -> Result<tokio::sync::SemaphorePermit<'_>, ApiError> {
+    attach_lock.acquire().await.map_err(|_| ApiError::Internal("the attach lock is closed".into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{GatewayFixture, new_reader};
+    use frontdesk_core::principal::UserRole;
+    use std::sync::atomic::Ordering;
+    use std::time::Duration;
+    use tokio::time::sleep;
+    use uuid::Uuid;
+
+    #[tokio::test(start_paused = true)]
+    async fn gateway_attaches_until_the_new_owner_answers() {
+        let fixture = GatewayFixture::start().await;
+        let sessions = &fixture.sessions;
+        let visitor = new_reader(UserRole::Visitor, Uuid::now_v7());
+        let id = sessions.start_conversation(&visitor.principal);
+        follow_conversation(&fixture.gateway.shared, &visitor, id, Seq::ZERO).await.unwrap();
+        // Before this, the gateway may not have subscribed to changes of owners.
+        sleep(Duration::from_secs(1)).await;
+        sessions.attaching_fails.store(true, Ordering::SeqCst);
+        sessions.change_owner(id);
+        sleep(Duration::from_secs(5)).await;
+        assert_eq!(sessions.attached_gateway_count(id), 0);
+        sessions.attaching_fails.store(false, Ordering::SeqCst);
+        sleep(Duration::from_secs(5)).await;
+        assert_eq!(sessions.attached_gateway_count(id), 1);
+    }
+}

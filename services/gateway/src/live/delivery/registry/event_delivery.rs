@@ -1,0 +1,180 @@
+//! Sends events and hints to those followers of a conversation who may see them.
+
+use super::read_progress::LiveEventAction;
+use super::{FollowingReader, ReaderConnection, ReaderRegistry};
+use crate::live::frames::codec::{SharedEventEncoder, SharedPushEncoder};
+use crate::live::frames::outbox::{FollowSignal, FrameDurability, PushOutcome};
+use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_proto::convert::ReadAccessChange;
+use frontdesk_telemetry::traces::{self, Span};
+use std::cell::RefCell;
+
+/// The scratch buffer shrinks to this size after larger events.
+const MAX_KEPT_SCRATCH_BYTES: usize = 128 * 1024;
+
+thread_local! {
+    /// The buffer in which events are encoded.
+    static EVENT_ENCODE_BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
+
+/// A durable event that came over the bus.
+pub(crate) struct LiveEvent<'a> {
+    pub(crate) conversation: ConversationId,
+    pub(crate) seq: Seq,
+    pub(crate) previous_public_seq: Seq,
+    pub(crate) is_staff_only: bool,
+    pub(crate) encoded_event: &'a [u8],
+    pub(crate) access_change: Option<ReadAccessChange>,
+    /// Set when the event's trace is recorded.
+    pub(crate) trace: Option<TraceContext>,
+}
+
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct DeliveryResult {
+    pub(crate) queued_count: u64,
+    pub(crate) dropped_count: u64,
+    /// Whether the delivery could not be decoded.
+    pub(crate) is_undecodable: bool,
+    /// Whether the last follower has left.
+    pub(crate) lost_last_follower: bool,
+}
+
+impl ReaderRegistry {
+    /// Sends a durable event to all followers who may see it.
+    pub(crate) fn deliver_event(&self, live_event: &LiveEvent<'_>) -> DeliveryResult {
+        let mut result = DeliveryResult::default();
+        let mut conversations = self.lock_conversation_map(live_event.conversation);
+        let Some(topic) = conversations.get_mut(&live_event.conversation) else {
+            return result;
+        };
+        EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
+            let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);
+            topic.followers.retain_mut(|s| {
+                let access_end = first_forbidden_seq(&s.reader.principal, live_event);
+                let has_ended = |s: &mut FollowingReader, at: Seq| {
+                    access_end == Some(at) && s.progress.end_access_before(at)
+                };
+                let keeps_following = !has_ended(s, live_event.seq) && {
+                    deliver_to_follower(s, live_event, &mut shared, &mut result);
+                    !has_ended(s, live_event.seq.next())
+                };
+                if !keeps_following {
+                    s.reader
+                        .lock_followed_conversations()
+                        .retain(|f| *f != live_event.conversation);
+                }
+                keeps_following
+            });
+            scratch.shrink_to(MAX_KEPT_SCRATCH_BYTES);
+        });
+        result.lost_last_follower = topic.followers.is_empty();
+        result
+    }
+
+    /// Sends a hint to all followers who may see it and have room.
+    pub(crate) fn deliver_hint(
+        &self,
+        id: ConversationId,
+        is_staff_only: bool,
+        excluded_person: &[u8],
+        frame: &[u8],
+    ) -> DeliveryResult {
+        let mut result = DeliveryResult::default();
+        let conversations = self.lock_conversation_map(id);
+        let Some(topic) = conversations.get(&id) else {
+            return result;
+        };
+        let mut shared = SharedPushEncoder::new(frame);
+        for reader in topic.followers.iter().filter(|s| s.is_authorized).map(|s| &s.reader) {
+            let is_hidden = is_staff_only && reader.audience() == Audience::Public;
+            if is_hidden || reader.principal.id.as_bytes() == excluded_person {
+                continue;
+            }
+            match shared.get_or_encode_push(reader.outbox.format()) {
+                Some(encoded_frame) => {
+                    match reader.outbox.push_frame(encoded_frame, FrameDurability::Hint) {
+                        PushOutcome::Queued => result.queued_count += 1,
+                        PushOutcome::Dropped => result.dropped_count += 1,
+                        PushOutcome::Closed => {}
+                    }
+                }
+                None => result.is_undecodable = true,
+            }
+        }
+        result
+    }
+}
+
+fn deliver_to_follower(
+    follower: &mut FollowingReader,
+    event: &LiveEvent<'_>,
+    shared: &mut SharedEventEncoder<'_>,
+    result: &mut DeliveryResult,
+) {
+    let previous_seq = match follower.reader.audience() {
+        Audience::Public if event.is_staff_only => return,
+        Audience::Public => event.previous_public_seq,
+        Audience::Internal => Seq::new(event.seq.get().saturating_sub(1)),
+    };
+    let outbox = &follower.reader.outbox;
+    match follower.progress.decide_live_event_action(event.seq, previous_seq, outbox.has_room()) {
+        LiveEventAction::Send => {
+            match shared.get_or_encode_event(outbox.format(), previous_seq.get()) {
+                Some(encoded_frame) => {
+                    if let Some(trace) = event.trace {
+                        outbox.trace_next_frame(begin_delivery_span(trace, &follower.reader));
+                    }
+                    outbox.push_frame(encoded_frame, FrameDurability::Durable);
+                    result.queued_count += 1;
+                }
+                None => result.is_undecodable = true,
+            }
+        }
+        LiveEventAction::StartCatchUp => {
+            outbox.signal_connection_task(FollowSignal::CatchUp(event.conversation))
+        }
+        LiveEventAction::Ignore => {}
+    }
+}
+
+/// The first event that this reader may not see, if the event ends their access. An agent who
+/// is removed still sees the removal.
+fn first_forbidden_seq(principal: &Principal, event: &LiveEvent<'_>) -> Option<Seq> {
+    let is_same_agent =
+        |agent: &AgentId| principal.role == UserRole::Agent && agent.as_uuid() == principal.id;
+    match &event.access_change {
+        Some(ReadAccessChange::Assigned { agent, remaining_readers: readers }) => {
+            let keeps_access = principal.role != UserRole::Agent
+                || is_same_agent(agent)
+                || readers.iter().any(is_same_agent);
+            (!keeps_access).then_some(event.seq)
+        }
+        Some(ReadAccessChange::GuestDismissed(agent)) => {
+            is_same_agent(agent).then(|| event.seq.next())
+        }
+        Some(ReadAccessChange::CustomerIdentified(customer)) => {
+            let is_other_visitor =
+                principal.role == UserRole::Visitor && !principal.is_visitor_with_id(*customer);
+            is_other_visitor.then_some(event.seq)
+        }
+        None => None,
+    }
+}
+
+/// The span from the bus to a reader's socket.
+fn begin_delivery_span(trace: TraceContext, reader: &ReaderConnection) -> Span {
+    let mut span = Span::new_child("gateway.delivery", traces::TraceSpanKind::Consumer, trace);
+    span.set_attribute("reader", role_name(reader.principal.role));
+    span.set_attribute("connection", reader.connection_id.to_string());
+    span
+}
+
+const fn role_name(role: UserRole) -> &'static str {
+    match role {
+        UserRole::Visitor => "visitor",
+        UserRole::Agent => "agent",
+        UserRole::Supervisor => "supervisor",
+    }
+}

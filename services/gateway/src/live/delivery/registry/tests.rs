@@ -1,0 +1,339 @@
+//! Tests of who receives which events.
+
+use super::*;
+use crate::live::frames::codec::{self, WireFormat};
+use bytes::Bytes;
+use frontdesk_core::ids::AgentId;
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_proto::convert::ReadAccessChange;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::EventPageEntry;
+use prost::Message as _;
+use uuid::Uuid;
+
+fn new_reader(role: UserRole, id: u128) -> Arc<ReaderConnection> {
+    let principal = Principal {
+        site: "demo".parse().unwrap(),
+        role,
+        id: Uuid::from_u128(id),
+        name: "".into(),
+        is_bot: false,
+    };
+    let connection = ConnectionId::from_uuid(Uuid::now_v7());
+    Arc::new(ReaderConnection::new(
+        connection,
+        principal,
+        Arc::new(Outbox::new(WireFormat::Protobuf)),
+    ))
+}
+
+fn conversation_id() -> ConversationId {
+    ConversationId::from_uuid(Uuid::from_u128(1))
+}
+
+fn encoded_event(seq: u32) -> Bytes {
+    v1::Event { seq, ..Default::default() }.encode_to_vec().into()
+}
+
+/// Makes the reader follow live after `head`.
+fn follow_live_after(registry: &ReaderRegistry, reader: &Arc<ReaderConnection>, head: u32) {
+    registry.add_follower(conversation_id(), reader, Seq::new(head)).unwrap();
+    registry.start_delivery_after_attach(conversation_id(), reader, Seq::new(head), Seq::new(head));
+    assert_eq!(
+        registry.next_history_step(conversation_id(), reader),
+        Some(HistoryReadStep::UpToDate)
+    );
+    reader.outbox.take_signals();
+}
+
+fn agent_id(id: u128) -> AgentId {
+    AgentId::from_uuid(Uuid::from_u128(id))
+}
+
+fn publish_event(
+    registry: &ReaderRegistry,
+    seq: u32,
+    previous_public_seq: u32,
+    internal: bool,
+    assigned_agent: Option<u128>,
+) {
+    let rights = assigned_agent.map(|agent| ReadAccessChange::Assigned {
+        agent: agent_id(agent),
+        remaining_readers: vec![],
+    });
+    publish_event_with_rights(registry, seq, previous_public_seq, internal, rights);
+}
+
+fn publish_event_with_rights(
+    registry: &ReaderRegistry,
+    seq: u32,
+    previous_public_seq: u32,
+    internal: bool,
+    rights: Option<ReadAccessChange>,
+) {
+    registry.deliver_event(&LiveEvent {
+        conversation: conversation_id(),
+        seq: Seq::new(seq),
+        previous_public_seq: Seq::new(previous_public_seq),
+        is_staff_only: internal,
+        encoded_event: &encoded_event(seq),
+        access_change: rights,
+        trace: None,
+    });
+}
+
+fn take_received_seqs(reader: &ReaderConnection) -> Vec<u32> {
+    let mut seqs = Vec::new();
+    loop {
+        let mut out = Vec::new();
+        if reader.outbox.take_batch(&mut out) == 0 {
+            return seqs;
+        }
+        for frame in v1::ServerBatch::decode(&*out).unwrap().frames {
+            if let Some(Frame::Event(push)) = frame.frame {
+                seqs.push(push.event.unwrap().seq);
+            }
+        }
+    }
+}
+
+#[test]
+fn visitor_never_receives_internal_events() {
+    let registry = ReaderRegistry::new();
+    let (visitor, agent) = (new_reader(UserRole::Visitor, 1), new_reader(UserRole::Agent, 2));
+    follow_live_after(&registry, &visitor, 2);
+    follow_live_after(&registry, &agent, 2);
+    publish_event(&registry, 3, 2, true, None);
+    publish_event(&registry, 4, 2, false, None);
+    assert_eq!(take_received_seqs(&visitor), [4]);
+    assert_eq!(take_received_seqs(&agent), [3, 4]);
+
+    let typing = codec::build_push_frame(Frame::Typing(v1::TypingPush::default())).encode_to_vec();
+    let result = registry.deliver_hint(conversation_id(), true, &[], &typing);
+    assert_eq!(result.queued_count, 1);
+    let result =
+        registry.deliver_hint(conversation_id(), false, agent.principal.id.as_bytes(), &typing);
+    assert_eq!(result.queued_count, 1);
+    assert_eq!(visitor.outbox.depth(), 1);
+}
+
+#[test]
+fn reader_gets_no_hints_before_the_owner_allows_it() {
+    let registry = ReaderRegistry::new();
+    let stranger = new_reader(UserRole::Visitor, 1);
+    registry.add_follower(conversation_id(), &stranger, Seq::ZERO).unwrap();
+    let typing = codec::build_push_frame(Frame::Typing(v1::TypingPush::default())).encode_to_vec();
+    assert_eq!(registry.deliver_hint(conversation_id(), false, &[], &typing).queued_count, 0);
+}
+
+#[test]
+fn missed_event_is_read_from_history() {
+    let registry = ReaderRegistry::new();
+    let visitor = new_reader(UserRole::Visitor, 1);
+    follow_live_after(&registry, &visitor, 2);
+    publish_event(&registry, 4, 3, false, None);
+    assert_eq!(visitor.outbox.take_signals(), [FollowSignal::CatchUp(conversation_id())]);
+    assert!(take_received_seqs(&visitor).is_empty());
+
+    let Some(HistoryReadStep::ReadPage { after, read_number: generation }) =
+        registry.next_history_step(conversation_id(), &visitor)
+    else {
+        panic!("the reader must read history")
+    };
+    assert_eq!(after, Seq::new(2));
+    let event = |n| EventPageEntry {
+        seq: Seq::new(n),
+        previous_seq: Seq::new(n - 1),
+        encoded_event: encoded_event(n),
+    };
+    let page = EventPage { events: vec![event(3), event(4)], has_more: false };
+    let next = registry.deliver_history_page(conversation_id(), &visitor, generation, &page);
+    assert_eq!(next, Some(HistoryReadStep::UpToDate));
+    publish_event(&registry, 5, 4, false, None);
+    assert_eq!(take_received_seqs(&visitor), [3, 4, 5]);
+}
+
+#[test]
+fn slow_reader_falls_behind_with_bounded_outbox() {
+    let registry = ReaderRegistry::new();
+    let slow = new_reader(UserRole::Supervisor, 1);
+    follow_live_after(&registry, &slow, 0);
+    let mut seq = 0;
+    while slow.outbox.take_signals().is_empty() {
+        seq += 1;
+        publish_event(&registry, seq, seq - 1, false, None);
+    }
+    let depth = slow.outbox.depth();
+    for later in seq + 1..seq + 1_000 {
+        publish_event(&registry, later, later - 1, false, None);
+    }
+    assert_eq!(slow.outbox.depth(), depth);
+    assert_eq!(slow.outbox.close_code(), None);
+}
+
+#[test]
+fn replaced_agent_stops_following() {
+    let registry = ReaderRegistry::new();
+    let (old_agent, new_agent) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 2));
+    let (supervisor, visitor) =
+        (new_reader(UserRole::Supervisor, 3), new_reader(UserRole::Visitor, 4));
+    for r in [&old_agent, &new_agent, &supervisor, &visitor] {
+        follow_live_after(&registry, r, 4);
+    }
+    publish_event(&registry, 5, 4, false, None);
+    publish_event(&registry, 6, 5, false, Some(2));
+    publish_event(&registry, 7, 6, false, None);
+    assert_eq!(take_received_seqs(&old_agent), [5]);
+    for r in [&new_agent, &supervisor, &visitor] {
+        assert_eq!(take_received_seqs(r), [5, 6, 7]);
+    }
+    assert!(!registry.is_following(conversation_id(), &old_agent));
+    assert!(old_agent.lock_followed_conversations().is_empty());
+}
+
+#[test]
+fn guests_keep_following_after_reassignment() {
+    let registry = ReaderRegistry::new();
+    let (old_agent, guest) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 2));
+    for r in [&old_agent, &guest] {
+        follow_live_after(&registry, r, 4);
+    }
+    let rights =
+        ReadAccessChange::Assigned { agent: agent_id(3), remaining_readers: vec![agent_id(2)] };
+    publish_event_with_rights(&registry, 5, 4, false, Some(rights));
+    publish_event(&registry, 6, 5, false, None);
+    assert_eq!((take_received_seqs(&old_agent), take_received_seqs(&guest)), (vec![], vec![5, 6]));
+}
+
+#[test]
+fn dismissed_guest_receives_dismissal_but_no_later_events() {
+    let registry = ReaderRegistry::new();
+    let (dismissed, remaining) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 2));
+    for r in [&dismissed, &remaining] {
+        follow_live_after(&registry, r, 4);
+    }
+    publish_event_with_rights(
+        &registry,
+        5,
+        4,
+        false,
+        Some(ReadAccessChange::GuestDismissed(agent_id(1))),
+    );
+    publish_event(&registry, 6, 5, false, None);
+    assert_eq!(
+        (take_received_seqs(&dismissed), take_received_seqs(&remaining)),
+        (vec![5], vec![5, 6])
+    );
+    assert!(!registry.is_following(conversation_id(), &dismissed));
+    // A reader who is behind still receives the events up to that point.
+    let behind = new_reader(UserRole::Agent, 1);
+    follow_live_after(&registry, &behind, 4);
+    publish_event_with_rights(
+        &registry,
+        8,
+        7,
+        false,
+        Some(ReadAccessChange::GuestDismissed(agent_id(1))),
+    );
+    let Some(HistoryReadStep::ReadPage { read_number: generation, .. }) =
+        registry.next_history_step(conversation_id(), &behind)
+    else {
+        panic!("the reader must read history")
+    };
+    let event = |n| EventPageEntry {
+        seq: Seq::new(n),
+        previous_seq: Seq::new(n - 1),
+        encoded_event: encoded_event(n),
+    };
+    let page = EventPage { events: (5..=10).map(event).collect(), has_more: false };
+    assert_eq!(
+        registry.deliver_history_page(conversation_id(), &behind, generation, &page),
+        Some(HistoryReadStep::AccessEnded)
+    );
+    assert_eq!(take_received_seqs(&behind), [5, 6, 7, 8]);
+}
+
+#[test]
+fn last_visitor_connection_requires_detach() {
+    let registry = ReaderRegistry::new();
+    let (agent, phone, laptop) = (
+        new_reader(UserRole::Agent, 2),
+        new_reader(UserRole::Visitor, 1),
+        new_reader(UserRole::Visitor, 1),
+    );
+    for reader in [&agent, &phone, &laptop] {
+        follow_live_after(&registry, reader, 0);
+    }
+    assert!(
+        registry.readers_of_conversation(conversation_id())[0].is_visitor(),
+        "the visitor attaches before others"
+    );
+    assert!(!registry.remove_follower(conversation_id(), &phone));
+    assert!(registry.attach_lock_if_visitor_absent(conversation_id()).is_none());
+    assert!(registry.remove_follower(conversation_id(), &laptop));
+    assert!(registry.attach_lock_if_visitor_absent(conversation_id()).is_some());
+    assert!(
+        registry.attach_lock_if_unfollowed(conversation_id()).is_none(),
+        "its agent still follows"
+    );
+}
+
+#[test]
+fn last_follower_requires_detach() {
+    let registry = ReaderRegistry::new();
+    let (a, b) = (new_reader(UserRole::Supervisor, 1), new_reader(UserRole::Agent, 2));
+    follow_live_after(&registry, &a, 0);
+    follow_live_after(&registry, &b, 0);
+    assert!(registry.attach_lock_if_unfollowed(conversation_id()).is_none());
+    assert!(registry.remove_reader(&a).is_empty());
+    assert_eq!(registry.remove_reader(&b), [conversation_id()]);
+    assert!(registry.attach_lock_if_unfollowed(conversation_id()).is_some());
+    follow_live_after(&registry, &a, 0);
+    registry.remove_unfollowed_conversation(conversation_id());
+    assert!(registry.is_following(conversation_id(), &a), "a reader has returned meanwhile");
+}
+
+#[test]
+fn followed_conversations_per_connection_are_limited() {
+    let registry = ReaderRegistry::new();
+    let reader = new_reader(UserRole::Supervisor, 1);
+    for n in 1..=MAX_FOLLOWED_CONVERSATIONS as u128 {
+        let id = ConversationId::from_uuid(Uuid::from_u128(n));
+        registry.add_follower(id, &reader, Seq::ZERO).unwrap();
+    }
+    let one_more = ConversationId::from_uuid(Uuid::from_u128(99_999));
+    assert_eq!(registry.add_follower(one_more, &reader, Seq::ZERO).err(), Some(FollowLimitReached));
+}
+
+#[test]
+fn notices_reach_all_connections_of_one_agent() {
+    let registry = ReaderRegistry::new();
+    let (phone, laptop) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 1));
+    let other = new_reader(UserRole::Agent, 2);
+    let profile = AgentProfile { name: "Ana".into(), capacity: 1, ..AgentProfile::default() };
+    for r in [&phone, &laptop, &other] {
+        registry.agent_connections.add_agent_connection(r, &profile);
+    }
+    let frame = codec::build_push_frame(Frame::Offer(v1::OfferPush::default())).encode_to_vec();
+    let agent = AgentId::from_uuid(Uuid::from_u128(1));
+    let result = registry.agent_connections.notify_local_agent_connections(
+        &phone.principal.site,
+        agent,
+        &frame,
+        Some(conversation_id()),
+    );
+    assert_eq!(result.queued_count, 2);
+    assert_eq!(laptop.outbox.take_signals(), [FollowSignal::FollowConversation(conversation_id())]);
+    assert_eq!(other.outbox.depth(), 0);
+    let other_site = "other".parse().unwrap();
+    assert_eq!(
+        registry
+            .agent_connections
+            .notify_local_agent_connections(&other_site, agent, &frame, None)
+            .queued_count,
+        0
+    );
+    registry.agent_connections.remove_agent_connection(&phone);
+    registry.agent_connections.remove_agent_connection(&laptop);
+    assert!(!registry.agent_connections.is_agent_connected(&phone.principal.site, agent));
+}

@@ -1,0 +1,254 @@
+//! The two wire formats, Protobuf and JSON. Decodes batches from clients and encodes server frames.
+//!
+//! A batch is a sequence of encoded frames. In Protobuf, an encoded frame includes its field tag
+//! and length; in JSON, it is the bare object. So a frame is encoded once and shared by all its
+//! receivers. Decoding never panics, whatever the bytes.
+
+use crate::admission::client_json::parse_client_json;
+use bytes::Bytes;
+use frontdesk_proto::convert::{MessageAcknowledgement, encode_acknowledgement_into};
+use frontdesk_proto::v1;
+use prost::Message as _;
+use prost::encoding::{encode_varint, encoded_len_varint};
+use std::ops::Range;
+
+/// Maximum size of a batch in bytes, in either direction. A larger server frame, such as a page of
+/// history, is sent in a batch of its own.
+pub(crate) const MAX_BATCH_BYTES: usize = 64 * 1024;
+/// Maximum number of frames in a batch, in either direction.
+pub(crate) const MAX_BATCH_FRAMES: usize = 64;
+
+/// `ServerBatch.frames`: field 1, length-delimited.
+const TAG_FRAMES: u8 = 0x0A;
+/// `ServerFrame.event`: field 30, length-delimited (30 << 3 | 2 = 242).
+const TAG_EVENT: [u8; 2] = [0xF2, 0x01];
+/// `EventPush.event`: field 1, length-delimited.
+const TAG_EVENT_BODY: u8 = 0x0A;
+/// `EventPush.previous_seq`: field 2, varint.
+const TAG_PREVIOUS_SEQ: u8 = 0x10;
+
+const JSON_BATCH_START: &[u8] = b"{\"frames\":[";
+const JSON_BATCH_END: &[u8] = b"]}";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WireFormat {
+    Protobuf,
+    Json,
+}
+
+/// The reason why a batch was refused. Each of them ends the connection.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum BatchDecodeError {
+    #[error("a batch is at most 65536 bytes")]
+    TooLarge,
+    #[error("a batch is at most 64 frames")]
+    TooManyFrames,
+    #[error("the batch is not UTF-8")]
+    InvalidUtf8,
+    #[error("the batch is not a valid ClientBatch in JSON: {0}")]
+    InvalidJson(String),
+    #[error("the batch is not a valid ClientBatch in Protobuf: {0}")]
+    InvalidProtobuf(String),
+}
+
+pub(crate) fn decode_client_batch(
+    format: WireFormat,
+    bytes: &[u8],
+) -> Result<Vec<v1::ClientFrame>, BatchDecodeError> {
+    if bytes.len() > MAX_BATCH_BYTES {
+        return Err(BatchDecodeError::TooLarge);
+    }
+    if bytes.is_empty() {
+        return Ok(Vec::new());
+    }
+    let batch = match format {
+        WireFormat::Protobuf => v1::ClientBatch::decode(bytes)
+            .map_err(|e| BatchDecodeError::InvalidProtobuf(e.to_string()))?,
+        WireFormat::Json => {
+            let text = std::str::from_utf8(bytes).map_err(|_| BatchDecodeError::InvalidUtf8)?;
+            parse_client_json(text).map_err(|e| BatchDecodeError::InvalidJson(e.to_string()))?
+        }
+    };
+    if batch.frames.len() > MAX_BATCH_FRAMES {
+        return Err(BatchDecodeError::TooManyFrames);
+    }
+    Ok(batch.frames)
+}
+
+pub(crate) fn encode_frame(format: WireFormat, frame: &v1::ServerFrame) -> Bytes {
+    match format {
+        WireFormat::Protobuf => {
+            let len = frame.encoded_len();
+            let mut out = Vec::with_capacity(1 + encoded_len_varint(len as u64) + len);
+            out.push(TAG_FRAMES);
+            encode_varint(len as u64, &mut out);
+            frame.encode_raw(&mut out);
+            out.into()
+        }
+        WireFormat::Json => {
+            // Cannot fail: the generated types contain no map keys or numbers that JSON cannot
+            // represent.
+            serde_json::to_vec(frame).unwrap_or_else(|_| b"{}".to_vec()).into()
+        }
+    }
+}
+
+/// Appends a durable event as an encoded frame. `event` is an encoded `v1::Event`; for Protobuf it
+/// is copied unchanged. Returns `None` when it cannot be decoded (JSON only).
+fn append_event_frame(
+    format: WireFormat,
+    event: &[u8],
+    previous_seq: u32,
+    out: &mut Vec<u8>,
+) -> Option<()> {
+    match format {
+        WireFormat::Protobuf => append_protobuf_event_frame(event, previous_seq, out),
+        WireFormat::Json => {
+            let event = v1::Event::decode(event).ok()?;
+            let push = v1::EventPush { event: Some(event), previous_seq };
+            let frame = build_push_frame(v1::server_frame::Frame::Event(push));
+            out.extend_from_slice(&encode_frame(format, &frame));
+        }
+    }
+    Some(())
+}
+
+fn append_protobuf_event_frame(event: &[u8], previous_seq: u32, out: &mut Vec<u8>) {
+    let previous_seq_len =
+        if previous_seq == 0 { 0 } else { 1 + encoded_len_varint(u64::from(previous_seq)) };
+    let push_len = 1 + encoded_len_varint(event.len() as u64) + event.len() + previous_seq_len;
+    let frame_len = TAG_EVENT.len() + encoded_len_varint(push_len as u64) + push_len;
+    out.reserve(1 + encoded_len_varint(frame_len as u64) + frame_len);
+    out.push(TAG_FRAMES);
+    encode_varint(frame_len as u64, out);
+    out.extend_from_slice(&TAG_EVENT);
+    encode_varint(push_len as u64, out);
+    out.push(TAG_EVENT_BODY);
+    encode_varint(event.len() as u64, out);
+    out.extend_from_slice(event);
+    if previous_seq != 0 {
+        out.push(TAG_PREVIOUS_SEQ);
+        encode_varint(u64::from(previous_seq), out);
+    }
+}
+
+/// Appends the acknowledgement of a message as an encoded frame.
+pub(crate) fn append_message_acknowledgement(
+    format: WireFormat,
+    id: u32,
+    sent: &MessageAcknowledgement,
+    out: &mut Vec<u8>,
+) {
+    match format {
+        WireFormat::Protobuf => encode_acknowledgement_into(id, sent, out),
+        WireFormat::Json => {
+            let frame = Some(v1::server_frame::Frame::Sent(sent.to_sent_proto()));
+            out.extend_from_slice(&encode_frame(format, &v1::ServerFrame { id, frame }));
+        }
+    }
+}
+
+/// Creates a push frame, whose id is 0.
+pub(crate) fn build_push_frame(frame: v1::server_frame::Frame) -> v1::ServerFrame {
+    v1::ServerFrame { id: 0, frame: Some(frame) }
+}
+
+/// A push for several connections. It is encoded at most once per format.
+pub(crate) struct SharedPushEncoder<'a> {
+    frame: &'a [u8],
+    encoded_by_format: [Option<Bytes>; 2],
+}
+
+impl<'a> SharedPushEncoder<'a> {
+    /// `frame` is an encoded `v1::ServerFrame`.
+    pub(crate) fn new(frame: &'a [u8]) -> Self {
+        Self { frame, encoded_by_format: [None, None] }
+    }
+
+    /// Returns `None` when the frame cannot be decoded.
+    pub(crate) fn get_or_encode_push(&mut self, format: WireFormat) -> Option<&[u8]> {
+        let slot = &mut self.encoded_by_format[format as usize];
+        if slot.is_none() {
+            let frame = v1::ServerFrame::decode(self.frame).ok()?;
+            *slot = Some(encode_frame(format, &frame));
+        }
+        slot.as_deref()
+    }
+}
+
+/// A durable event for several connections. It is encoded at most once per format and
+/// `previous_seq`.
+pub(crate) struct SharedEventEncoder<'a> {
+    event: &'a [u8],
+    /// The encoded frames, one after the other.
+    encoded_frames: &'a mut Vec<u8>,
+    /// Two formats, each with the `previous_seq` of visitors and that of staff.
+    cached_frames: [Option<CachedFrameRange>; 4],
+}
+
+/// The position of an encoded frame.
+#[derive(Clone)]
+struct CachedFrameRange {
+    format: WireFormat,
+    previous_seq: u32,
+    range: Range<usize>,
+}
+
+impl<'a> SharedEventEncoder<'a> {
+    /// `event` is an encoded `v1::Event`. The encoded frames are written to `scratch`.
+    pub(crate) fn new(event: &'a [u8], scratch: &'a mut Vec<u8>) -> Self {
+        scratch.clear();
+        Self { event, encoded_frames: scratch, cached_frames: Default::default() }
+    }
+
+    /// Returns `None` when the event cannot be decoded.
+    pub(crate) fn get_or_encode_event(
+        &mut self,
+        format: WireFormat,
+        previous_seq: u32,
+    ) -> Option<&[u8]> {
+        let mut cached_frames = self.cached_frames.iter().flatten();
+        if let Some(CachedFrameRange { range, .. }) =
+            cached_frames.find(|m| m.format == format && m.previous_seq == previous_seq)
+        {
+            return Some(&self.encoded_frames[range.clone()]);
+        }
+        let start = self.encoded_frames.len();
+        append_event_frame(format, self.event, previous_seq, self.encoded_frames)?;
+        let range = start..self.encoded_frames.len();
+        if let Some(free_slot) = self.cached_frames.iter_mut().find(|m| m.is_none()) {
+            *free_slot = Some(CachedFrameRange { format, previous_seq, range: range.clone() });
+        }
+        Some(&self.encoded_frames[range])
+    }
+}
+
+/// Writes the beginning of a batch.
+pub(crate) fn write_batch_start(format: WireFormat, out: &mut Vec<u8>) {
+    if format == WireFormat::Json {
+        out.extend_from_slice(JSON_BATCH_START);
+    }
+}
+
+/// Appends an encoded frame to a batch. `first` must be `true` for the first one.
+pub(crate) fn append_encoded_frame(
+    format: WireFormat,
+    out: &mut Vec<u8>,
+    encoded_frame: &[u8],
+    first: bool,
+) {
+    if format == WireFormat::Json && !first {
+        out.push(b',');
+    }
+    out.extend_from_slice(encoded_frame);
+}
+
+pub(crate) fn write_batch_end(format: WireFormat, out: &mut Vec<u8>) {
+    if format == WireFormat::Json {
+        out.extend_from_slice(JSON_BATCH_END);
+    }
+}
+
+#[cfg(test)]
+#[path = "codec_tests.rs"]
+mod tests;

@@ -1,0 +1,216 @@
+//! The table of live connections. For each it holds the key that signed its token, the
+//! generation of its account, and its API key. A connection ends when one is no longer accepted.
+
+use crate::identity::session_basis::{ConversationScope, SessionBasis};
+use crate::identity::tokens::TokenIssuer;
+use crate::live::frames::outbox::Outbox;
+use crate::metrics::TransportKind;
+use frontdesk_core::identity::sign_in_settings::ApiKeyId;
+use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
+use frontdesk_core::principal::Principal;
+use frontdesk_proto::client_errors::CloseCode;
+use parking_lot::{Mutex, MutexGuard};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// The credentials of a connection after its Hello.
+#[derive(Debug, Clone)]
+pub(crate) struct ConnectionCredentials {
+    /// The key that signed the token.
+    pub(crate) kid: Arc<str>,
+    /// The account, with its generation when the token was issued. Only for staff.
+    pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
+    /// The key with which a bot has signed in.
+    pub(crate) api_key: Option<ApiKeyId>,
+    pub(crate) conversation_scope: ConversationScope,
+}
+
+impl ConnectionCredentials {
+    pub(crate) fn new(
+        principal: &Principal,
+        generation: u32,
+        kid: Arc<str>,
+        basis: &SessionBasis,
+    ) -> Self {
+        let account =
+            principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
+        Self {
+            kid,
+            account,
+            api_key: basis.api_key_id(),
+            conversation_scope: basis.conversation_scope(),
+        }
+    }
+
+    fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {
+        Some((&self.account.as_ref()?.0, self.api_key?))
+    }
+}
+
+/// A connection as shown to operators.
+pub(crate) struct ConnectionStatus {
+    pub(crate) connection: ConnectionId,
+    pub(crate) transport: TransportKind,
+    /// `None` before the Hello, then whether it belongs to staff.
+    pub(crate) is_staff: Option<bool>,
+    pub(crate) connected_at: Instant,
+    pub(crate) outbox: Arc<Outbox>,
+}
+
+struct ConnectionEntry {
+    outbox: Arc<Outbox>,
+    transport: TransportKind,
+    connected_at: Instant,
+    credentials: Option<ConnectionCredentials>,
+}
+
+#[derive(Default)]
+pub(crate) struct ConnectionTable(Mutex<HashMap<ConnectionId, ConnectionEntry>>);
+
+impl ConnectionTable {
+    /// Adds a connection before its Hello.
+    pub(crate) fn add_connection(
+        &self,
+        connection: ConnectionId,
+        transport: TransportKind,
+        outbox: &Arc<Outbox>,
+    ) {
+        let (outbox, connected_at) = (outbox.clone(), Instant::now());
+        let entry = ConnectionEntry { outbox, transport, connected_at, credentials: None };
+        self.lock().insert(connection, entry);
+    }
+
+    /// Sets the credentials after the Hello or with a new token. Ends the connection if the key was
+    /// removed after the token had been verified, because nothing else would.
+    pub(crate) fn set_credentials(
+        &self,
+        connection: ConnectionId,
+        credentials: ConnectionCredentials,
+        token_issuer: &TokenIssuer,
+    ) {
+        if let Some(entry) = self.lock().get_mut(&connection) {
+            if !token_issuer.accepts_key(&credentials.kid) {
+                entry.outbox.request_close(CloseCode::TokenRefused);
+            }
+            entry.credentials = Some(credentials);
+        }
+    }
+
+    /// The credentials; `None` before the Hello.
+    pub(crate) fn credentials_of(&self, connection: ConnectionId) -> Option<ConnectionCredentials> {
+        self.lock().get(&connection).and_then(|entry| entry.credentials.clone())
+    }
+
+    pub(crate) fn remove_connection(&self, connection: ConnectionId) {
+        self.lock().remove(&connection);
+    }
+
+    pub(crate) fn outboxes(&self) -> Vec<Arc<Outbox>> {
+        self.lock().values().map(|entry| entry.outbox.clone()).collect()
+    }
+
+    /// All connections, for operators.
+    pub(crate) fn connection_statuses(&self) -> Vec<ConnectionStatus> {
+        let to_status = |(connection, entry): (&ConnectionId, &ConnectionEntry)| ConnectionStatus {
+            connection: *connection,
+            transport: entry.transport,
+            is_staff: entry.credentials.as_ref().map(|credentials| credentials.account.is_some()),
+            connected_at: entry.connected_at,
+            outbox: entry.outbox.clone(),
+        };
+        self.lock().iter().map(to_status).collect()
+    }
+
+    /// Sites with staff connected here.
+    pub(crate) fn sites_with_staff(&self) -> BTreeSet<SiteId> {
+        let entries = self.lock();
+        let accounts =
+            entries.values().filter_map(|entry| entry.credentials.as_ref()?.account.as_ref());
+        accounts.map(|account| account.0.clone()).collect()
+    }
+
+    /// Ends connections whose key is no longer accepted.
+    pub(crate) fn close_unless_key_accepted(&self, accepts_key: impl Fn(&str) -> bool) {
+        for entry in self.lock().values() {
+            if entry.credentials.as_ref().is_some_and(|credentials| !accepts_key(&credentials.kid))
+            {
+                entry.outbox.request_close(CloseCode::TokenRefused);
+            }
+        }
+    }
+
+    /// Ends connections of a site whose account has a newer generation.
+    pub(crate) fn close_signed_out_accounts(
+        &self,
+        site: &SiteId,
+        generations: &BTreeMap<AgentId, u32>,
+    ) {
+        for entry in self.lock().values() {
+            let account =
+                entry.credentials.as_ref().and_then(|credentials| credentials.account.as_ref());
+            let is_outdated = account.is_some_and(|account| {
+                let (account_site, agent, generation) = &**account;
+                account_site == site && generations.get(agent).is_some_and(|now| now > generation)
+            });
+            if is_outdated {
+                entry.outbox.request_close(CloseCode::SignedOut);
+            }
+        }
+    }
+
+    /// Sites with a bot that is connected here with an API key.
+    pub(crate) fn sites_with_api_keys(&self) -> BTreeSet<SiteId> {
+        let entries = self.lock();
+        let keys =
+            entries.values().filter_map(|entry| entry.credentials.as_ref()?.site_and_api_key());
+        keys.map(|(site, _)| site.clone()).collect()
+    }
+
+    pub(crate) fn close_revoked_api_keys(
+        &self,
+        site: &SiteId,
+        is_revoked: impl Fn(ApiKeyId) -> bool,
+    ) {
+        for entry in self.lock().values() {
+            let key = entry.credentials.as_ref().and_then(ConnectionCredentials::site_and_api_key);
+            if key.is_some_and(|(key_site, id)| key_site == site && is_revoked(id)) {
+                entry.outbox.request_close(CloseCode::SignedOut);
+            }
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<ConnectionId, ConnectionEntry>> {
+        // The map is always consistent, also after a panic.
+        self.0.lock()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::live::frames::codec::WireFormat;
+    use crate::testing::test_token_key;
+    use uuid::Uuid;
+
+    #[test]
+    fn token_of_removed_key_ends_the_connection() {
+        let (table, outbox) =
+            (ConnectionTable::default(), Arc::new(Outbox::new(WireFormat::Protobuf)));
+        let connection = ConnectionId::from_uuid(Uuid::now_v7());
+        table.add_connection(connection, TransportKind::Grpc, &outbox);
+        let token_issuer = TokenIssuer::new(&[test_token_key()]).unwrap();
+        for (kid, close_code) in
+            [(test_token_key().kid, None), ("removed".into(), Some(CloseCode::TokenRefused))]
+        {
+            let credentials = ConnectionCredentials {
+                kid: kid.into(),
+                account: None,
+                api_key: None,
+                conversation_scope: ConversationScope::Any,
+            };
+            table.set_credentials(connection, credentials, &token_issuer);
+            assert_eq!(outbox.close_code(), close_code);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! Ends connections of accounts that were signed out everywhere, and of revoked API keys. It asks
+//! `desk` every few seconds, once for each site, however many connections it has.
+
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// How often `desk` is asked. A connection survives its sign-out at most for this time, plus one
+/// second for which `desk` caches its answer.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Runs until the gateway stops.
+pub(crate) async fn watch_revoked_sessions(shared: Arc<GatewayState>) {
+    loop {
+        tokio::select! {
+            () = shared.stopping.cancelled() => return,
+            () = sleep(CHECK_INTERVAL) => {}
+        }
+        close_revoked_sessions(&shared).await;
+        close_connections_of_revoked_keys(&shared).await;
+    }
+}
+
+async fn close_revoked_sessions(shared: &GatewayState) {
+    for site in shared.connection_table.sites_with_staff() {
+        if shared.stopping.is_cancelled() {
+            return;
+        }
+        let call = shared.deps.desk.list_token_generations(&site);
+        match with_deadline(CALL_DEADLINE, "desk", call).await {
+            Ok(generations) => {
+                shared.connection_table.close_signed_out_accounts(&site, &generations)
+            }
+            // The next round asks again.
+            Err(error) => tracing::debug!(%error, "failed to load revoked sessions, retrying"),
+        }
+    }
+}
+
+async fn close_connections_of_revoked_keys(shared: &GatewayState) {
+    for site in shared.connection_table.sites_with_api_keys() {
+        if shared.stopping.is_cancelled() {
+            return;
+        }
+        let call = shared.deps.desk.list_api_key_revocations(&site);
+        match with_deadline(CALL_DEADLINE, "desk", call).await {
+            Ok(revocations) => shared
+                .connection_table
+                .close_revoked_api_keys(&site, |id| revocations.is_revoked(id)),
+            Err(error) => tracing::debug!(%error, "failed to load revoked API keys, retrying"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::identity::session_basis::SessionBasis;
+    use crate::identity::tokens::TokenContent;
+    use crate::routes::request_transcript_status;
+    use crate::settings::TokenKey;
+    use crate::testing::{GatewayFixture, TestClient, test_token_key};
+    use crate::testing::{system_time, test_agent_id, test_principal};
+    use base64::Engine as _;
+    use base64::engine::general_purpose::STANDARD;
+    use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
+    use frontdesk_core::principal::UserRole;
+    use frontdesk_core::time::Millis;
+    use frontdesk_proto::v1::client_frame::Request;
+    use frontdesk_proto::v1::server_frame::Frame;
+    use frontdesk_proto::v1::{Hello, RefreshToken};
+    use std::sync::atomic::Ordering;
+
+    const SIGNED_OUT: Option<u16> = Some(4205);
+    const TOKEN_REFUSED: Option<u16> = Some(4200);
+
+    #[tokio::test]
+    async fn signed_out_account_is_disconnected_and_its_tokens_refused() {
+        let fixture = GatewayFixture::start().await;
+        let shared = &fixture.gateway.shared;
+        let (mut visitor, _) =
+            TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![])
+                .await;
+        let (mut agent, _) =
+            TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
+        close_revoked_sessions(shared).await;
+        assert_eq!(request_transcript_status(&fixture, &fixture.agent_token()).await, 404);
+        fixture.desk.account_generation.store(1, Ordering::SeqCst);
+        // A token that is renewed just before the sign-out keeps the generation of the connection.
+        let refresh = Request::RefreshToken(RefreshToken::default());
+        let Frame::TokenRefreshed(fresh) = agent.send_and_wait(refresh.clone()).await else {
+            panic!("not refreshed")
+        };
+        close_revoked_sessions(shared).await;
+        assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
+        assert!(matches!(visitor.send_and_wait(refresh).await, Frame::TokenRefreshed(_)));
+        for token in [fixture.agent_token(), fixture.supervisor_token(), fresh.token] {
+            assert_eq!(request_transcript_status(&fixture, &token).await, 401);
+            let mut client = TestClient::connect(&fixture, true).await;
+            client.send_request(1, Request::Hello(Hello { token, ..Hello::default() })).await;
+            assert_eq!(client.wait_for_close_code().await, TOKEN_REFUSED);
+        }
+        let (mut fresh_client, _) = TestClient::connect_and_sign_in(
+            &fixture,
+            true,
+            fixture.agent_token_of_generation(1),
+            vec![],
+        )
+        .await;
+        close_revoked_sessions(shared).await;
+        assert!(matches!(
+            fresh_client.send_and_wait(Request::ListTeam(Default::default())).await,
+            Frame::Team(_)
+        ));
+    }
+
+    #[tokio::test]
+    async fn api_key_that_another_gateway_has_revoked_ends_here() {
+        let fixture = GatewayFixture::start().await;
+        fixture.desk.agent_is_bot.store(true, Ordering::SeqCst);
+        let shared = &fixture.gateway.shared;
+        let bot = test_principal(UserRole::Agent, test_agent_id().as_uuid());
+        let [revoked_token, other_token] = [1, 2].map(|id| {
+            let basis =
+                SessionBasis::ApiKey { id: ApiKeyId(id), scopes: [ApiKeyScope::Read].into() };
+            let grant = TokenContent { principal: &bot, basis: &basis, generation: 0 };
+            shared.token_issuer.issue(grant, system_time(), Millis::from_mins(10)).unwrap().token
+        });
+        let (mut revoked, _) =
+            TestClient::connect_and_sign_in(&fixture, true, revoked_token.clone(), vec![]).await;
+        let (mut other, _) =
+            TestClient::connect_and_sign_in(&fixture, true, other_token, vec![]).await;
+        fixture.desk.last_revoked_api_key.store(1, Ordering::SeqCst);
+        close_connections_of_revoked_keys(shared).await;
+        assert_eq!(revoked.wait_for_close_code().await, SIGNED_OUT);
+        assert_eq!(request_transcript_status(&fixture, &revoked_token).await, 401);
+        let answer = other.send_and_wait(Request::ListTeam(Default::default())).await;
+        assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
+    }
+
+    #[tokio::test]
+    async fn connection_ends_when_its_token_key_is_removed() {
+        let fixture = GatewayFixture::start().await;
+        let keyring = fixture.gateway.token_keyring();
+        let other_key =
+            TokenKey { kid: "other".into(), secret: STANDARD.encode([9; 32]), ..test_token_key() };
+        let (mut renewed, _) =
+            TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![])
+                .await;
+        let (mut outdated, _) =
+            TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![])
+                .await;
+        keyring.replace_keys(&[other_key.clone(), test_token_key()]).unwrap();
+        // This connection continues with the new key; the other one ends.
+        let refreshed = renewed.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
+        assert!(matches!(refreshed, Frame::TokenRefreshed(_)));
+        assert!(keyring.replace_keys(&[]).is_err());
+        keyring.replace_keys(&[other_key]).unwrap();
+        assert_eq!(outdated.wait_for_close_code().await, TOKEN_REFUSED);
+        let refreshed = renewed.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
+        assert!(matches!(refreshed, Frame::TokenRefreshed(_)));
+        assert_eq!(request_transcript_status(&fixture, &fixture.new_visitor_token()).await, 401);
+    }
+
+    #[tokio::test]
+    async fn connection_with_token_from_after_the_sign_out_stays_open() {
+        let fixture = GatewayFixture::start().await;
+        let (mut agent, _) =
+            TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
+        let token = fixture.agent_token_of_generation(1);
+        let refreshed = agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
+        assert!(matches!(refreshed, Frame::TokenRefreshed(_)), "{refreshed:?}");
+        fixture.desk.account_generation.store(1, Ordering::SeqCst);
+        close_revoked_sessions(&fixture.gateway.shared).await;
+        let answer = agent.send_and_wait(Request::ListTeam(Default::default())).await;
+        assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
+    }
+}

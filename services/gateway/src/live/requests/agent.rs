@@ -1,0 +1,127 @@
+//! Requests that only agents and supervisors may send.
+
+use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common, supervisor};
+use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
+use frontdesk_core::ids::{ConversationId, OfferId};
+use frontdesk_proto::convert::{agent_status_from_proto, agent_view_to_agent_state};
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use serde_json::json;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+/// Maximum length of a status reason in bytes.
+const MAX_STATUS_REASON_BYTES: usize = 100;
+
+pub(super) fn set_agent_status(
+    client: &Arc<ConnectedClient>,
+    r: v1::SetStatus,
+) -> Result<RequestExecution, ApiError> {
+    let agent = client.require_agent_or_supervisor()?;
+    let status = agent_status_from_proto(r.status())
+        .ok_or_else(|| ApiError::InvalidArgument("status is missing or unknown".into()))?;
+    if r.reason.len() > MAX_STATUS_REASON_BYTES {
+        return Err(ApiError::InvalidArgument("reason is at most 100 bytes".into()));
+    }
+    let client = client.clone();
+    // Two changes in a row must take effect in this order.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        let site = &client.principal().site;
+        let call = client.shared.deps.presence.set_agent_status(site, agent, status, &r.reason);
+        let view = with_deadline(CALL_DEADLINE, "presence", call).await;
+        StartedRequest::with_answer(
+            view.map(|v| Some(Frame::AgentState(agent_view_to_agent_state(&v)))),
+        )
+    })))
+}
+
+/// Accepts an offered conversation and follows it from its beginning.
+pub(super) fn accept_offer(
+    client: &Arc<ConnectedClient>,
+    r: &v1::AcceptOffer,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let id: ConversationId = r.conversation_id.parse()?;
+    let offer: OfferId = r.offer_id.parse()?;
+    let client = client.clone();
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(accept_offer_and_follow(&client, id, offer).await)
+    })))
+}
+
+async fn accept_offer_and_follow(
+    client: &Arc<ConnectedClient>,
+    id: ConversationId,
+    offer: OfferId,
+) -> RequestAnswer {
+    let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
+    with_deadline(COMMAND_DEADLINE, "routing", call).await?;
+    // The notice of the assignment may have arrived first. Then the connection follows already.
+    common::ensure_following_and_return_state(client, id).await
+}
+
+pub(super) fn decline_offer(
+    client: &Arc<ConnectedClient>,
+    r: v1::DeclineOffer,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let id: ConversationId = r.conversation_id.parse()?;
+    let offer: OfferId = r.offer_id.parse()?;
+    if r.reason.len() > MAX_REASON_BYTES {
+        return Err(ApiError::InvalidArgument("reason is at most 200 bytes".into()));
+    }
+    let client = client.clone();
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
+        let call =
+            client.shared.deps.routing.decline_offer(client.principal(), id, offer, &r.reason);
+        with_deadline(COMMAND_DEADLINE, "routing", call).await?;
+        Ok(Some(Frame::Done(v1::Done {})))
+    })))
+}
+
+pub(super) fn set_conversation_tags(
+    client: &Arc<ConnectedClient>,
+    r: v1::SetTags,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let tags = r.tags.into_iter().map(Into::into).collect();
+    let command = Command::SetTags { tags };
+    if client.require_supervisor().is_err() {
+        return super::submit_and_answer_done(client, &r.conversation_id, command);
+    }
+    let id: ConversationId = r.conversation_id.parse()?;
+    Ok(supervisor::submit_with_audit_unless_own(
+        client.clone(),
+        id,
+        AuditAction::SET_TAGS,
+        json!({}),
+        command,
+    ))
+}
+
+/// The agents, skills and queues to which a conversation can be transferred.
+pub(super) fn list_transfer_targets(
+    client: &Arc<ConnectedClient>,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let client = client.clone();
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
+        let agents = agent_lookup::list_connected_agents(&client).await?;
+        let site = agent_lookup::load_own_site(&client).await?;
+        let other_agents =
+            agents.iter().filter(|agent| agent.id.as_uuid() != client.principal().id);
+        let mut skills: HashMap<String, u32> = HashMap::new();
+        for (skill, level) in other_agents.flat_map(|agent| agent.profile.skills.iter()) {
+            let best_level = skills.entry(skill.to_string()).or_default();
+            *best_level = u32::from(level.as_number()).max(*best_level);
+        }
+        Ok(Some(Frame::Team(v1::Team {
+            skills,
+            agents: agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect(),
+            queues: site.queues.iter().map(|q| q.id.to_string()).collect(),
+        })))
+    })))
+}

@@ -1,0 +1,69 @@
+//! Looks up agents of the caller's site for requests that name them.
+
+use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::ids::AgentId;
+use frontdesk_core::presence::{AgentStatus, AgentView};
+use frontdesk_core::principal::Participant;
+use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
+use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_telemetry::tasks;
+use prost::Message as _;
+use std::sync::Arc;
+
+pub(super) async fn load_own_site(client: &ConnectedClient) -> Result<Arc<SiteConfig>, ApiError> {
+    let call = client.shared.deps.desk.find_site_config(&client.principal().site);
+    with_deadline(CALL_DEADLINE, "desk", call)
+        .await?
+        .ok_or_else(|| ApiError::NotFound("site".into()))
+}
+
+/// An agent of the caller's site, as participants are named in events.
+pub(super) async fn load_agent_participant(
+    client: &ConnectedClient,
+    agent: AgentId,
+) -> Result<Participant, ApiError> {
+    let call = client.shared.deps.desk.find_agent_account(&client.principal().site, agent);
+    let account = with_deadline(CALL_DEADLINE, "desk", call)
+        .await?
+        .filter(|account| !account.disabled)
+        .ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
+    Ok(Participant::from_agent_profile(agent, &account.profile))
+}
+
+/// Like `load_agent_participant`, but fails when the agent is offline.
+pub(super) async fn load_connected_agent(
+    client: &ConnectedClient,
+    agent: AgentId,
+) -> Result<Participant, ApiError> {
+    let participant = load_agent_participant(client, agent).await?;
+    let call = client.shared.deps.presence.find_agent(&client.principal().site, agent);
+    let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
+    if view.is_none_or(|view| view.status == AgentStatus::Offline) {
+        return Err(ApiError::InvalidState("the agent is offline".into()));
+    }
+    Ok(participant)
+}
+
+/// The agents of the caller's site that are not offline.
+pub(super) async fn list_connected_agents(
+    client: &ConnectedClient,
+) -> Result<Vec<Arc<AgentView>>, ApiError> {
+    let call = client.shared.deps.presence.list_agents(Some(&client.principal().site));
+    let mut agents = with_deadline(CALL_DEADLINE, "presence", call).await?;
+    agents.retain(|agent| agent.status != AgentStatus::Offline);
+    Ok(agents)
+}
+
+/// Sends a frame to all connections of an agent, on any gateway. Nothing waits for the result. The
+/// task ends with the answer or at its time limit.
+pub(super) fn notify_agent_on_any_gateway(client: &ConnectedClient, agent: AgentId, frame: Frame) {
+    let frame = ServerFrame { id: 0, frame: Some(frame) }.encode_to_vec();
+    let (shared, site) = (client.shared.clone(), client.principal().site.clone());
+    tasks::spawn_tracked(&client.shared.tasks, "gateway.notify_agent", async move {
+        let call = shared.deps.routing.push_frame_to_agent(&site, agent, frame);
+        if let Err(error) = with_deadline(CALL_DEADLINE, "routing", call).await {
+            tracing::debug!(%agent, %error, "failed to notify agent of an invitation or mention");
+        }
+    });
+}

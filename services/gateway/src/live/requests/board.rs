@@ -1,0 +1,24 @@
+//! The live board of a site, which only supervisors may follow.
+
+use super::{RequestExecution, finished_with_frame};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::principal::UserRole;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use std::sync::Arc;
+
+/// Starts or stops following the board.
+pub(super) fn set_board_watching(
+    client: &Arc<ConnectedClient>,
+    r: &v1::WatchBoard,
+) -> Result<RequestExecution, ApiError> {
+    if client.principal().role != UserRole::Supervisor {
+        return Err(ApiError::Forbidden("only a supervisor may do this".into()));
+    }
+    if r.enabled {
+        client.shared.supervisor_boards.start_watching(&client.shared, &client.reader);
+    } else {
+        client.shared.supervisor_boards.remove_watcher(&client.reader);
+    }
+    Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
+}

@@ -1,0 +1,377 @@
+//! Requests that both visitors and agents may send.
+
+use super::message_files::MessageFiles;
+use super::{
+    RequestAnswer, RequestExecution, StartedRequest, finished_with_frame, guests,
+    submit_and_answer_done, supervisor,
+};
+use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::audit;
+use crate::live::connection::ConnectedClient;
+use crate::live::delivery::following;
+use crate::live::delivery::history_budget::read_page_within_budget;
+use crate::live::delivery::reader_cursor::ReaderCursor;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::conversation::{
+    Attachment, Command, CommandOutcome, ConversationPhase, MAX_ATTACHMENTS,
+};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
+use frontdesk_core::principal::Origin;
+use frontdesk_proto::convert::MessageAcknowledgement;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{
+    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPage, EventPageEntry,
+    EventPageQuery,
+};
+use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
+use prost::Message as _;
+use serde_json::json;
+use std::sync::Arc;
+
+const DEFAULT_HISTORY_EVENTS: u32 = 50;
+const MAX_HISTORY_EVENTS: u32 = 200;
+const DEFAULT_LISTED_CONVERSATIONS: u32 = 50;
+const MAX_LISTED_CONVERSATIONS: u32 = 100;
+
+/// Sends a message with files. Without files it is submitted at once.
+pub(super) fn send_message_with_files(
+    client: &Arc<ConnectedClient>,
+    r: v1::SendMessage,
+) -> Result<RequestExecution, ApiError> {
+    let id: ConversationId = r.conversation_id.parse()?;
+    if r.attachment_ids.len() > MAX_ATTACHMENTS {
+        return Err(ApiError::InvalidArgument("a message has at most 10 attachments".into()));
+    }
+    let client = client.clone();
+    // Files are looked up first, and later requests of the client must not overtake the message.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        let mut files = MessageFiles::default();
+        let attachments = files.mark_as_sending(&client, id, &r.attachment_ids).await;
+        let message = attachments.and_then(|attachments| {
+            let after_msg_id =
+                (!r.previous_client_msg_id.is_empty()).then_some(&*r.previous_client_msg_id);
+            let trace = traces::current_trace_context();
+            submit_message(
+                &client,
+                id,
+                &r.client_msg_id,
+                r.text.into(),
+                attachments,
+                after_msg_id,
+                trace,
+            )
+        });
+        match message {
+            Ok(message) => StartedRequest::AnswerPending(Box::pin(async move {
+                let answer = message.wait_for_answer().await;
+                match &answer {
+                    Err(error) if !error.is_retryable() => files.mark_as_unsent(&client).await,
+                    // After a temporary error, the message may have been stored too.
+                    _ => files.mark_as_sent(&client).await,
+                }
+                answer
+            })),
+            Err(error) => {
+                files.mark_as_unsent(&client).await;
+                StartedRequest::with_answer(Err(error))
+            }
+        }
+    })))
+}
+
+/// Submits a message now, in order. Its trace is recorded as part of `trace`.
+pub(crate) fn submit_message(
+    client: &ConnectedClient,
+    conversation: ConversationId,
+    client_msg_id: &str,
+    text: Arc<str>,
+    attachments: Vec<Attachment>,
+    after_msg_id: Option<&str>,
+    trace: Option<TraceContext>,
+) -> Result<PendingMessage, ApiError> {
+    let client_msg_id: ClientMsgId = client_msg_id.parse()?;
+    let after_msg_id = after_msg_id.map(str::parse).transpose()?;
+    let command = Command::Send {
+        client_msg_id: client_msg_id.clone(),
+        text,
+        attachments,
+        previous_message: after_msg_id,
+    };
+    Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))
+}
+
+/// A submitted message or note.
+pub(crate) struct PendingMessage {
+    pub(crate) conversation: ConversationId,
+    pub(crate) client_msg_id: ClientMsgId,
+    /// Has no time limit of its own: the waiting code must set one.
+    pub(crate) outcome: CommandReplyFuture,
+    /// Set when the trace is recorded.
+    pub(crate) trace: Option<Box<MessageTraceSpans>>,
+}
+
+/// The spans of a submitted message. They end with its answer.
+pub(crate) struct MessageTraceSpans {
+    /// From submitting the command to the owner's answer.
+    command_span: Span,
+    /// From the receipt of the request. It ends last. `None` when other code ends it.
+    request_span: Option<Span>,
+}
+
+/// Starts the span of a command to the conversation's owner.
+pub(super) fn begin_command_span(conversation: ConversationId, trace: TraceContext) -> Span {
+    let mut span = Span::new_child("sessions.command", TraceSpanKind::Client, trace);
+    span.set_attribute("conversation", conversation.to_string());
+    span
+}
+
+impl PendingMessage {
+    /// Submits the command of a message or note. Its trace is recorded as part of `trace`.
+    pub(super) fn submit_message_command(
+        client: &ConnectedClient,
+        conversation: ConversationId,
+        client_msg_id: ClientMsgId,
+        command: Command,
+        trace: Option<TraceContext>,
+    ) -> Self {
+        client.shared.limiter.count_message(conversation);
+        let origin = Origin::Client(client.principal().clone());
+        let envelope = CommandEnvelope { conversation, origin, command };
+        let sessions = &client.shared.deps.sessions;
+        let Some(trace) = trace else {
+            let outcome = sessions.submit_command(envelope);
+            return Self { conversation, client_msg_id, outcome, trace: None };
+        };
+        let command_span = begin_command_span(conversation, trace);
+        let outcome = sessions.submit_traced_command(envelope, command_span.context());
+        let trace = Some(Box::new(MessageTraceSpans { command_span, request_span: None }));
+        Self { conversation, client_msg_id, outcome, trace }
+    }
+
+    /// Adds the span of the request, which ends with the answer.
+    pub(crate) fn with_request_span(mut self, request_span: Option<Span>) -> Self {
+        if let Some(trace) = &mut self.trace {
+            trace.request_span = request_span;
+        }
+        self
+    }
+
+    /// Ends the spans with this outcome. Returns whether the trace is recorded.
+    pub(crate) fn finish_message_spans(&mut self, outcome: Result<(), &ApiError>) -> bool {
+        let Some(trace) = self.trace.take() else { return false };
+        let MessageTraceSpans { command_span, request_span } = *trace;
+        let outcome = outcome.map_err(ApiError::metric_label);
+        command_span.end_with_outcome(outcome);
+        if let Some(request_span) = request_span {
+            request_span.end_with_outcome(outcome);
+        }
+        true
+    }
+
+    /// Converts the outcome to the acknowledgement for the sender.
+    pub(crate) fn acknowledgement_from_outcome(
+        &self,
+        outcome: CommandOutcome,
+    ) -> Result<MessageAcknowledgement, ApiError> {
+        let CommandOutcome::Sent { seq, at, duplicate } = outcome else {
+            return Err(ApiError::Internal("the owner did not return the message's seq".into()));
+        };
+        let (conversation, client_msg_id) = (self.conversation, self.client_msg_id.clone());
+        Ok(MessageAcknowledgement {
+            conversation,
+            client_msg_id,
+            seq,
+            sent_at: at,
+            is_duplicate: duplicate,
+        })
+    }
+
+    pub(super) async fn wait_for_answer(mut self) -> RequestAnswer {
+        let outcome = with_deadline(COMMAND_DEADLINE, "sessions", &mut self.outcome).await;
+        let acknowledgement =
+            outcome.and_then(|outcome| self.acknowledgement_from_outcome(outcome));
+        self.finish_message_spans(acknowledgement.as_ref().map(drop));
+        acknowledgement.map(|acknowledgement| Some(Frame::Sent(acknowledgement.to_sent_proto())))
+    }
+}
+
+/// Marks all events up to a sequence number as read.
+pub(super) fn mark_read(
+    client: &Arc<ConnectedClient>,
+    r: &v1::MarkRead,
+) -> Result<RequestExecution, ApiError> {
+    submit_and_answer_done(client, &r.conversation_id, Command::MarkRead { seq: Seq::new(r.seq) })
+}
+
+pub(super) fn close_conversation(
+    client: &Arc<ConnectedClient>,
+    id: &str,
+) -> Result<RequestExecution, ApiError> {
+    if client.require_supervisor().is_err() {
+        return submit_and_answer_done(client, id, Command::Close);
+    }
+    Ok(supervisor::submit_with_audit_unless_own(
+        client.clone(),
+        id.parse()?,
+        AuditAction::CLOSE,
+        json!({}),
+        Command::Close,
+    ))
+}
+
+/// Follows a conversation after a cursor.
+pub(super) fn subscribe_to_conversation(
+    client: &Arc<ConnectedClient>,
+    r: v1::Subscribe,
+) -> Result<RequestExecution, ApiError> {
+    let cursor = r.cursor.ok_or_else(|| ApiError::InvalidArgument("cursor is missing".into()))?;
+    let id: ConversationId = cursor.conversation_id.parse()?;
+    let client = client.clone();
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        let recorded = audit::record_access_once_unless_own(&client, AuditAction::WATCH, id).await;
+        StartedRequest::with_answer(match recorded {
+            Ok(()) => follow_and_return_state(&client, id, (&cursor).into()).await,
+            Err(error) => Err(error),
+        })
+    })))
+}
+
+/// Follows a conversation and returns its state.
+pub(super) async fn follow_and_return_state(
+    client: &Arc<ConnectedClient>,
+    id: ConversationId,
+    cursor: ReaderCursor,
+) -> RequestAnswer {
+    let attached =
+        following::follow_conversation(&client.shared, &client.reader, id, cursor).await?;
+    Ok(Some(Frame::Conversation(client.visible_conversation_state(&attached.summary).await)))
+}
+
+/// Follows a conversation from its beginning. If the connection follows it already, only returns
+/// its state.
+pub(super) async fn ensure_following_and_return_state(
+    client: &Arc<ConnectedClient>,
+    id: ConversationId,
+) -> RequestAnswer {
+    if client.shared.registry.is_following(id, &client.reader) {
+        let summary = client.load_conversation_summary(id).await?;
+        return Ok(Some(Frame::Conversation(client.visible_conversation_state(&summary).await)));
+    }
+    follow_and_return_state(client, id, Seq::ZERO.into()).await
+}
+
+pub(super) fn unsubscribe_from_conversation(
+    client: &Arc<ConnectedClient>,
+    id: &str,
+) -> Result<RequestExecution, ApiError> {
+    following::unfollow_conversation(&client.shared, &client.reader, id.parse()?);
+    Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
+}
+
+/// Reads one page of events without following the conversation.
+pub(super) fn read_history(
+    client: &Arc<ConnectedClient>,
+    r: &v1::GetHistory,
+) -> Result<RequestExecution, ApiError> {
+    let query = EventPageQuery {
+        conversation: r.conversation_id.parse()?,
+        principal: Some(client.principal().clone()),
+        exclusive_start: Seq::new(r.after_seq),
+        limit: resolve_page_limit(r.limit, DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS)?,
+        backwards: r.backwards,
+    };
+    let (client, conversation_id) = (client.clone(), r.conversation_id.clone());
+    // In order, because pages are large: only one is read at a time.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        let page = match audit_and_load_history(&client, query).await {
+            Ok(page) => page,
+            Err(error) => return StartedRequest::with_answer(Err(error)),
+        };
+        let events: Result<_, _> = page.events.iter().map(history_event_to_push).collect();
+        StartedRequest::with_answer(events.map(|events| {
+            Some(Frame::History(v1::History { conversation_id, events, has_more: page.has_more }))
+        }))
+    })))
+}
+
+async fn audit_and_load_history(
+    client: &ConnectedClient,
+    query: EventPageQuery,
+) -> Result<EventPage, ApiError> {
+    audit::record_access_once_unless_own(
+        client,
+        AuditAction::READ_CONVERSATION,
+        query.conversation,
+    )
+    .await?;
+    read_page_within_budget(&client.shared, &client.requester, query).await
+}
+
+/// Converts an event of a page for clients.
+pub(crate) fn history_event_to_push(event: &EventPageEntry) -> Result<v1::EventPush, ApiError> {
+    let decoded = v1::Event::decode(&*event.encoded_event)
+        .map_err(|e| ApiError::Internal(format!("cannot decode event {}: {e}", event.seq)))?;
+    Ok(v1::EventPush { event: Some(decoded), previous_seq: event.previous_seq.get() })
+}
+
+/// The caller's own conversations, including those in which an agent is a guest.
+pub(super) fn list_conversations(
+    client: &Arc<ConnectedClient>,
+    r: v1::ListConversations,
+) -> Result<RequestExecution, ApiError> {
+    let limit =
+        resolve_page_limit(r.limit, DEFAULT_LISTED_CONVERSATIONS, MAX_LISTED_CONVERSATIONS)?;
+    let filter = match client.principal().agent_id() {
+        Some(agent) => ConversationFilter::OfAgent { agent, include_closed: r.include_closed },
+        None => ConversationFilter::OfVisitor(VisitorId::from_uuid(client.principal().id)),
+    };
+    let client = client.clone();
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
+        // Closed conversations of a visitor are removed below, so more are requested here.
+        let call = client.shared.deps.sessions.list_conversation_summaries(
+            Some(client.principal().site.clone()),
+            filter,
+            MAX_LISTED_CONVERSATIONS,
+        );
+        let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        guests::add_guest_conversations(&client, &mut summaries).await;
+        let listed = summaries
+            .iter()
+            .filter(|s| r.include_closed || !matches!(s.phase, ConversationPhase::Closed { .. }))
+            .take(limit as usize);
+        let mut conversations = Vec::new();
+        for summary in listed {
+            conversations.push(client.visible_conversation_state(summary).await);
+        }
+        fit_list_into_one_reply(&mut conversations);
+        Ok(Some(Frame::ConversationList(v1::ConversationList { conversations })))
+    })))
+}
+
+/// Visitors choose the size of attributes, and a reply that overfills the outbox ends the
+/// connection. Sizes are those of JSON, the largest format.
+fn fit_list_into_one_reply(conversations: &mut Vec<v1::ConversationState>) {
+    const MAX_BYTES_WITH_ATTRIBUTES: usize = 512 * 1024;
+    const MAX_REPLY_BYTES: usize = 1024 * 1024;
+    let json_bytes =
+        |state: &v1::ConversationState| serde_json::to_vec(state).map_or(0, |json| json.len());
+    let mut used_bytes = 0;
+    conversations.retain_mut(|state| {
+        if used_bytes > MAX_BYTES_WITH_ATTRIBUTES {
+            state.attributes.clear();
+            state.customer = None;
+        }
+        used_bytes += json_bytes(state);
+        used_bytes <= MAX_REPLY_BYTES
+    });
+}
+
+/// Returns the default for 0, and an error above the maximum.
+pub(crate) fn resolve_page_limit(requested: u32, default: u32, max: u32) -> Result<u32, ApiError> {
+    match requested {
+        0 => Ok(default),
+        n if n <= max => Ok(n),
+        _ => Err(ApiError::InvalidArgument(format!("limit is at most {max}"))),
+    }
+}

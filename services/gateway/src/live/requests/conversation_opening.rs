@@ -1,0 +1,35 @@
+//! Submits the commands that open a conversation, within the visitor's limit of open conversations.
+//! Every start and every reopening must go through here.
+
+use super::submit_command_envelope;
+use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::identity::visitor_blocks::check_visitor_not_blocked;
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::conversation::ConversationOpening;
+use frontdesk_core::ids::VisitorId;
+use frontdesk_rpc::{ApiError, CommandEnvelope};
+use uuid::Uuid;
+
+pub(super) async fn submit_opening_command(
+    client: &ConnectedClient,
+    envelope: CommandEnvelope,
+) -> Result<(), ApiError> {
+    let (sessions, visitor) = (&client.shared.deps.sessions, client.principal());
+    check_visitor_not_blocked(&client.shared, visitor).await?;
+    let opening = ConversationOpening {
+        site: visitor.site.clone(),
+        visitor: VisitorId::from_uuid(visitor.id),
+        conversation: envelope.conversation,
+        attempt: Uuid::now_v7(),
+    };
+    with_deadline(CALL_DEADLINE, "sessions", sessions.begin_conversation_opening(&opening)).await?;
+    let outcome = submit_command_envelope(client, envelope).await;
+    // A command without a final answer may still be committed, so its opening must keep counting.
+    if !outcome.as_ref().is_err_and(ApiError::is_retryable) {
+        let ended = sessions.end_conversation_opening(&opening);
+        if let Err(error) = with_deadline(CALL_DEADLINE, "sessions", ended).await {
+            tracing::debug!(%error, "failed to end an opening, it counts until it expires");
+        }
+    }
+    outcome.map(drop)
+}

@@ -1,0 +1,193 @@
+//! Starts a conversation.
+
+use super::RequestAnswer;
+use super::conversation_opening::submit_opening_command;
+use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::identity::customers::check_anonymous_visitors_allowed;
+use crate::live::connection::ConnectedClient;
+use crate::live::delivery::following;
+use frontdesk_core::conversation::page_input::PageInputCorrector;
+use frontdesk_core::conversation::{Command, StartRequest};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq};
+use frontdesk_core::principal::Origin;
+use frontdesk_core::queue::routes::{self, VisitContext};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::accepted_invitation_from_proto;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
+use frontdesk_telemetry::LogLimit;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// The allowed difference between the time in a client's UUIDv7 and the server's time.
+const MAX_ID_CLOCK_SKEW: Millis = Millis::from_mins(24 * 60);
+
+/// A validated request to start a conversation.
+pub(super) struct NewConversation {
+    id: ConversationId,
+    /// The values of the web page, not yet corrected.
+    request: v1::StartConversation,
+    first_message: Option<(ClientMsgId, Arc<str>)>,
+}
+
+impl NewConversation {
+    pub(super) fn from_request(
+        client: &ConnectedClient,
+        mut r: v1::StartConversation,
+    ) -> Result<Self, ApiError> {
+        let id = if r.conversation_id.is_empty() {
+            ConversationId::from_uuid(Uuid::now_v7())
+        } else {
+            parse_client_chosen_id(&r.conversation_id, client.shared.now())?
+        };
+        let first_message = match r.first_message.take() {
+            Some(m) if !m.attachment_ids.is_empty() => {
+                return Err(ApiError::InvalidArgument(
+                    "a first message cannot have attachments; upload them to the open conversation"
+                        .into(),
+                ));
+            }
+            Some(m) => Some((m.client_msg_id.parse()?, m.text.into())),
+            None => None,
+        };
+        Ok(Self { id, request: r, first_message })
+    }
+}
+
+/// Validates an id that the client chose. It must contain the current time, so that ids stay in
+/// chronological order.
+fn parse_client_chosen_id(id: &str, now: Timestamp) -> Result<ConversationId, ApiError> {
+    let id: ConversationId = id.parse()?;
+    let uuid = id.as_uuid();
+    let at = uuid
+        .get_timestamp()
+        .filter(|_| uuid.get_version_num() == 7)
+        .ok_or_else(|| ApiError::InvalidArgument("conversation_id is not a UUIDv7".into()))?;
+    let (seconds, nanos) = at.to_unix();
+    let at = Timestamp::from_millis(seconds * 1_000 + u64::from(nanos) / 1_000_000);
+    if at.since(now) > MAX_ID_CLOCK_SKEW || now.since(at) > MAX_ID_CLOCK_SKEW {
+        return Err(ApiError::InvalidArgument(
+            "the time in conversation_id differs from the server's by more than a day".into(),
+        ));
+    }
+    Ok(id)
+}
+
+/// Starts the conversation and follows it. Events before the owner has attached this gateway are
+/// read from history.
+pub(super) async fn start_and_follow_conversation(
+    client: &Arc<ConnectedClient>,
+    new_conversation: NewConversation,
+) -> RequestAnswer {
+    let NewConversation { id, request, first_message } = new_conversation;
+    let call = client.shared.deps.desk.find_site_config(&client.principal().site);
+    let site = with_deadline(CALL_DEADLINE, "desk", call)
+        .await?
+        .ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let mut corrector = PageInputCorrector::default();
+    let start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
+    let mut visitor = client.principal().clone();
+    // The page cannot replace the name of a customer.
+    if visitor.name.is_empty() && !request.visitor_name.is_empty() {
+        visitor.name = corrector.correct_visitor_name(&request.visitor_name);
+    }
+    let (origin, command) = (Origin::Client(visitor), Command::Start(start));
+    submit_opening_command(client, CommandEnvelope { conversation: id, origin, command }).await?;
+    let warnings = corrector.into_warnings();
+    log_page_mistakes(&site, id, &warnings);
+    let attached =
+        following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?;
+    let state = client.visible_conversation_state(&attached.summary).await;
+    Ok(Some(Frame::Conversation(v1::ConversationState { warnings, ..state })))
+}
+
+fn build_start_request(
+    client: &ConnectedClient,
+    site: &SiteConfig,
+    request: &v1::StartConversation,
+    first_message: Option<(ClientMsgId, Arc<str>)>,
+    corrector: &mut PageInputCorrector,
+) -> Result<StartRequest, ApiError> {
+    let customer = client.basis.customer().cloned();
+    if customer.is_none() {
+        check_anonymous_visitors_allowed(site)?;
+    }
+    let accepted_version = Some(request.consent_version.as_str()).filter(|v| !v.is_empty());
+    let consent_version = check_accepted_consent(site, accepted_version.map(Arc::from))?;
+    let requested_queue = corrector.correct_queue(site, &request.queue);
+    let page_attributes: BTreeMap<_, _> = request.attributes.iter().collect();
+    let attributes = corrector.correct_attributes(page_attributes);
+    // For routes, the attributes of a customer replace those of the page.
+    let mut route_attributes = attributes.clone();
+    route_attributes.extend(customer.iter().flat_map(|customer| customer.attributes.clone()));
+    let page = corrector.correct_page(&request.page, &site.privacy.page_parameters);
+    let language = corrector.correct_language(&request.language);
+    let channel = corrector.correct_channel(&request.channel);
+    let visit = VisitContext {
+        page: &page,
+        language: &language,
+        attributes: &route_attributes,
+        text: first_message.as_ref().map_or("", |(_, text)| text),
+        channel: channel.as_deref().unwrap_or_default(),
+        now: client.shared.now(),
+        calendars: &site.calendars,
+    };
+    let (queue, extra_priority_minutes) =
+        requested_queue.map_or_else(|| route_to_queue(site, &visit), |queue| (queue, 0));
+    Ok(StartRequest {
+        queue,
+        attributes,
+        page,
+        language,
+        channel,
+        consent_version,
+        time_zone: corrector.correct_time_zone(&request.time_zone),
+        extra_priority_minutes,
+        first_message,
+        customer,
+        invitation: request.invitation.as_deref().map(accepted_invitation_from_proto),
+    })
+}
+
+fn log_page_mistakes(site: &SiteConfig, conversation: ConversationId, warnings: &[String]) {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    if !warnings.is_empty()
+        && let Some(skipped_lines) = LOG_LIMIT.admit_line()
+    {
+        tracing::warn!(
+            event = "gateway.page_input_corrected",
+            site = %site.id,
+            %conversation,
+            mistakes = warnings.join("; "),
+            skipped_lines,
+            "a web page started a chat with unusable values, the chat goes on without them"
+        );
+    }
+}
+
+/// The accepted consent. It must match the text that the site requires.
+fn check_accepted_consent(
+    site: &SiteConfig,
+    accepted_version: Option<Arc<str>>,
+) -> Result<Option<Arc<str>>, ApiError> {
+    match &site.privacy.consent {
+        None => Ok(None),
+        Some(required) if accepted_version.as_ref() == Some(&required.version) => {
+            Ok(accepted_version)
+        }
+        Some(required) => Err(ApiError::InvalidState(format!(
+            "the visitor must first accept version {} of the site's consent text (consent_version)",
+            required.version
+        ))),
+    }
+}
+
+/// The queue that the site's routes select, and the minutes that the route adds to the priority.
+fn route_to_queue(site: &SiteConfig, visit: &VisitContext<'_>) -> (QueueId, i32) {
+    let Some(route) = routes::choose_route(&site.routes, visit).route else {
+        return (site.default_queue.clone(), 0);
+    };
+    // At most about 1,440.
+    (route.queue.clone(), i32::try_from(route.priority_minutes).unwrap_or(i32::MAX))
+}

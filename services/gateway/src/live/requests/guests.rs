@@ -1,0 +1,232 @@
+//! Guests: agents who take part in a conversation that is assigned to somebody else. Handles
+//! invitations, mentions, joining and leaving.
+
+use super::{
+    PendingMessage, RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common,
+    submit_and_answer_done, submit_command, supervisor,
+};
+use crate::gateway_state::with_deadline;
+use crate::identity::audit;
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::{
+    AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES, MAX_MENTIONS,
+};
+use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
+use frontdesk_core::principal::Participant;
+use frontdesk_proto::convert::{build_invitation_push, build_mention_push};
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::traces;
+use serde_json::json;
+use std::cmp::Reverse;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Maximum number of conversations that are listed for an agent as a guest.
+const MAX_GUEST_CONVERSATIONS: usize = 50;
+/// The time limit for adding them to a list. The agent's own conversations are more urgent.
+const GUEST_LIST_DEADLINE: Duration = Duration::from_secs(1);
+
+/// Invites an agent to a conversation and notifies that agent.
+pub(super) fn invite_agent(
+    client: &Arc<ConnectedClient>,
+    r: v1::InviteAgent,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let id: ConversationId = r.conversation_id.parse()?;
+    let agent: AgentId = r.agent_id.parse()?;
+    if r.note.len() > MAX_INVITATION_NOTE_BYTES {
+        return Err(ApiError::InvalidArgument("note is at most 1,000 bytes".into()));
+    }
+    let client = client.clone();
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(submit_invitation(&client, id, agent, &r.note).await)
+    })))
+}
+
+async fn submit_invitation(
+    client: &ConnectedClient,
+    id: ConversationId,
+    agent: AgentId,
+    note: &str,
+) -> RequestAnswer {
+    // A caller without access to the conversation must not learn anything about colleagues either.
+    let summary = client.load_conversation_summary(id).await?;
+    let invited_agent = agent_lookup::load_connected_agent(client, agent).await?;
+    let details = json!({ "agent": agent.to_string() });
+    audit::record_action_unless_own(client, AuditAction::INVITE, id, details).await?;
+    submit_command(client, id, Command::Invite { agent: invited_agent, note: note.into() }).await?;
+    // The sequence number lets the agent's pages recognize the invitation. It is valid without one.
+    let open_requests = client
+        .load_conversation_summary(id)
+        .await
+        .map(|summary| summary.attention_requests)
+        .unwrap_or_default();
+    let invitation = open_requests
+        .iter()
+        .find(|request| request.agent == agent && request.kind == AttentionRequestKind::Invitation);
+    let seq = invitation.map_or(Seq::ZERO, |request| request.seq);
+    let push = build_invitation_push(&summary, &client.principal().to_participant(), note, seq);
+    agent_lookup::notify_agent_on_any_gateway(client, agent, Frame::Invitation(push));
+    Ok(Some(Frame::Done(v1::Done {})))
+}
+
+/// Joins a conversation as a guest and follows it from its beginning.
+pub(super) fn join_as_guest(
+    client: &Arc<ConnectedClient>,
+    id: &str,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let id: ConversationId = id.parse()?;
+    let client = client.clone();
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(join_and_follow(&client, id).await)
+    })))
+}
+
+async fn join_and_follow(client: &Arc<ConnectedClient>, id: ConversationId) -> RequestAnswer {
+    if client.require_supervisor().is_ok() {
+        supervisor::check_conversation_and_audit_action(client, id, AuditAction::JOIN, json!({}))
+            .await?;
+    }
+    submit_command(client, id, Command::Join).await?;
+    common::ensure_following_and_return_state(client, id).await
+}
+
+/// Leaves a conversation as a guest, or removes another guest.
+pub(super) fn leave_or_dismiss_guest(
+    client: &Arc<ConnectedClient>,
+    r: &v1::LeaveConversation,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let is_own_departure = r.agent_id.is_empty() || r.agent_id == client.principal().id.to_string();
+    if is_own_departure {
+        return submit_and_answer_done(client, &r.conversation_id, Command::Leave { agent: None });
+    }
+    let leave = Command::Leave { agent: Some(r.agent_id.parse()?) };
+    if client.require_supervisor().is_err() {
+        return submit_and_answer_done(client, &r.conversation_id, leave);
+    }
+    let id: ConversationId = r.conversation_id.parse()?;
+    let details = json!({ "agent": r.agent_id });
+    Ok(supervisor::submit_with_audit(
+        client.clone(),
+        id,
+        AuditAction::DISMISS_GUEST,
+        details,
+        leave,
+    ))
+}
+
+/// Adds the conversations in which an agent is a guest, as far as they can be read, and sorts the
+/// list again.
+pub(super) async fn add_guest_conversations(
+    client: &ConnectedClient,
+    list: &mut Vec<ConversationSummary>,
+) {
+    let Some(agent) = client.principal().agent_id() else { return };
+    let call = client.shared.deps.routing.list_guest_conversations(&client.principal().site, agent);
+    let guest_conversations = match with_deadline(GUEST_LIST_DEADLINE, "routing", call).await {
+        Ok(conversation_ids) => conversation_ids,
+        Err(error) => {
+            tracing::debug!(
+                %agent,
+                %error,
+                "failed to list conversations with the agent as a guest, leaving them out"
+            );
+            return;
+        }
+    };
+    for id in guest_conversations.into_iter().take(MAX_GUEST_CONVERSATIONS) {
+        if list.iter().any(|summary| summary.id == id) {
+            continue;
+        }
+        // Conversations that cannot be read now appear in a later list.
+        list.extend(client.load_conversation_summary(id).await);
+    }
+    list.sort_by_key(|summary| Reverse(summary.last_event_at));
+}
+
+/// Adds a private note and notifies the mentioned agents.
+pub(super) fn add_private_note(
+    client: &Arc<ConnectedClient>,
+    r: v1::AddNote,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let id: ConversationId = r.conversation_id.parse()?;
+    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    if r.mention_agent_ids.len() > MAX_MENTIONS {
+        return Err(ApiError::InvalidArgument("a note mentions at most 16 agents".into()));
+    }
+    let text: Arc<str> = r.text.into();
+    let mentioned_agents: Vec<AgentId> =
+        r.mention_agent_ids.iter().map(|agent| agent.parse()).collect::<Result<_, _>>()?;
+    if mentioned_agents.is_empty() && client.require_supervisor().is_err() {
+        let note = Command::Note { client_msg_id: client_msg_id.clone(), text, mentions: vec![] };
+        let message = PendingMessage::submit_message_command(
+            client,
+            id,
+            client_msg_id,
+            note,
+            traces::current_trace_context(),
+        );
+        return Ok(RequestExecution::Concurrent(Box::pin(message.wait_for_answer())));
+    }
+    let client = client.clone();
+    // Colleagues are looked up first, and later requests of the client must not overtake the note.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        let mentions = match load_mentioned_agents(&client, id, &mentioned_agents).await {
+            Ok(mentions) => mentions,
+            Err(error) => return StartedRequest::with_answer(Err(error)),
+        };
+        if let Err(error) =
+            audit::record_action_unless_own(&client, AuditAction::ADD_NOTE, id, json!({})).await
+        {
+            return StartedRequest::with_answer(Err(error));
+        }
+        let note =
+            Command::Note { client_msg_id: client_msg_id.clone(), text: text.clone(), mentions };
+        let message = PendingMessage::submit_message_command(
+            &client,
+            id,
+            client_msg_id,
+            note,
+            traces::current_trace_context(),
+        );
+        StartedRequest::AnswerPending(Box::pin(async move {
+            let answer = message.wait_for_answer().await?;
+            if let Some(Frame::Sent(sent)) = &answer {
+                notify_mentioned_agents(&client, &mentioned_agents, sent, &text);
+            }
+            Ok(answer)
+        }))
+    })))
+}
+
+async fn load_mentioned_agents(
+    client: &ConnectedClient,
+    id: ConversationId,
+    agents: &[AgentId],
+) -> Result<Vec<Participant>, ApiError> {
+    // A caller without access to the conversation must not learn anything about colleagues either.
+    client.load_conversation_summary(id).await?;
+    let mut mentions = Vec::with_capacity(agents.len());
+    for agent in agents {
+        mentions.push(agent_lookup::load_agent_participant(client, *agent).await?);
+    }
+    Ok(mentions)
+}
+
+fn notify_mentioned_agents(
+    client: &ConnectedClient,
+    agents: &[AgentId],
+    sent: &v1::Sent,
+    text: &str,
+) {
+    let author = client.principal().to_participant();
+    let push = build_mention_push(&sent.conversation_id, &author, text, Seq::new(sent.seq));
+    for agent in agents {
+        agent_lookup::notify_agent_on_any_gateway(client, *agent, Frame::Mention(push.clone()));
+    }
+}

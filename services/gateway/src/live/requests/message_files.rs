@@ -1,0 +1,87 @@
+//! Records whether a message names a file. The sweep must never remove a file of a stored message,
+//! so a file is marked before its message is submitted, and unmarked only after a refusal.
+
+use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::conversation::Attachment;
+use frontdesk_core::ids::{AttachmentId, ConversationId};
+use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
+use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
+
+/// The files of one message, each in the state in which it was found.
+#[derive(Default)]
+pub(super) struct MessageFiles(Vec<AttachmentRecord>);
+
+impl MessageFiles {
+    /// Returns the files, which must have been uploaded to the same conversation.
+    pub(super) async fn mark_as_sending(
+        &mut self,
+        client: &ConnectedClient,
+        conversation: ConversationId,
+        attachment_ids: &[String],
+    ) -> Result<Vec<Attachment>, ApiError> {
+        for id in attachment_ids {
+            let id: AttachmentId = id.parse()?;
+            let call = client.shared.deps.desk.find_attachment_record(&client.principal().site, id);
+            let record = with_deadline(CALL_DEADLINE, "desk", call)
+                .await?
+                .filter(|record| record.conversation == conversation && record.state.is_available())
+                .ok_or_else(|| ApiError::NotFound(format!("attachment {id}")))?;
+            self.0.push(record.clone());
+            if record.state == Uploaded {
+                match change_file_state(client, &record, Uploaded, Sending).await {
+                    // Another message with this file may have been stored meanwhile.
+                    Err(ApiError::NotFound(_)) => {
+                        change_file_state(client, &record, Sent, Sent).await?;
+                    }
+                    result => result?,
+                }
+            }
+        }
+        let to_attachment = |record: &AttachmentRecord| Attachment {
+            id: record.id,
+            name: record.file_name.as_str().into(),
+            media_type: record.media_type.as_str().into(),
+            size: record.size_bytes,
+        };
+        Ok(self.0.iter().map(to_attachment).collect())
+    }
+
+    /// After this, the refusal of another message no longer unmarks the files.
+    pub(super) async fn mark_as_sent(&self, client: &ConnectedClient) {
+        for record in self.0.iter().filter(|record| record.state != Sent) {
+            let result = match change_file_state(client, record, Sending, Sent).await {
+                // Another message with this file was refused meanwhile.
+                Err(ApiError::NotFound(_)) => {
+                    change_file_state(client, record, Uploaded, Sent).await
+                }
+                result => result,
+            };
+            log_unchanged_file(record, result);
+        }
+    }
+
+    /// Leaves the files that this message has marked to the sweep.
+    pub(super) async fn mark_as_unsent(&self, client: &ConnectedClient) {
+        for record in self.0.iter().filter(|record| record.state == Uploaded) {
+            log_unchanged_file(record, change_file_state(client, record, Sending, Uploaded).await);
+        }
+    }
+}
+
+async fn change_file_state(
+    client: &ConnectedClient,
+    record: &AttachmentRecord,
+    from: AttachmentState,
+    to: AttachmentState,
+) -> Result<(), ApiError> {
+    let changed = AttachmentRecord { state: to, ..record.clone() };
+    let call = client.shared.deps.desk.advance_attachment_record(changed, from);
+    with_deadline(CALL_DEADLINE, "desk", call).await
+}
+
+fn log_unchanged_file(record: &AttachmentRecord, result: Result<(), ApiError>) {
+    if let Err(error) = result {
+        tracing::debug!(file = %record.id, %error, "failed to change a file's state, leaving it");
+    }
+}

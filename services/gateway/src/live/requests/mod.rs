@@ -1,0 +1,158 @@
+//! Handles the requests of clients and checks each against the caller's role.
+//!
+//! `core` enforces the limits on content. This module parses ids and names, and looks up what
+//! `core` does not know: files, queues and colleagues.
+
+mod agent;
+mod agent_lookup;
+mod board;
+pub(crate) mod common;
+mod conversation_opening;
+mod conversation_start;
+mod guests;
+mod mail_transcript;
+mod message_files;
+mod request_names;
+mod request_tracing;
+mod rules;
+mod supervisor;
+mod tickets;
+mod transfer;
+mod typing;
+mod visitor;
+
+pub(crate) use common::{PendingMessage, submit_message};
+pub(crate) use request_names::{request_conversation_id, request_name};
+pub(crate) use request_tracing::trace_request;
+
+use crate::gateway_state::{COMMAND_DEADLINE, with_deadline};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::conversation::{Command, CommandOutcome};
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::principal::Origin;
+use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
+use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_telemetry::traces;
+use futures::future::BoxFuture;
+use std::sync::Arc;
+
+pub(crate) type RequestAnswer = Result<Option<Frame>, ApiError>;
+
+/// The way in which a request is handled.
+pub(crate) enum RequestExecution {
+    /// The request is finished.
+    Finished(Box<RequestAnswer>),
+    /// The request has started. Later requests need not wait for it.
+    Concurrent(BoxFuture<'static, RequestAnswer>),
+    /// Later requests must wait until this one has started.
+    Ordered(BoxFuture<'static, StartedRequest>),
+}
+
+/// The result of starting an ordered request.
+pub(crate) enum StartedRequest {
+    /// The request is finished.
+    Answered(Box<RequestAnswer>),
+    /// The request has started. Later requests need not wait for the rest.
+    AnswerPending(BoxFuture<'static, RequestAnswer>),
+}
+
+impl StartedRequest {
+    fn with_answer(request_answer: RequestAnswer) -> Self {
+        Self::Answered(Box::new(request_answer))
+    }
+}
+
+pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
+    let execution = match request {
+        Request::Start(r) => visitor::start_conversation(client, r),
+        Request::Rate(r) => visitor::rate_conversation(client, r),
+        Request::Reopen(r) => visitor::reopen_conversation(client, &r.conversation_id),
+        Request::ProvideContact(r) => visitor::provide_contact_details(client, r),
+        Request::MailTranscript(r) => mail_transcript::request_transcript_mail(client, r),
+        Request::Send(r) => match &r.answer {
+            Some(answer) => rules::send_answer(client, &r, answer),
+            None => common::send_message_with_files(client, r),
+        },
+        Request::Typing(r) => typing::send_typing_hint(client, &r),
+        Request::MarkRead(r) => common::mark_read(client, &r),
+        Request::Close(r) => common::close_conversation(client, &r.conversation_id),
+        Request::Subscribe(r) => common::subscribe_to_conversation(client, r),
+        Request::Unsubscribe(r) => {
+            common::unsubscribe_from_conversation(client, &r.conversation_id)
+        }
+        Request::GetHistory(r) => common::read_history(client, &r),
+        Request::ListConversations(r) => common::list_conversations(client, r),
+        Request::SetStatus(r) => agent::set_agent_status(client, r),
+        Request::AcceptOffer(r) => agent::accept_offer(client, &r),
+        Request::DeclineOffer(r) => agent::decline_offer(client, r),
+        Request::AddNote(r) => guests::add_private_note(client, r),
+        Request::Transfer(r) => transfer::transfer_conversation(client, r),
+        Request::SetTags(r) => agent::set_conversation_tags(client, r),
+        Request::Park(r) => tickets::park_conversation(client, &r),
+        Request::Wake(r) => tickets::wake_conversation(client, &r.conversation_id),
+        Request::SetFields(r) => tickets::set_fields(client, r),
+        Request::ListTickets(r) => tickets::list_tickets(client, r),
+        Request::ListTeam(_) => agent::list_transfer_targets(client),
+        Request::ListMacros(r) => rules::list_macros(client, &r),
+        Request::RunMacro(r) => rules::run_macro(client, r),
+        Request::Invite(r) => guests::invite_agent(client, r),
+        Request::Join(r) => guests::join_as_guest(client, &r.conversation_id),
+        Request::Leave(r) => guests::leave_or_dismiss_guest(client, &r),
+        Request::Whisper(r) => supervisor::send_whisper(client, r),
+        Request::TakeOver(r) => supervisor::take_over_conversation(client, &r.conversation_id),
+        Request::ForceRelease(r) => supervisor::force_release_conversation(client, r),
+        Request::SetPriority(r) => supervisor::set_conversation_priority(client, &r),
+        Request::WatchBoard(r) => board::set_board_watching(client, &r),
+        // The connection handles these itself, before requests arrive here.
+        Request::Hello(_) | Request::RefreshToken(_) | Request::Pong(_) => {
+            Ok(finished_with_frame(None))
+        }
+    };
+    execution.unwrap_or_else(|error| RequestExecution::Finished(Box::new(Err(error))))
+}
+
+fn finished_with_frame(frame: Option<Frame>) -> RequestExecution {
+    RequestExecution::Finished(Box::new(Ok(frame)))
+}
+
+/// Submits a command now, in order. The future waits for the outcome.
+fn submit_command(
+    client: &ConnectedClient,
+    id: ConversationId,
+    command: Command,
+) -> impl Future<Output = Result<CommandOutcome, ApiError>> + Send + use<> {
+    let origin = Origin::Client(client.principal().clone());
+    submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })
+}
+
+fn submit_command_envelope(
+    client: &ConnectedClient,
+    envelope: CommandEnvelope,
+) -> impl Future<Output = Result<CommandOutcome, ApiError>> + Send + use<> {
+    let sessions = &client.shared.deps.sessions;
+    let command_span = traces::current_trace_context()
+        .map(|trace| common::begin_command_span(envelope.conversation, trace));
+    let call = match &command_span {
+        None => sessions.submit_command(envelope),
+        Some(command_span) => sessions.submit_traced_command(envelope, command_span.context()),
+    };
+    async move {
+        let outcome = with_deadline(COMMAND_DEADLINE, "sessions", call).await;
+        if let Some(command_span) = command_span {
+            command_span.end_with_outcome(outcome.as_ref().map_err(ApiError::metric_label));
+        }
+        outcome
+    }
+}
+
+/// Submits a command whose answer is Done.
+fn submit_and_answer_done(
+    client: &ConnectedClient,
+    id: &str,
+    conversation_command: Command,
+) -> Result<RequestExecution, ApiError> {
+    let call = submit_command(client, id.parse()?, conversation_command);
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
+        call.await.map(|_| Some(Frame::Done(v1::Done {})))
+    })))
+}

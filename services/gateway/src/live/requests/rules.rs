@@ -1,0 +1,136 @@
+//! Answers to questions, and macros. The conversation's owner carries out all actions.
+
+use super::common::history_event_to_push;
+use super::{PendingMessage, RequestExecution, StartedRequest, agent_lookup};
+use crate::identity::session_basis::{ConversationScope, address_change_by_link_error};
+use crate::live::connection::ConnectedClient;
+use crate::live::delivery::history_budget::read_page_within_budget;
+use frontdesk_core::conversation::{AnswerInput, Command, ConversationSummary};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
+use frontdesk_core::rules::Rule;
+use frontdesk_proto::convert::answer_input_from_proto;
+use frontdesk_proto::v1::{self, event::Body, server_frame::Frame};
+use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_telemetry::traces;
+use std::sync::Arc;
+
+/// Keeps a list of 256 macros within one reply.
+const MAX_LISTED_TEXT_BYTES: usize = 3_000;
+
+pub(super) fn send_answer(
+    client: &Arc<ConnectedClient>,
+    r: &v1::SendMessage,
+    answer: &v1::Answer,
+) -> Result<RequestExecution, ApiError> {
+    if !r.attachment_ids.is_empty() {
+        return Err(ApiError::InvalidArgument("an answer cannot have attachments".into()));
+    }
+    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let previous_message = Some(r.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
+    let (id, answer) = (r.conversation_id.parse()?, answer_input_from_proto(answer));
+    let command = Command::Answer {
+        client_msg_id: client_msg_id.clone(),
+        answer: answer.clone(),
+        previous_message: previous_message.map(str::parse).transpose()?,
+    };
+    if client.basis.conversation_scope() == ConversationScope::Any {
+        return Ok(submit_and_answer_sent(client, id, client_msg_id, command));
+    }
+    let client = client.clone();
+    // Later requests must not overtake the answer while its question is read.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        if let Err(error) = check_answer_keeps_address(&client, id, &answer).await {
+            return StartedRequest::with_answer(Err(error));
+        }
+        let trace = traces::current_trace_context();
+        let message =
+            PendingMessage::submit_message_command(&client, id, client_msg_id, command, trace);
+        StartedRequest::AnswerPending(Box::pin(message.wait_for_answer()))
+    })))
+}
+
+/// The answer to an e-mail question becomes the conversation's address.
+async fn check_answer_keeps_address(
+    client: &ConnectedClient,
+    id: ConversationId,
+    answer: &AnswerInput,
+) -> Result<(), ApiError> {
+    if load_question_kind(client, id, answer.ask_seq).await? != v1::QuestionKind::Email {
+        return Ok(());
+    }
+    let summary = client.load_conversation_summary(id).await?;
+    match &summary.mail_address {
+        Some(address) if address.eq_ignore_ascii_case(answer.value.trim()) => Ok(()),
+        _ => Err(address_change_by_link_error()),
+    }
+}
+
+/// Fails if the event does not exist yet, because it could later become an e-mail question.
+async fn load_question_kind(
+    client: &ConnectedClient,
+    conversation: ConversationId,
+    ask_seq: Seq,
+) -> Result<v1::QuestionKind, ApiError> {
+    let query = EventPageQuery {
+        conversation,
+        principal: Some(client.principal().clone()),
+        exclusive_start: Seq::new(ask_seq.get().saturating_sub(1)),
+        limit: 1,
+        backwards: false,
+    };
+    let page = read_page_within_budget(&client.shared, &client.requester, query).await?;
+    let entry = page.events.first().filter(|entry| entry.seq == ask_seq);
+    let push = entry.map(history_event_to_push).transpose()?;
+    let kind = match push.and_then(|push| push.event?.body) {
+        Some(Body::Message(message)) => message.ask.as_ref().map(|ask| ask.kind()),
+        _ => None,
+    };
+    kind.ok_or_else(|| ApiError::InvalidState("the question is not open".into()))
+}
+
+pub(super) fn run_macro(
+    client: &ConnectedClient,
+    r: v1::RunMacro,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let command = Command::RunMacro { client_msg_id: client_msg_id.clone(), name: r.name.into() };
+    Ok(submit_and_answer_sent(client, r.conversation_id.parse()?, client_msg_id, command))
+}
+
+fn submit_and_answer_sent(
+    client: &ConnectedClient,
+    id: ConversationId,
+    client_msg_id: ClientMsgId,
+    command: Command,
+) -> RequestExecution {
+    let trace = traces::current_trace_context();
+    let message = PendingMessage::submit_message_command(client, id, client_msg_id, command, trace);
+    RequestExecution::Concurrent(Box::pin(message.wait_for_answer()))
+}
+
+pub(super) fn list_macros(
+    client: &Arc<ConnectedClient>,
+    r: &v1::ListMacros,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let (client, id): (_, ConversationId) = (client.clone(), r.conversation_id.parse()?);
+    // In order, because the list may be large: only one is built at a time.
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(build_macro_list(&client, id).await)
+    })))
+}
+
+async fn build_macro_list(client: &ConnectedClient, id: ConversationId) -> super::RequestAnswer {
+    let summary = client.load_conversation_summary(id).await?;
+    let site = agent_lookup::load_own_site(client).await?;
+    let macros = site.rules.macros().map(|rule| macro_for_visitor(rule, &summary)).collect();
+    Ok(Some(Frame::MacroList(v1::MacroList { macros })))
+}
+
+fn macro_for_visitor(rule: &Rule, summary: &ConversationSummary) -> v1::Macro {
+    let mut text = rule.message_text(&summary.language, &summary.visitor.name);
+    text.truncate(text.floor_char_boundary(MAX_LISTED_TEXT_BYTES));
+    let actions = rule.actions.iter().map(|action| action.action_kind().as_str().to_owned());
+    v1::Macro { name: rule.name.to_string(), text, actions: actions.collect() }
+}

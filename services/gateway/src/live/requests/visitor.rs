@@ -1,0 +1,118 @@
+//! Requests that only visitors may send.
+
+use super::conversation_opening::submit_opening_command;
+use super::conversation_start::{self, NewConversation};
+use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command};
+use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::customers::check_anonymous_visitors_allowed;
+use crate::identity::visitor_blocks::check_visitor_not_blocked;
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::limits::Resource;
+use frontdesk_core::principal::Origin;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{ApiError, CommandEnvelope};
+use std::sync::Arc;
+
+const CHAT_START_RESOURCES: [Resource; 2] = [Resource::HourlyChatStarts, Resource::ChatStarts];
+
+/// Starts a conversation and follows it from its beginning.
+pub(super) fn start_conversation(
+    client: &Arc<ConnectedClient>,
+    request: v1::StartConversation,
+) -> Result<RequestExecution, ApiError> {
+    client.require_visitor()?;
+    let new_conversation = NewConversation::from_request(client, request)?;
+    client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
+    let client = client.clone();
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(
+            conversation_start::start_and_follow_conversation(&client, new_conversation).await,
+        )
+    })))
+}
+
+pub(super) fn rate_conversation(
+    client: &Arc<ConnectedClient>,
+    request: v1::RateConversation,
+) -> Result<RequestExecution, ApiError> {
+    client.require_visitor()?;
+    let score = u8::try_from(request.score)
+        .map_err(|_| ApiError::InvalidArgument("a score is 1 to 5".into()))?;
+    let rate = Command::Rate { score, comment: request.comment.into() };
+    let (client, id) = (client.clone(), request.conversation_id.parse()?);
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(submit_rating(&client, id, rate).await)
+    })))
+}
+
+/// A closed conversation takes a rating, and its comment reaches the staff.
+async fn submit_rating(
+    client: &ConnectedClient,
+    id: ConversationId,
+    rate: Command,
+) -> RequestAnswer {
+    check_visitor_not_blocked(&client.shared, client.principal()).await?;
+    submit_command(client, id, rate).await?;
+    Ok(Some(Frame::Done(v1::Done {})))
+}
+
+pub(super) fn provide_contact_details(
+    client: &Arc<ConnectedClient>,
+    request: v1::ProvideContact,
+) -> Result<RequestExecution, ApiError> {
+    client.require_visitor()?;
+    let v1::ProvideContact { conversation_id, email, phone, text } = request;
+    let [email, phone, text] = [email, phone, text].map(|given| given.trim().into());
+    let command = Command::ProvideContact(ContactDetails { email, phone, text });
+    let (client, id) = (client.clone(), conversation_id.parse()?);
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(submit_contact_details(&client, id, command).await)
+    })))
+}
+
+/// Contact details reopen a closed conversation, so the limits for reopening apply to it.
+async fn submit_contact_details(
+    client: &ConnectedClient,
+    id: ConversationId,
+    command: Command,
+) -> RequestAnswer {
+    let visitor = Some(client.principal().clone());
+    let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
+    let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
+    if matches!(summary.phase, ConversationPhase::Closed { .. }) {
+        client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
+        return submit_reopening_command(client, id, command).await;
+    }
+    submit_command(client, id, command).await?;
+    Ok(Some(Frame::Done(v1::Done {})))
+}
+
+pub(super) fn reopen_conversation(
+    client: &Arc<ConnectedClient>,
+    id: &str,
+) -> Result<RequestExecution, ApiError> {
+    client.require_visitor()?;
+    client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
+    let (client, id) = (client.clone(), id.parse()?);
+    Ok(RequestExecution::Ordered(Box::pin(async move {
+        StartedRequest::with_answer(submit_reopening_command(&client, id, Command::Reopen).await)
+    })))
+}
+
+async fn submit_reopening_command(
+    client: &ConnectedClient,
+    conversation: ConversationId,
+    command: Command,
+) -> RequestAnswer {
+    if client.basis.is_ordinary() {
+        let call = client.shared.deps.desk.find_site_config(&client.principal().site);
+        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+        check_anonymous_visitors_allowed(&site)?;
+    }
+    let origin = Origin::Client(client.principal().clone());
+    submit_opening_command(client, CommandEnvelope { conversation, origin, command }).await?;
+    Ok(Some(Frame::Done(v1::Done {})))
+}

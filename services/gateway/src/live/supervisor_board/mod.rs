@@ -1,0 +1,124 @@
+//! The supervisors' live board. The gateway collects a site's data once per second for all watchers
+//! together, and not at all without watchers. A slow watcher only misses boards: a board is sent to
+//! a connection only when its outbox is nearly empty.
+
+mod board_content;
+mod board_loading;
+mod board_updates;
+#[cfg(test)]
+mod tests;
+
+use crate::gateway_state::GatewayState;
+use crate::live::delivery::registry::ReaderConnection;
+use board_loading::DayCountsSender;
+use board_updates::BoardUpdater;
+use frontdesk_core::ids::{ConnectionId, SiteId};
+use frontdesk_telemetry::tasks;
+use parking_lot::{Mutex, MutexGuard};
+use std::collections::HashMap;
+use std::sync::Arc;
+use tokio::sync::Notify;
+
+/// The watchers of each site's board. Bounded by the number of connections.
+#[derive(Default)]
+pub(crate) struct BoardWatchers {
+    sites: Mutex<HashMap<SiteId, SiteWatchers>>,
+}
+
+/// A site with at least one watcher.
+#[derive(Default)]
+struct SiteWatchers {
+    watchers: Vec<BoardWatcher>,
+    /// Notified when a watcher joins and when the last one leaves.
+    watchers_changed: Arc<Notify>,
+}
+
+struct BoardWatcher {
+    reader: Arc<ReaderConnection>,
+    /// The number of the last board that the watcher was sent.
+    last_sent_board: u64,
+}
+
+impl BoardWatchers {
+    /// Adds a watcher of its site's board. The collecting task ends when nobody watches any more or
+    /// the gateway stops.
+    pub(crate) fn start_watching(
+        &self,
+        shared: &Arc<GatewayState>,
+        reader: &Arc<ReaderConnection>,
+    ) {
+        let site = &reader.principal.site;
+        if let Some(watchers_changed) = self.add_watcher(reader) {
+            let (gateway_state, site) = (shared.clone(), site.clone());
+            tasks::spawn_tracked(&shared.tasks, "gateway.board", async move {
+                let day_counts = DayCountsSender::default();
+                let load_board = || board_loading::load_board(&gateway_state, &site, &day_counts);
+                let updater =
+                    BoardUpdater::new(&gateway_state.supervisor_boards, &site, &watchers_changed);
+                tokio::select! {
+                    () = gateway_state.stopping.cancelled() => {}
+                    () = updater.update_until_unwatched(load_board, &gateway_state.metrics) => {}
+                    // This branch never completes.
+                    () = board_loading::refresh_day_counts_periodically(&gateway_state, &site, &day_counts) => {}
+                }
+            });
+        }
+    }
+
+    /// Adds a watcher. Returns a value when it is the first one; the caller must then start the
+    /// collecting task.
+    fn add_watcher(&self, reader: &Arc<ReaderConnection>) -> Option<Arc<Notify>> {
+        let mut sites = self.lock_watched_sites();
+        let is_first = !sites.contains_key(&reader.principal.site);
+        let watched = sites.entry(reader.principal.site.clone()).or_default();
+        if watched.watchers.iter().all(|w| w.reader.connection_id != reader.connection_id) {
+            watched.watchers.push(BoardWatcher { reader: reader.clone(), last_sent_board: 0 });
+        }
+        watched.watchers_changed.notify_one();
+        is_first.then(|| watched.watchers_changed.clone())
+    }
+
+    /// Removes a watcher. Does nothing when the reader does not watch.
+    pub(crate) fn remove_watcher(&self, reader: &ReaderConnection) {
+        let mut sites = self.lock_watched_sites();
+        if let Some(watched) = sites.get_mut(&reader.principal.site) {
+            watched.watchers.retain(|w| w.reader.connection_id != reader.connection_id);
+            watched.watchers_changed.notify_one();
+        }
+    }
+
+    /// Whether anybody still watches. If not, the collecting task must end.
+    fn has_watchers(&self, site: &SiteId) -> bool {
+        let mut sites = self.lock_watched_sites();
+        let watched = sites.get(site).is_some_and(|watched| !watched.watchers.is_empty());
+        if !watched {
+            sites.remove(site);
+        }
+        watched
+    }
+
+    /// The watchers that have not been sent this board.
+    fn watchers_without_board(
+        &self,
+        site: &SiteId,
+        board_number: u64,
+    ) -> Vec<Arc<ReaderConnection>> {
+        let sites = self.lock_watched_sites();
+        let watchers = sites.get(site).into_iter().flat_map(|watched| &watched.watchers);
+        watchers.filter(|w| w.last_sent_board < board_number).map(|w| w.reader.clone()).collect()
+    }
+
+    /// Records that a watcher was sent this board.
+    fn mark_board_sent(&self, site: &SiteId, connection_id: ConnectionId, board_number: u64) {
+        let mut sites = self.lock_watched_sites();
+        let mut watchers = sites.get_mut(site).into_iter().flat_map(|w| &mut w.watchers);
+        if let Some(watcher) = watchers.find(|w| w.reader.connection_id == connection_id) {
+            watcher.last_sent_board = watcher.last_sent_board.max(board_number);
+        }
+    }
+
+    fn lock_watched_sites(&self) -> MutexGuard<'_, HashMap<SiteId, SiteWatchers>> {
+        // The map is always consistent, also after a panic.
+        self.sites.lock()
+    }
+}

@@ -1,0 +1,467 @@
+//! Tests of when and to whom boards are sent, and that a board agrees with the lists.
+
+use super::board_content::{self, BoardData, MAX_BOARD_CONVERSATIONS};
+use super::board_updates::BoardUpdater;
+use super::{BoardWatchers, SiteId};
+use crate::live::delivery::registry::ReaderConnection;
+use crate::live::frames::codec::WireFormat;
+use crate::live::frames::outbox::{FrameDurability, Outbox};
+use crate::metrics::GatewayMetrics;
+use crate::testing::{FakeDesk, GatewayFixture, TestClient, demo_site, system_time};
+use frontdesk_core::conversation::{
+    Command, Conversation, ConversationPhase, ConversationSummary, StartRequest,
+};
+use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId};
+use frontdesk_core::presence::{
+    AgentProfile, AgentStatus, AgentView, Reservation, ReservationState,
+};
+use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::agent_view_to_agent_state;
+use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
+use frontdesk_rpc::{ApiError, Desk as _, QueueKey, QueueView, convert::queue_view_to_proto};
+use proptest::prelude::*;
+use prost::Message as _;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+use uuid::Uuid;
+
+/// Slightly more than a second, so that everything due within it is done.
+const JUST_OVER_A_SECOND: Duration = Duration::from_millis(1_010);
+
+fn new_watcher() -> Arc<ReaderConnection> {
+    let (id, name) = (Uuid::now_v7(), Arc::from(""));
+    let principal =
+        Principal { site: demo_site(), role: UserRole::Supervisor, id, name, is_bot: false };
+    let outbox = Arc::new(Outbox::new(WireFormat::Protobuf));
+    Arc::new(ReaderConnection::new(ConnectionId::from_uuid(Uuid::now_v7()), principal, outbox))
+}
+
+/// Empties the outbox. Returns the number of waiting conversations on each board in it.
+fn take_waiting_counts(reader: &ReaderConnection) -> Vec<u32> {
+    let (mut waiting_counts, mut batch) = (Vec::new(), Vec::new());
+    while reader.outbox.take_batch(&mut batch) > 0 {
+        // Data that is not a batch was added only to fill the outbox.
+        for frame in v1::ServerBatch::decode(&*batch).unwrap_or_default().frames {
+            if let Some(Frame::Board(board)) = frame.frame {
+                waiting_counts.push(board.queues[0].state.as_ref().unwrap().waiting);
+            }
+        }
+        batch.clear();
+    }
+    waiting_counts
+}
+
+/// A site with a settable number of waiting conversations. It counts how often its data is
+/// collected.
+#[derive(Default)]
+struct BoardFixture {
+    watchers: BoardWatchers,
+    waiting_count: AtomicU32,
+    load_count: AtomicU32,
+}
+
+/// Simulates a failed call for the number of waiting conversations.
+const FAILED_CALL: u32 = u32::MAX;
+
+impl BoardFixture {
+    async fn load_board(&self) -> Result<v1::BoardPush, ApiError> {
+        let load_number = self.load_count.fetch_add(1, Ordering::Relaxed);
+        let waiting = self.waiting_count.load(Ordering::Relaxed);
+        if waiting == FAILED_CALL {
+            return Err(ApiError::unavailable("simulated failure"));
+        }
+        let state = Some(v1::QueueState { waiting, ..v1::QueueState::default() });
+        // A new time alone must not count as a change.
+        let at = Some(frontdesk_proto::protobuf_time::ProtoTimestamp {
+            seconds: load_number.into(),
+            nanos: 0,
+        });
+        let queues = vec![v1::BoardQueue { state, ..v1::BoardQueue::default() }];
+        Ok(v1::BoardPush { at, queues, ..v1::BoardPush::default() })
+    }
+
+    /// Runs `script` while one reader watches from the start.
+    async fn run_with_watcher<F: Future<Output = ()>>(
+        &self,
+        script: impl FnOnce(Arc<ReaderConnection>) -> F,
+    ) {
+        let first = new_watcher();
+        let watchers_changed = self.watchers.add_watcher(&first).expect("the first watcher");
+        let (site, metrics): (SiteId, GatewayMetrics) = (demo_site(), GatewayMetrics::new());
+        let updater = BoardUpdater::new(&self.watchers, &site, &watchers_changed);
+        // The order matters: a change by the script must be visible to an update at the same
+        // moment.
+        tokio::select! {
+            biased;
+            () = script(first) => {}
+            () = updater.update_until_unwatched(|| self.load_board(), &metrics) => {}
+        }
+    }
+
+    fn set_waiting_count(&self, waiting: u32) {
+        self.waiting_count.store(waiting, Ordering::Relaxed);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn board_is_sent_at_once_and_after_changes() {
+    let fixture = BoardFixture::default();
+    fixture
+        .run_with_watcher(async |reader| {
+            sleep(Duration::from_millis(1)).await;
+            assert_eq!(take_waiting_counts(&reader), [0]);
+            sleep(Duration::from_secs(10)).await;
+            assert_eq!(take_waiting_counts(&reader), [0; 0], "nothing has changed");
+            for waiting in 1..=5 {
+                fixture.set_waiting_count(waiting + 100);
+                sleep(Duration::from_millis(10)).await;
+                fixture.set_waiting_count(waiting);
+                sleep(JUST_OVER_A_SECOND).await;
+                assert_eq!(take_waiting_counts(&reader), [waiting]);
+            }
+            sleep(Duration::from_secs(16)).await;
+            assert_eq!(take_waiting_counts(&reader), [5], "an unchanged board is sent again");
+            let loads = fixture.load_count.load(Ordering::Relaxed);
+            assert!((25..=33).contains(&loads), "{loads} loads in 31 s");
+        })
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn watchers_share_one_board_load() {
+    let fixture = BoardFixture::default();
+    fixture
+        .run_with_watcher(async |first| {
+            sleep(Duration::from_millis(100)).await;
+            let others: Vec<_> = (0..50).map(|_| new_watcher()).collect();
+            assert!(others.iter().all(|other| fixture.watchers.add_watcher(other).is_none()));
+            assert!(
+                fixture.watchers.add_watcher(&others[0]).is_none(),
+                "a second call adds no watcher"
+            );
+            sleep(Duration::from_millis(1)).await;
+            assert_eq!(
+                fixture.load_count.load(Ordering::Relaxed),
+                1,
+                "the latest board is sent without loading it again"
+            );
+            fixture.set_waiting_count(7);
+            sleep(JUST_OVER_A_SECOND).await;
+            assert_eq!(take_waiting_counts(&first), [0, 7]);
+            for other in &others {
+                assert_eq!(take_waiting_counts(other), [0, 7]);
+            }
+            assert_eq!(fixture.load_count.load(Ordering::Relaxed), 2);
+        })
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_watcher_receives_only_newest_board() {
+    let fixture = BoardFixture::default();
+    fixture
+        .run_with_watcher(async |quick| {
+            let slow = new_watcher();
+            slow.outbox.push_frame(&vec![0; 100_000], FrameDurability::Durable);
+            fixture.watchers.add_watcher(&slow);
+            for waiting in 1..=4 {
+                fixture.set_waiting_count(waiting);
+                sleep(JUST_OVER_A_SECOND).await;
+            }
+            assert_eq!(take_waiting_counts(&quick), [1, 2, 3, 4]);
+            assert_eq!((slow.outbox.depth(), slow.outbox.close_code()), (1, None));
+            assert_eq!(take_waiting_counts(&slow), [0; 0], "only the data that filled the outbox");
+            sleep(JUST_OVER_A_SECOND).await;
+            assert_eq!(take_waiting_counts(&slow), [4]);
+        })
+        .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn board_loading_stops_without_watchers() {
+    let fixture = BoardFixture::default();
+    let (first, second) = (new_watcher(), new_watcher());
+    let watchers_changed = fixture.watchers.add_watcher(&first).unwrap();
+    assert!(fixture.watchers.add_watcher(&second).is_none());
+    let (site, metrics) = (demo_site(), GatewayMetrics::new());
+    let updates = BoardUpdater::new(&fixture.watchers, &site, &watchers_changed)
+        .update_until_unwatched(|| fixture.load_board(), &metrics);
+    let leaving = async {
+        sleep(JUST_OVER_A_SECOND).await;
+        fixture.watchers.remove_watcher(&first);
+        sleep(JUST_OVER_A_SECOND).await;
+        assert!(fixture.load_count.load(Ordering::Relaxed) >= 2, "one still watches");
+        fixture.watchers.remove_watcher(&second);
+        fixture.watchers.remove_watcher(&second);
+    };
+    timeout(Duration::from_secs(5), async { tokio::join!(updates, leaving) })
+        .await
+        .expect("the updates end");
+    assert!(
+        fixture.watchers.add_watcher(&first).is_some(),
+        "the next watcher starts the updates again"
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn board_is_sent_after_failed_loads() {
+    let fixture = BoardFixture::default();
+    fixture.set_waiting_count(FAILED_CALL);
+    fixture
+        .run_with_watcher(async |reader| {
+            sleep(Duration::from_secs(3)).await;
+            assert_eq!(take_waiting_counts(&reader), [0; 0]);
+            fixture.set_waiting_count(3);
+            sleep(JUST_OVER_A_SECOND).await;
+            fixture.set_waiting_count(FAILED_CALL);
+            sleep(Duration::from_secs(3)).await;
+            assert_eq!(take_waiting_counts(&reader), [3], "the latest board is sent");
+        })
+        .await;
+}
+
+#[tokio::test]
+async fn only_supervisors_may_watch_board() {
+    let fixture = GatewayFixture::start().await;
+    let (mut visitor, _) =
+        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
+    let (mut agent, _) =
+        TestClient::connect_and_sign_in(&fixture, true, fixture.agent_token(), vec![]).await;
+    let watch = |on| Request::WatchBoard(v1::WatchBoard { enabled: on });
+    for client in [&mut visitor, &mut agent] {
+        match client.send_and_wait(watch(true)).await {
+            Frame::Error(e) => assert_eq!(e.code(), ErrorCode::PermissionDenied),
+            other => panic!("not refused: {other:?}"),
+        }
+    }
+    let start = Request::Start(v1::StartConversation::default());
+    let Frame::Conversation(started) = visitor.send_and_wait(start).await else {
+        panic!("not started")
+    };
+    for json in [true, false] {
+        let (mut supervisor, _) =
+            TestClient::connect_and_sign_in(&fixture, json, fixture.supervisor_token(), vec![])
+                .await;
+        assert!(matches!(supervisor.send_and_wait(watch(true)).await, Frame::Done(_)));
+        let board = loop {
+            let frame = supervisor.next_frame().await.expect("a frame");
+            if let Some(Frame::Board(board)) = frame.frame {
+                break board;
+            }
+        };
+        assert_eq!(board.conversations[0].conversation_id, started.conversation_id);
+        assert_eq!(board.agents.len(), 2);
+        assert!(matches!(supervisor.send_and_wait(watch(false)).await, Frame::Done(_)));
+    }
+    // This also waits for the collecting task.
+    fixture.gateway.stop().await;
+}
+
+fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSummary {
+    let id = ConversationId::from_uuid(Uuid::from_u128(n + 1));
+    let principal = Principal {
+        site: demo_site(),
+        role: UserRole::Visitor,
+        id: Uuid::from_u128(9),
+        name: "".into(),
+        is_bot: false,
+    };
+    let attributes = [(Arc::from("tier"), Arc::from("gold"))].into();
+    let start = StartRequest {
+        queue: "sales".parse().unwrap(),
+        attributes,
+        page: "".into(),
+        language: "".into(),
+        time_zone: None,
+        consent_version: None,
+        first_message: None,
+        channel: Default::default(),
+        extra_priority_minutes: 0,
+        customer: None,
+        invitation: None,
+    };
+    let (opened, _) = Conversation::start_conversation(
+        id,
+        &Origin::Client(principal),
+        &Command::Start(start),
+        system_time(),
+    )
+    .unwrap();
+    ConversationSummary { phase: phase.clone(), ..opened.summary() }
+}
+
+fn agent_view(
+    n: u128,
+    status: AgentStatus,
+    capacity: u32,
+    chats: u32,
+    queues: &[&str],
+) -> Arc<AgentView> {
+    let reservation = |n: u32| Reservation {
+        conversation: ConversationId::from_uuid(Uuid::from_u128(u128::from(n) + 1)),
+        weight: 1,
+        queue_limit: None,
+        state: if n.is_multiple_of(3) {
+            ReservationState::WrapUp(Timestamp::ZERO)
+        } else {
+            ReservationState::Active
+        },
+    };
+    let gateway = ("gateway-1".parse().unwrap(), 1);
+    Arc::new(AgentView {
+        site: demo_site(),
+        id: AgentId::from_uuid(Uuid::from_u128(n + 1)),
+        profile: AgentProfile {
+            name: format!("Agent {}", n % 7).into(),
+            capacity,
+            queues: queues.iter().map(|queue| queue.parse().unwrap()).collect(),
+            supervisor: n.is_multiple_of(5),
+            ..AgentProfile::default()
+        },
+        status,
+        status_reason: "".into(),
+        status_since: Timestamp::ZERO,
+        used_slots: chats,
+        reservations: (0..chats).map(reservation).collect(),
+        idle_since: Timestamp::ZERO,
+        gateways: if status == AgentStatus::Offline { vec![] } else { vec![gateway] },
+        revision: 1,
+        last_assigned_at: Timestamp::ZERO,
+        missed_offers: 0,
+    })
+}
+
+fn any_agents() -> impl Strategy<Value = Vec<Arc<AgentView>>> {
+    let status = prop_oneof![
+        Just(AgentStatus::Online),
+        Just(AgentStatus::Busy),
+        Just(AgentStatus::Away),
+        Just(AgentStatus::Offline),
+    ];
+    let queues = prop_oneof![Just(vec![]), Just(vec!["sales"]), Just(vec!["other"])];
+    let one = (status, 1..6_u32, 0..6_u32, queues);
+    prop::collection::vec(one, 0..40).prop_map(|all| {
+        let numbered = all.into_iter().zip(0..);
+        numbered
+            .map(|((status, capacity, chats, queues), n)| {
+                agent_view(n, status, capacity, chats.min(capacity), &queues)
+            })
+            .collect()
+    })
+}
+
+async fn board_data(agents: Vec<Arc<AgentView>>, waiting: usize, assigned: usize) -> BoardData {
+    let config = FakeDesk::default().find_site_config(&demo_site()).await.unwrap().unwrap();
+    let key = QueueKey { site: demo_site(), queue: "sales".parse().unwrap() };
+    let view = QueueView {
+        queue: key,
+        title: None,
+        waiting: 3,
+        offered: 1,
+        longest_wait_since: Some(Timestamp::from_millis(5_000)),
+        estimated_wait: Some(Millis::from_secs(90)),
+        agents_online: 2,
+        assigned: 4,
+        estimated_wait_p90: Some(Millis::from_secs(120)),
+    };
+    let phase = ConversationPhase::Assigned {
+        agent: Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(1)), "Ana"),
+        since: Timestamp::ZERO,
+    };
+    let summaries =
+        |count: usize, from: u128, phase: &ConversationPhase| -> Vec<ConversationSummary> {
+            (from..).take(count).map(|n| conversation_summary(n, phase)).collect()
+        };
+    BoardData {
+        loaded_at: system_time(),
+        config,
+        queues: vec![view],
+        agents,
+        waiting: summaries(waiting, 0, &ConversationPhase::Waiting),
+        assigned: summaries(assigned, 10_000, &phase),
+        day_counts: Arc::default(),
+    }
+}
+
+proptest! {
+    /// The board must contain the same values as `ListQueues` and `ListAgents`, and their sums.
+    #[test]
+    fn board_matches_queue_and_agent_lists(agents in any_agents()) {
+        let data = futures::executor::block_on(board_data(agents.clone(), 2, 2));
+        let queues: Vec<_> = data.queues.iter().map(queue_view_to_proto).collect();
+        let board = board_content::build_board(data);
+        let states: Vec<_> = board.queues.iter().map(|q| q.state.clone().unwrap()).collect();
+        prop_assert_eq!(states, queues);
+
+        let by_id = |states: Vec<v1::AgentState>| -> BTreeMap<String, v1::AgentState> {
+            states.into_iter().map(|state| (state.agent.clone().unwrap().id, state)).collect()
+        };
+        let board_agents: Vec<_> = board.agents.iter().map(|a| a.state.clone().unwrap()).collect();
+        let offline = |state: &v1::AgentState| state.status() == v1::AgentStatus::Offline;
+        prop_assert!(board_agents.is_sorted_by_key(offline), "connected agents come first");
+        let listed = agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect();
+        prop_assert_eq!(by_id(board_agents), by_id(listed));
+
+        let queue = &board.queues[0];
+        let serves = |agent: &&Arc<AgentView>| agent.serves_queue(&"sales".parse().unwrap());
+        let count_agents = |status| {
+            agents.iter().filter(serves).filter(|a| a.status == status).count() as u32
+        };
+        prop_assert_eq!(queue.agents_online, count_agents(AgentStatus::Online));
+        prop_assert_eq!(queue.agents_busy, count_agents(AgentStatus::Busy));
+        prop_assert_eq!(queue.agents_away, count_agents(AgentStatus::Away));
+        let free: u32 = agents.iter().filter(serves).map(|a| a.free_slots()).sum();
+        prop_assert_eq!(queue.free_slots, free);
+        prop_assert_eq!((queue.assigned, queue.is_open), (4, true));
+    }
+}
+
+#[tokio::test]
+async fn waiting_and_assigned_conversations_share_board_space() {
+    for (waiting, assigned, shown, more) in [
+        (0, 0, (0, 0), false),
+        (3, 4, (3, 4), false),
+        (300, 200, (300, 200), false),
+        (501, 501, (250, 250), true),
+        (501, 10, (490, 10), true),
+        (10, 501, (10, 490), true),
+        (501, 0, (500, 0), true),
+        (260, 250, (250, 250), true),
+    ] {
+        let board = board_content::build_board(board_data(Vec::new(), waiting, assigned).await);
+        let is_waiting = |c: &&v1::ConversationState| c.phase() == v1::ConversationPhase::Waiting;
+        let waiting_count = board.conversations.iter().filter(is_waiting).count();
+        assert_eq!(
+            (waiting_count, board.conversations.len() - waiting_count),
+            shown,
+            "{waiting} {assigned}"
+        );
+        assert_eq!(board.has_more_conversations, more, "{waiting} {assigned}");
+        assert!(board.conversations.len() <= MAX_BOARD_CONVERSATIONS);
+        assert!(board.conversations.iter().all(|c| c.attributes.is_empty()));
+        let has_waiting_since = |c: &v1::ConversationState| c.waiting_since.is_some();
+        assert!(board.conversations.iter().take(waiting_count).all(has_waiting_since));
+    }
+}
+
+#[tokio::test]
+async fn largest_board_fits_into_outbox() {
+    let agents: Vec<_> =
+        (0..5_000).map(|n| agent_view(n, AgentStatus::Online, 4, 4, &[])).collect();
+    let mut data = board_data(agents, 501, 501).await;
+    for summary in data.waiting.iter_mut().chain(&mut data.assigned) {
+        summary.tags = (0..20).map(|n| Arc::from(format!("{n:050}"))).collect();
+    }
+    let board = board_content::build_board(data);
+    assert_eq!(board.agents.len(), 2_000);
+    assert!(board.has_more_conversations && !board.conversations.is_empty());
+    let reader = new_watcher();
+    let frame = crate::live::frames::codec::build_push_frame(Frame::Board(board));
+    let encoded_frame = crate::live::frames::codec::encode_frame(WireFormat::Json, &frame);
+    reader.outbox.push_frame(&encoded_frame, FrameDurability::Hint);
+    assert_eq!(reader.outbox.close_code(), None, "{} bytes", encoded_frame.len());
+}

@@ -1,0 +1,216 @@
+//! The WebSocket transport. It holds no buffer between messages: all connections of a thread share
+//! one scratch buffer.
+
+use super::ws_frame::{
+    FramingViolation, MAX_WRITTEN_HEADER_BYTES, MessageAssembler, WebSocketMessage,
+    WebSocketOpcode, write_frame_header,
+};
+use super::{ClientInput, ClientTransport};
+use crate::admission::busy_time::yield_after_large_reads;
+use crate::live::frames::codec::WireFormat;
+use crate::live::frames::outbox::Outbox;
+use frontdesk_proto::client_errors::CloseCode;
+use std::cell::RefCell;
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+/// Maximum number of bytes per read call.
+const MAX_READ_BYTES: usize = 16 * 1024;
+/// Pings are not answered while this many bytes wait to be written.
+const MAX_UNSENT_BYTES_FOR_PONG: usize = 4 * 1024;
+/// The longest reason in a close frame, in bytes. Its payload may have 125 bytes, of which two are
+/// the code.
+const MAX_CLOSE_REASON_BYTES: usize = 123;
+/// The scratch buffers shrink to this size after larger messages.
+const MAX_KEPT_SCRATCH_BYTES: usize = 128 * 1024;
+
+thread_local! {
+    static READ_BUFFER: RefCell<Box<[u8]>> = RefCell::new(vec![0; MAX_READ_BYTES].into());
+    static WRITE_BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
+
+pub(crate) struct WebSocketTransport<S> {
+    socket: S,
+    format: WireFormat,
+    assembler: MessageAssembler,
+    /// Bytes that the socket has not accepted yet.
+    unsent: Vec<u8>,
+    unsent_offset: usize,
+    bytes_written: u64,
+    wrote_since_last_poll: bool,
+}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
+    /// `early_bytes` holds bytes that arrived together with the upgrade request.
+    pub(crate) fn new(socket: S, format: WireFormat, early_bytes: &[u8]) -> Self {
+        let mut assembler = MessageAssembler::default();
+        if !early_bytes.is_empty() {
+            assembler.add_received_bytes(early_bytes);
+        }
+        let (unsent, unsent_offset, bytes_written, wrote_since_last_poll) =
+            (Vec::new(), 0, 0, false);
+        Self {
+            socket,
+            format,
+            assembler,
+            unsent,
+            unsent_offset,
+            bytes_written,
+            wrote_since_last_poll,
+        }
+    }
+
+    fn next_client_input(&mut self) -> Option<ClientInput> {
+        Some(match self.assembler.next_message() {
+            Ok(None) => return None,
+            Ok(Some(WebSocketMessage::Data { is_text, payload })) => {
+                if is_text == (self.format == WireFormat::Json) {
+                    ClientInput::Batch(payload.into())
+                } else {
+                    ClientInput::RuleViolated(
+                        CloseCode::ProtocolError,
+                        "text messages need the JSON subprotocol, binary messages the Protobuf one",
+                    )
+                }
+            }
+            Ok(Some(WebSocketMessage::Ping(payload))) => {
+                if self.unsent.len() < MAX_UNSENT_BYTES_FOR_PONG {
+                    self.queue_control_frame(WebSocketOpcode::Pong, &payload);
+                }
+                ClientInput::KeepAlive
+            }
+            Ok(Some(WebSocketMessage::Pong)) => ClientInput::KeepAlive,
+            Ok(Some(WebSocketMessage::Close)) => ClientInput::Closed,
+            Err(FramingViolation::TooLarge) => ClientInput::RuleViolated(
+                CloseCode::FrameTooLarge,
+                "a batch is at most 65536 bytes",
+            ),
+            Err(FramingViolation::Protocol(reason)) => {
+                ClientInput::RuleViolated(CloseCode::ProtocolError, reason)
+            }
+        })
+    }
+
+    /// Queues a control frame after the waiting bytes.
+    fn queue_control_frame(&mut self, opcode: WebSocketOpcode, payload: &[u8]) {
+        let mut header = [0; MAX_WRITTEN_HEADER_BYTES];
+        let start = write_frame_header(&mut header, opcode, payload.len());
+        self.unsent.extend_from_slice(&header[start..]);
+        self.unsent.extend_from_slice(payload);
+    }
+
+    fn poll_write_unsent_bytes(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while self.unsent_offset < self.unsent.len() {
+            let bytes = &self.unsent[self.unsent_offset..];
+            let n = ready!(Pin::new(&mut self.socket).poll_write(cx, bytes))?;
+            if n == 0 {
+                return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
+            }
+            self.unsent_offset += n;
+            self.count_written_bytes(n);
+        }
+        self.unsent = Vec::new();
+        self.unsent_offset = 0;
+        Poll::Ready(Ok(()))
+    }
+
+    /// Writes one batch from the outbox. Returns `false` when there is none.
+    fn poll_write_batch(
+        &mut self,
+        outbox: &Outbox,
+        cx: &mut Context<'_>,
+    ) -> Poll<io::Result<bool>> {
+        WRITE_BUFFER.with_borrow_mut(|out| {
+            out.clear();
+            out.resize(MAX_WRITTEN_HEADER_BYTES, 0);
+            if outbox.take_batch(out) == 0 {
+                return Poll::Ready(Ok(false));
+            }
+            let opcode = match self.format {
+                WireFormat::Protobuf => WebSocketOpcode::Binary,
+                WireFormat::Json => WebSocketOpcode::Text,
+            };
+            let payload = out.len() - MAX_WRITTEN_HEADER_BYTES;
+            let start = write_frame_header(out, opcode, payload);
+            let n = match Pin::new(&mut self.socket).poll_write(cx, &out[start..]) {
+                Poll::Ready(n) => n?,
+                Poll::Pending => 0,
+            };
+            self.count_written_bytes(n);
+            self.unsent.extend_from_slice(&out[start + n..]);
+            out.shrink_to(MAX_KEPT_SCRATCH_BYTES);
+            Poll::Ready(Ok(true))
+        })
+    }
+
+    fn count_written_bytes(&mut self, n: usize) {
+        self.bytes_written += n as u64;
+        self.wrote_since_last_poll |= n > 0;
+    }
+}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> ClientTransport for WebSocketTransport<S> {
+    fn poll_client_input(&mut self, cx: &mut Context<'_>) -> Poll<ClientInput> {
+        loop {
+            if let Some(input) = self.next_client_input() {
+                return Poll::Ready(input);
+            }
+            let read = READ_BUFFER.with_borrow_mut(|scratch| {
+                let mut buf = ReadBuf::new(scratch);
+                ready!(Pin::new(&mut self.socket).poll_read(cx, &mut buf))?;
+                self.assembler.add_received_bytes(buf.filled());
+                yield_after_large_reads(cx, buf.filled().len());
+                Poll::Ready(io::Result::Ok(buf.filled().len()))
+            });
+            match ready!(read) {
+                Ok(0) | Err(_) => return Poll::Ready(ClientInput::Closed),
+                Ok(_) => {}
+            }
+        }
+    }
+
+    fn unfinished_batch_bytes(&self) -> usize {
+        self.assembler.buffered_bytes()
+    }
+
+    fn poll_write_outbox(
+        &mut self,
+        outbox: &Outbox,
+        cx: &mut Context<'_>,
+    ) -> Poll<io::Result<bool>> {
+        loop {
+            ready!(self.poll_write_unsent_bytes(cx))?;
+            if !ready!(self.poll_write_batch(outbox, cx))? {
+                return Poll::Ready(Ok(std::mem::take(&mut self.wrote_since_last_poll)));
+            }
+        }
+    }
+
+    fn bytes_written(&self) -> u64 {
+        self.bytes_written
+    }
+
+    async fn close_with_reason(&mut self, code: CloseCode, reason: &str) -> io::Result<()> {
+        let mut end = reason.len().min(MAX_CLOSE_REASON_BYTES);
+        while !reason.is_char_boundary(end) {
+            end -= 1;
+        }
+        let payload = [&code.as_u16().to_be_bytes(), &reason.as_bytes()[..end]].concat();
+        self.queue_control_frame(WebSocketOpcode::Close, &payload);
+        poll_fn(|cx| self.poll_write_unsent_bytes(cx)).await?;
+        poll_fn(|cx| Pin::new(&mut self.socket).poll_shutdown(cx)).await?;
+        // Reads until the client disconnects. Otherwise the kernel could reset the connection
+        // before the client has read the reason.
+        loop {
+            match poll_fn(|cx| self.poll_client_input(cx)).await {
+                ClientInput::Closed | ClientInput::HalfClosed | ClientInput::RuleViolated(..) => {
+                    return Ok(());
+                }
+                ClientInput::Batch(_) | ClientInput::KeepAlive => {}
+            }
+        }
+    }
+}

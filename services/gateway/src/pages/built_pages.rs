@@ -1,0 +1,176 @@
+//! The embedded web pages, with a policy that lets no foreign code run in them.
+
+use crate::admission::http_error::{HttpError, json_response};
+use crate::gateway_state::GatewayState;
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Redirect, Response};
+use frontdesk_rpc::ApiError;
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// Pages load resources only from the gateway and connect only to it.
+const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
+    img-src 'self' blob: data:; font-src 'self'; media-src 'self' blob: data:; \
+    connect-src 'self' ws: wss:; frame-src 'self'; manifest-src 'self'; \
+    base-uri 'none'; form-action 'none'; object-src 'none'";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum EmbeddedWebApp {
+    /// The widget, which is embedded in pages of other sites.
+    Widget,
+    Console,
+    Supervisor,
+    Admin,
+    Portal,
+    Demo,
+}
+
+impl EmbeddedWebApp {
+    fn folder(self) -> &'static str {
+        match self {
+            Self::Widget => "widget",
+            Self::Console => "console",
+            Self::Supervisor => "supervisor",
+            Self::Admin => "admin",
+            Self::Portal => "portal",
+            Self::Demo => "demo",
+        }
+    }
+
+    /// The sites that may frame these pages.
+    fn frame_ancestors(self) -> &'static str {
+        match self {
+            // The widget is part of the page that embeds it and needs no frame.
+            Self::Widget | Self::Console | Self::Supervisor | Self::Admin | Self::Portal => {
+                "'none'"
+            }
+            Self::Demo => "'self'",
+        }
+    }
+}
+
+/// The target is relative, because a proxy may serve the gateway below a path.
+pub(crate) async fn redirect_to_start_page(State(shared): State<Arc<GatewayState>>) -> Redirect {
+    Redirect::temporary(if shared.settings.demo.is_some() { "demo/" } else { "console/" })
+}
+
+pub(crate) async fn serve_widget_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Widget, &path, &headers)
+}
+
+pub(crate) async fn serve_console_index(headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Console, "", &headers)
+}
+
+pub(crate) async fn serve_console_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Console, &path, &headers)
+}
+
+pub(crate) async fn serve_supervisor_index(headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Supervisor, "", &headers)
+}
+
+pub(crate) async fn serve_supervisor_file(
+    Path(path): Path<String>,
+    headers: HeaderMap,
+) -> Response {
+    serve_web_file(EmbeddedWebApp::Supervisor, &path, &headers)
+}
+
+pub(crate) async fn serve_admin_index(headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Admin, "", &headers)
+}
+
+pub(crate) async fn serve_admin_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Admin, &path, &headers)
+}
+
+pub(crate) async fn serve_portal_index(headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Portal, "", &headers)
+}
+
+pub(crate) async fn serve_portal_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
+    serve_web_file(EmbeddedWebApp::Portal, &path, &headers)
+}
+
+pub(crate) async fn serve_demo_index(
+    shared: State<Arc<GatewayState>>,
+    headers: HeaderMap,
+) -> Response {
+    serve_demo_file(shared, Path(String::new()), headers).await
+}
+
+pub(crate) async fn serve_demo_file(
+    State(shared): State<Arc<GatewayState>>,
+    Path(path): Path<String>,
+    headers: HeaderMap,
+) -> Response {
+    match &shared.settings.demo {
+        Some(_) => serve_web_file(EmbeddedWebApp::Demo, &path, &headers),
+        None => page_not_found(),
+    }
+}
+
+/// The configuration of the widget in the demo shop.
+pub(crate) async fn serve_demo_config(State(shared): State<Arc<GatewayState>>) -> Response {
+    match &shared.settings.demo {
+        Some(demo) => {
+            let has_mailbox = shared.settings.mailbox_key.is_some();
+            let config = serde_json::json!({ "siteKey": demo.site_key, "hasMailbox": has_mailbox });
+            json_response(StatusCode::OK, &config)
+        }
+        None => page_not_found(),
+    }
+}
+
+fn page_not_found() -> Response {
+    HttpError::from(ApiError::NotFound("this page".into())).into_response()
+}
+
+fn serve_web_file(section: EmbeddedWebApp, path: &str, headers: &HeaderMap) -> Response {
+    let Some(page) = frontdesk_web::find_web_file(&format!("{}/{path}", section.folder())) else {
+        return page_not_found();
+    };
+    let unchanged = has_matching_etag(headers, &page.etag);
+    let body = match (unchanged, page.bytes) {
+        (true, _) => Body::empty(),
+        (false, Cow::Borrowed(bytes)) => Body::from(bytes),
+        (false, Cow::Owned(bytes)) => Body::from(bytes),
+    };
+    let mut response = Response::new(body);
+    if unchanged {
+        *response.status_mut() = StatusCode::NOT_MODIFIED;
+    }
+    let out = response.headers_mut();
+    let caching =
+        if page.is_immutable { "public, max-age=31536000, immutable" } else { "no-cache" };
+    let policy = format!("{PAGE_CSP}; frame-ancestors {}", section.frame_ancestors());
+    let mut set = |name, value: &str| {
+        if let Ok(value) = HeaderValue::from_str(value) {
+            out.insert(name, value);
+        }
+    };
+    set(header::CONTENT_TYPE, page.media_type);
+    set(header::ETAG, &page.etag);
+    set(header::CACHE_CONTROL, caching);
+    set(header::CONTENT_SECURITY_POLICY, &policy);
+    if section == EmbeddedWebApp::Widget {
+        // Browsers load module scripts of other origins only with CORS headers.
+        set(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+        set(header::HeaderName::from_static("cross-origin-resource-policy"), "cross-origin");
+    }
+    response
+}
+
+/// Whether the caller already has the content with this tag.
+pub(crate) fn has_matching_etag(headers: &HeaderMap, etag: &str) -> bool {
+    let known_etags = headers.get(header::IF_NONE_MATCH).and_then(|v| v.to_str().ok());
+    known_etags.is_some_and(|k| k == "*" || k.split(',').any(|t| etag_matches(t, etag)))
+}
+
+fn etag_matches(known_etag: &str, etag: &str) -> bool {
+    let known_etag = known_etag.trim();
+    known_etag.strip_prefix("W/").unwrap_or(known_etag) == etag
+}

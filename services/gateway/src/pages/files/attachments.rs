@@ -1,0 +1,177 @@
+//! Uploads and downloads: `POST /v1/conversations/{id}/attachments`, `GET /v1/attachments/{id}`.
+
+use crate::admission::file_transfers::{DownloadPlace, open_attachment};
+use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::audit;
+use crate::identity::http_callers::authenticate_participant;
+use crate::pages::files::upload::{FileUpload, check_conversation_open};
+use crate::pages::files::upload_body::UploadBody;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::ids::{AttachmentId, ConversationId};
+use frontdesk_core::limits::Resource;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, AttachmentRecord};
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use std::sync::Arc;
+
+/// Prevents an opened file from running scripts, loading resources or being framed.
+const DOWNLOAD_CSP: &str = "default-src 'none'; sandbox";
+
+pub(crate) async fn serve_attachment_upload(
+    State(shared): State<Arc<GatewayState>>,
+    Path(id): Path<String>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    let (principal, scope) =
+        authenticate_participant(&shared, peer, &headers, ApiKeyScope::Send).await?;
+    let conversation: ConversationId = id.parse()?;
+    scope.check_conversation(conversation)?;
+    check_conversation_open(&shared, &principal, conversation).await?;
+    let name = parse_file_name(&headers)?;
+    let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
+    let place = shared.limiter.hold(Resource::Uploads, &requester, 1).map_err(ApiError::from)?;
+    let body = UploadBody::new(shared.clone(), requester, &headers, body);
+    let upload = FileUpload { shared, uploader: principal, conversation, file_name: name };
+    let record = upload.run_upload(body, place).await?;
+    let attachment = v1::Attachment {
+        id: record.id.to_string(),
+        name: record.file_name,
+        media_type: record.media_type,
+        size: record.size_bytes,
+    };
+    Ok(json_response(StatusCode::CREATED, &attachment))
+}
+
+/// The file name in `X-File-Name` (percent-encoded UTF-8). Directories and disguising characters
+/// are removed.
+pub(crate) fn parse_file_name(headers: &HeaderMap) -> Result<String, ApiError> {
+    let raw = match headers.get("x-file-name") {
+        Some(value) => value.to_str().map_err(|_| malformed_file_name_error())?,
+        None => "",
+    };
+    let decoded = percent_decode_str(raw).decode_utf8().map_err(|_| malformed_file_name_error())?;
+    Ok(clean_file_name(&decoded))
+}
+
+fn malformed_file_name_error() -> ApiError {
+    ApiError::InvalidArgument("X-File-Name is not percent-encoded UTF-8".into())
+}
+
+pub(crate) async fn serve_attachment_download(
+    State(shared): State<Arc<GatewayState>>,
+    Path(id): Path<String>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let (principal, scope) =
+        authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
+    let id: AttachmentId = id.parse()?;
+    let not_found = || ApiError::NotFound(format!("attachment {id}"));
+    let call = shared.deps.desk.find_attachment_record(&principal.site, id);
+    let record = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
+    scope.check_conversation(record.conversation).map_err(|_| not_found())?;
+    let call = shared
+        .deps
+        .sessions
+        .read_conversation_summary(record.conversation, Some(principal.clone()));
+    let summary =
+        with_deadline(CALL_DEADLINE, "sessions", call).await.map_err(|error| match error {
+            // A file of somebody else is reported as missing.
+            ApiError::NotFound(_) => not_found(),
+            other => other,
+        })?;
+    let requester = peer.signed_in_requester(&principal).with_conversation(record.conversation);
+    let place = DownloadPlace::reserve(&shared, &requester)?;
+    let size = record.size_bytes.into();
+    shared.limiter.spend(Resource::DownloadBytes, &requester, size).map_err(ApiError::from)?;
+    audit::record_every_access_unless_own(
+        &shared,
+        &principal,
+        peer,
+        AuditAction::READ_CONVERSATION,
+        &summary,
+    )
+    .await?;
+    let chunks = open_attachment(&shared, &record).await?.ok_or_else(not_found)?;
+    Ok((Extension(place), download_headers(&record)?, Body::from_stream(chunks)).into_response())
+}
+
+fn download_headers(record: &AttachmentRecord) -> Result<HeaderMap, ApiError> {
+    let media_type = match record.media_type.as_str() {
+        "text/plain" => "text/plain; charset=utf-8",
+        other => other,
+    };
+    let mut headers = HeaderMap::new();
+    for (name, value) in [
+        (header::CONTENT_TYPE, media_type),
+        (header::CONTENT_LENGTH, &record.size_bytes.to_string()),
+        (header::CONTENT_DISPOSITION, &content_disposition(&record.file_name)),
+        (header::CONTENT_SECURITY_POLICY, DOWNLOAD_CSP),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::CACHE_CONTROL, "private, no-store"),
+    ] {
+        let value = HeaderValue::from_str(value).map_err(|_| {
+            ApiError::Internal(format!("the header {name} of attachment {} is invalid", record.id))
+        })?;
+        headers.insert(name, value);
+    }
+    Ok(headers)
+}
+
+/// Writes the header of RFC 6266: an ASCII name for old clients, and the real name (RFC 8187) for
+/// others.
+pub(crate) fn content_disposition(name: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ' ');
+    let ascii: String = name.chars().map(|c| if plain(c) { c } else { '_' }).collect();
+    let encoded = utf8_percent_encode(name, NON_ALPHANUMERIC);
+    format!("attachment; filename=\"{ascii}\"; filename*=UTF-8''{encoded}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::files::file_name::MAX_FILE_NAME_BYTES;
+
+    fn parse_raw_file_name(raw: &str) -> Result<String, ApiError> {
+        let mut headers = HeaderMap::new();
+        headers.insert("x-file-name", HeaderValue::from_str(raw).unwrap());
+        parse_file_name(&headers)
+    }
+
+    #[test]
+    fn file_names_lose_paths_and_invisible_characters() {
+        for (raw, expected) in [
+            ("a.png", "a.png"),
+            ("..%2F..%2Fetc%2Fpasswd", "passwd"),
+            ("C%3A%5Cx%5Cy.txt", "y.txt"),
+            ("%E4%BD%A0%E5%A5%BD.txt", "你好.txt"),
+            ("a%0D%0AX%3A%201.txt", "aX: 1.txt"),
+            ("invoice%E2%80%AEfdp.exe", "invoicefdp.exe"),
+            ("..", "file"),
+            ("", "file"),
+        ] {
+            assert_eq!(parse_raw_file_name(raw).unwrap(), expected, "{raw}");
+        }
+        assert!(parse_raw_file_name("%FF").is_err());
+        assert!(parse_raw_file_name(&"%C3%A4".repeat(150)).unwrap().len() <= MAX_FILE_NAME_BYTES);
+    }
+
+    #[test]
+    fn content_disposition_cannot_be_escaped() {
+        let value = content_disposition("a\"; filename=b.html; 你.png");
+        assert!(value.starts_with("attachment; filename=\"a__ filename_b.html_ _.png\""));
+        assert!(HeaderValue::from_str(&value).is_ok());
+    }
+}

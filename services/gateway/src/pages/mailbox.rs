@@ -1,0 +1,136 @@
+//! `/mailbox/`: shows the mails that `frontdesk dev` would have sent, and takes mails from a
+//! customer. It shows links for new passwords, so every request needs the key that `dev` prints. A
+//! proxy can make a stranger look like a user of this machine, so no address is trusted.
+
+use crate::admission::http_error::HttpError;
+use crate::admission::small_bodies::read_limited_body;
+use crate::api::admin::mail::parse_mail_address;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::pages::mailbox_page::{MailboxView, build_locked_page, build_mailbox_page};
+use axum::body::Body;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Redirect, Response};
+use frontdesk_rpc::{ApiError, DevMailDraft, MAIL_CALL_DEADLINE, MailReceipt, RawMail};
+use ring::digest::{SHA256, digest};
+use serde::Deserialize;
+use std::sync::Arc;
+
+const KEY_COOKIE: &str = "frontdesk_mailbox";
+const MAX_FORM_BYTES: usize = 48 * 1024;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct MailboxQuery {
+    key: String,
+    mail: Option<u64>,
+    new: bool,
+    sent: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct MailboxForm {
+    key: String,
+    reply_to: Option<u64>,
+    name: String,
+    from: String,
+    to: String,
+    subject: String,
+    text: String,
+}
+
+pub(crate) async fn serve_mailbox(
+    State(shared): State<Arc<GatewayState>>,
+    Query(query): Query<MailboxQuery>,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let key = mailbox_key(&shared)?;
+    let cookies = headers.get_all(header::COOKIE).into_iter().filter_map(|v| v.to_str().ok());
+    let cookies = cookies.flat_map(|line| line.split(';')).filter_map(|c| c.trim().split_once('='));
+    let cookie_keys = cookies.filter(|(name, _)| *name == KEY_COOKIE).map(|(_, value)| value);
+    // People paste the whole link into the form.
+    let query_key = query.key.trim().rsplit('=').next();
+    if !cookie_keys.chain(query_key).any(|given| is_same_key(given, key)) {
+        return Ok((StatusCode::FORBIDDEN, build_locked_page()).into_response());
+    }
+    let notice = query.sent.then_some("Frontdesk has received your mail. Look at the console.");
+    let mut response = show_mailbox(&shared, &query, notice).await?;
+    let cookie = format!("{KEY_COOKIE}={key}; Max-Age=2592000; HttpOnly; SameSite=Lax");
+    response.headers_mut().extend(HeaderValue::from_str(&cookie).map(|v| (header::SET_COOKIE, v)));
+    Ok(response)
+}
+
+/// The key must be in the form, so that no other page can send it with the cookie alone.
+pub(crate) async fn serve_mailbox_form(
+    State(shared): State<Arc<GatewayState>>,
+    body: Body,
+) -> Result<Response, HttpError> {
+    let key = mailbox_key(&shared)?;
+    let form = parse_form(&read_limited_body(body, MAX_FORM_BYTES).await?);
+    let Some(form) = form.filter(|form| is_same_key(&form.key, key)) else {
+        return Ok((StatusCode::FORBIDDEN, build_locked_page()).into_response());
+    };
+    let (mail, new) = (form.reply_to, form.reply_to.is_none());
+    let refusal = match submit_mail(&shared, form).await {
+        Ok(MailReceipt::Refused(reason)) => reason,
+        Ok(_) => return Ok(Redirect::to("?sent=true").into_response()),
+        Err(error) => error.to_string(),
+    };
+    let (query, notice) =
+        (MailboxQuery { mail, new, ..MailboxQuery::default() }, format!("Not received: {refusal}"));
+    let page = show_mailbox(&shared, &query, Some(&notice)).await?;
+    Ok((StatusCode::BAD_REQUEST, page).into_response())
+}
+
+fn mailbox_key(shared: &GatewayState) -> Result<&str, ApiError> {
+    shared.settings.mailbox_key.as_deref().ok_or_else(|| ApiError::NotFound("this page".into()))
+}
+
+/// Compares hashes, so the time reveals nothing about the key.
+fn is_same_key(given: &str, key: &str) -> bool {
+    digest(&SHA256, given.as_bytes()).as_ref() == digest(&SHA256, key.as_bytes()).as_ref()
+}
+
+/// A form has the encoding of a query.
+fn parse_form(body: &[u8]) -> Option<MailboxForm> {
+    let uri = Uri::try_from([b"/?".as_slice(), body].concat()).ok()?;
+    Query::<MailboxForm>::try_from_uri(&uri).ok().map(|Query(form)| form)
+}
+
+async fn submit_mail(shared: &GatewayState, form: MailboxForm) -> Result<MailReceipt, ApiError> {
+    let MailboxForm { reply_to, name, from, to, subject, text, .. } = form;
+    let draft = match reply_to {
+        Some(number) => DevMailDraft::Reply { number, text },
+        None => {
+            let (from, to) = (parse_mail_address(&from)?, parse_mail_address(&to)?);
+            DevMailDraft::New { name, from, to, subject, text }
+        }
+    };
+    let courier = &shared.deps.courier;
+    let call = courier.outgoing_mail.encode_dev_mail(draft);
+    let (site, mime) = with_deadline(CALL_DEADLINE, "courier", call).await?;
+    let call = courier.incoming_mail.receive_mail(&site, RawMail::from_bytes(mime));
+    with_deadline(MAIL_CALL_DEADLINE, "courier", call).await
+}
+
+async fn show_mailbox(
+    shared: &GatewayState,
+    query: &MailboxQuery,
+    notice: Option<&str>,
+) -> Result<Response, ApiError> {
+    let call = shared.deps.courier.outgoing_mail.list_dev_mails();
+    let mails = with_deadline(CALL_DEADLINE, "courier", call).await?;
+    let sites = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.list_site_configs()).await?;
+    let addresses = sites.iter().flat_map(|site| &site.mail.addresses);
+    let chosen = mails.iter().find(|mail| Some(mail.number) == query.mail).or(mails.first());
+    let view = MailboxView {
+        key: mailbox_key(shared)?,
+        now: shared.now(),
+        mails: &mails,
+        shown_mail: chosen.filter(|_| !query.new),
+        incoming_addresses: query.new.then(|| addresses.map(|a| a.address.as_str()).collect()),
+        notice,
+    };
+    Ok(build_mailbox_page(&view))
+}

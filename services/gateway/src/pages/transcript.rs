@@ -1,0 +1,337 @@
+//! `GET /v1/conversations/{id}/transcript?format=json|text&time_zone=…`: a whole conversation as
+//! its reader may see it, sent page by page.
+
+use crate::admission::file_transfers::{DownloadPlace, PROGRESS_BYTES};
+use crate::admission::http_error::HttpError;
+use crate::admission::peer_address::PeerAddress;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::audit;
+use crate::identity::http_callers::authenticate_participant;
+use crate::live::delivery::history_budget::read_page_within_budget;
+use crate::live::requests::common::history_event_to_push;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::limits::Requester;
+use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::site::opening_hours::NamedTimeZone;
+use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_from_proto};
+use frontdesk_proto::v1::{self, event::Body as EventBody};
+use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
+use futures::stream;
+use serde::Deserialize;
+use std::collections::VecDeque;
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+const MAX_PAGE_EVENTS: u32 = 200;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TranscriptFormat {
+    Json,
+    Text,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct TranscriptQuery {
+    format: Option<String>,
+    time_zone: Option<String>,
+}
+
+pub(crate) async fn serve_transcript(
+    State(shared): State<Arc<GatewayState>>,
+    Path(id): Path<String>,
+    Query(query): Query<TranscriptQuery>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let (principal, scope) =
+        authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
+    let format = match query.format.as_deref() {
+        None | Some("json") => TranscriptFormat::Json,
+        Some("text") => TranscriptFormat::Text,
+        Some(_) => return Err(ApiError::InvalidArgument("format is json or text".into()).into()),
+    };
+    let time_zone = NamedTimeZone::from_name(query.time_zone.as_deref().unwrap_or("UTC"))
+        .ok_or_else(|| {
+            ApiError::InvalidArgument("time_zone needs a name such as Europe/Berlin".into())
+        })?;
+    let conversation: ConversationId = id.parse()?;
+    scope.check_conversation(conversation)?;
+    let call =
+        shared.deps.sessions.read_conversation_summary(conversation, Some(principal.clone()));
+    let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
+    let place = DownloadPlace::reserve(&shared, &requester)?;
+    audit::record_every_access_unless_own(
+        &shared,
+        &principal,
+        peer,
+        AuditAction::READ_CONVERSATION,
+        &summary,
+    )
+    .await?;
+    let audience = match principal.role {
+        UserRole::Visitor => Audience::Public,
+        _ => Audience::Internal,
+    };
+    let state = summary_to_conversation_state(&summary, audience);
+    let writer = TranscriptWriter {
+        shared,
+        requester,
+        principal,
+        conversation,
+        format,
+        time_zone,
+        unwritten_start: Some(state),
+        unwritten_events: VecDeque::new(),
+        next_page_after: Some(Seq::ZERO),
+    };
+    // Reads the first page before the status is sent, so that most errors can still change the
+    // status.
+    let (first, writer) = writer.write_next_part().await?;
+    let rest = stream::unfold(writer, |writer| async move {
+        match writer?.write_next_part().await {
+            Ok((bytes, writer)) => Some((Ok(bytes), writer)),
+            Err(error) => Some((Err(std::io::Error::other(error.to_string())), None)),
+        }
+    });
+    let first = stream::iter([Ok(first)]);
+    let body = Body::from_stream(futures::StreamExt::chain(first, rest));
+    let headers = [
+        (header::CONTENT_TYPE, format.media_type()),
+        (header::CACHE_CONTROL, "private, no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ];
+    Ok((Extension(place), headers, body).into_response())
+}
+
+impl TranscriptFormat {
+    fn media_type(self) -> &'static str {
+        match self {
+            Self::Json => "application/json",
+            Self::Text => "text/plain; charset=utf-8",
+        }
+    }
+}
+
+struct TranscriptWriter {
+    shared: Arc<GatewayState>,
+    requester: Requester,
+    principal: Principal,
+    conversation: ConversationId,
+    format: TranscriptFormat,
+    /// For the format `Text`.
+    time_zone: NamedTimeZone,
+    unwritten_start: Option<v1::ConversationState>,
+    /// The rest of one page. It stays encoded, because its JSON can be six times as long.
+    unwritten_events: VecDeque<EventPageEntry>,
+    /// `None` after the last page.
+    next_page_after: Option<Seq>,
+}
+
+impl TranscriptWriter {
+    /// The next part, and the writer if more follow.
+    async fn write_next_part(mut self) -> Result<(Bytes, Option<Self>), ApiError> {
+        let mut out = String::new();
+        if let Some(state) = self.unwritten_start.take() {
+            self.write_transcript_start(&state, &mut out)?;
+        }
+        if self.unwritten_events.is_empty()
+            && let Some(after) = self.next_page_after
+        {
+            let page = self.load_history_page(after).await?;
+            self.next_page_after = page.events.last().map(|e| e.seq).filter(|_| page.has_more);
+            self.unwritten_events = page.events.into();
+        }
+        while out.len() < PROGRESS_BYTES
+            && let Some(event) = self.unwritten_events.pop_front()
+        {
+            self.write_event(&history_event_to_push(&event)?, event.previous_seq, &mut out)?;
+        }
+        if !self.unwritten_events.is_empty() || self.next_page_after.is_some() {
+            return Ok((out.into(), Some(self)));
+        }
+        if self.format == TranscriptFormat::Json {
+            out.push_str("]}");
+        }
+        Ok((out.into(), None))
+    }
+
+    async fn load_history_page(&self, after: Seq) -> Result<EventPage, ApiError> {
+        let query = EventPageQuery {
+            conversation: self.conversation,
+            principal: Some(self.principal.clone()),
+            exclusive_start: after,
+            limit: MAX_PAGE_EVENTS,
+            backwards: false,
+        };
+        read_page_within_budget(&self.shared, &self.requester, query).await
+    }
+
+    fn write_transcript_start(
+        &self,
+        state: &v1::ConversationState,
+        out: &mut String,
+    ) -> Result<(), ApiError> {
+        match self.format {
+            TranscriptFormat::Json => {
+                let state = serde_json::to_string(state).map_err(transcript_error)?;
+                write!(out, "{{\"conversation\":{state},\"events\":[").map_err(transcript_error)
+            }
+            TranscriptFormat::Text => {
+                let (id, zone) = (&state.conversation_id, self.time_zone.name());
+                writeln!(out, "Conversation {id}\nTime zone: {zone}").map_err(transcript_error)
+            }
+        }
+    }
+
+    fn write_event(
+        &self,
+        push: &v1::EventPush,
+        previous_seq: Seq,
+        out: &mut String,
+    ) -> Result<(), ApiError> {
+        match self.format {
+            TranscriptFormat::Json => {
+                if previous_seq != Seq::ZERO {
+                    out.push(',');
+                }
+                out.push_str(&serde_json::to_string(push).map_err(transcript_error)?);
+            }
+            TranscriptFormat::Text => {
+                if let Some(event) = &push.event {
+                    write_event_as_text(event, &self.time_zone, out).map_err(transcript_error)?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn transcript_error(error: impl std::fmt::Display) -> ApiError {
+    ApiError::Internal(format!("cannot write the transcript: {error}"))
+}
+
+/// Writes one event as text.
+fn write_event_as_text(
+    event: &v1::Event,
+    zone: &NamedTimeZone,
+    out: &mut String,
+) -> std::fmt::Result {
+    if matches!(event.body, Some(EventBody::DueTimesChanged(_))) {
+        return Ok(());
+    }
+    let at = event.at.as_ref().and_then(timestamp_from_proto);
+    let timestamp = at.and_then(|at| zone.format_local_time(at)).unwrap_or_default();
+    let author = event.by.as_ref().map_or("-", participant_name);
+    write!(out, "[{timestamp}] ")?;
+    match &event.body {
+        Some(EventBody::Message(m)) => {
+            write!(out, "{author}: {}", message_text(m))?;
+            for file in &m.attachments {
+                write!(out, " [{}, {} bytes]", file.name, file.size)?;
+            }
+            writeln!(out)
+        }
+        Some(EventBody::Note(n)) => writeln!(out, "{author} (note): {}", n.text),
+        Some(EventBody::Whisper(w)) => writeln!(out, "{author} (whisper): {}", w.text),
+        Some(body) => writeln!(out, "* {}", describe_event(body, author)),
+        None => writeln!(out, "*"),
+    }
+}
+
+/// The text of a message. An empty message can only be an erased one.
+fn message_text(message: &v1::Message) -> &str {
+    if message.text.is_empty() && message.attachments.is_empty() {
+        return "(erased)";
+    }
+    &message.text
+}
+
+fn participant_name(p: &v1::Participant) -> &str {
+    match (p.name.as_str(), p.kind()) {
+        ("", v1::ParticipantKind::Visitor) => "Visitor",
+        ("", v1::ParticipantKind::System) => "Frontdesk",
+        ("", _) => "Agent",
+        (name, _) => name,
+    }
+}
+
+fn describe_event(body: &EventBody, author: &str) -> String {
+    let name_of = |p: &Option<v1::Participant>| p.as_ref().map_or("-", participant_name).to_owned();
+    match body {
+        EventBody::Started(_) => format!("{author} started the conversation"),
+        EventBody::Queued(b) => format!("waiting in {}", b.queue),
+        EventBody::ContactRequested(_) => format!("{author} asked for contact details"),
+        EventBody::ContactProvided(b) => {
+            let details = [&b.email, &b.phone, &b.text].into_iter().filter(|text| !text.is_empty());
+            let details: Vec<&str> = details.map(String::as_str).collect();
+            format!("{author} left contact details: {}", details.join(", "))
+        }
+        EventBody::Offered(b) => format!("offered to {}", name_of(&b.agent)),
+        EventBody::OfferEnded(b) => format!("offer to {} ended", name_of(&b.agent)),
+        EventBody::Assigned(b) => format!("{} joined", name_of(&b.agent)),
+        EventBody::Released(b) => format!("{} left", name_of(&b.agent)),
+        EventBody::Transferred(b) => {
+            format!("{author} transferred the conversation to {}", b.to_queue)
+        }
+        EventBody::TagsChanged(b) => format!("{author} set the tags {}", b.tags.join(", ")),
+        EventBody::Closed(b) if b.reason() == v1::ClosedReason::VisitorLost => {
+            "the conversation was closed because the visitor had left".to_owned()
+        }
+        EventBody::Closed(b) if b.reason() == v1::ClosedReason::Blocked => {
+            "the conversation was closed because the visitor was blocked".to_owned()
+        }
+        EventBody::Closed(_) => format!("{author} closed the conversation"),
+        EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
+        EventBody::MailStatusChanged(b) => {
+            let state = b.state().as_str_name().trim_start_matches("MAIL_STATE_").to_lowercase();
+            format!("mail {state} {}", b.reason).trim_end().to_owned()
+        }
+        EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),
+        EventBody::Erased(_) => "the messages were erased".to_owned(),
+        EventBody::Parked(b) if b.wakes_on() == v1::WakesOn::Reply => {
+            "waiting for the visitor's answer".to_owned()
+        }
+        EventBody::Parked(_) => format!("{author} put the conversation aside"),
+        EventBody::FieldsChanged(b) => {
+            let mut fields: Vec<_> = b.values.iter().map(|(k, v)| format!("{k}={v}")).collect();
+            fields.sort();
+            format!("{author} set the fields {}", fields.join(", "))
+        }
+        EventBody::TargetMissed(b) => {
+            let target = b.target().as_str_name().trim_start_matches("TARGET_").to_lowercase();
+            format!("the target {target}_within was missed")
+        }
+        EventBody::Reopened(_) => format!("{author} reopened the conversation"),
+        EventBody::Rated(b) => format!("{author} rated {} of 5: {}", b.score, b.comment),
+        EventBody::AgentInvited(b) => format!("{author} invited {}", name_of(&b.agent)),
+        EventBody::GuestJoined(b) => format!("{} joined as a guest", name_of(&b.agent)),
+        EventBody::GuestLeft(b) => format!("{} left", name_of(&b.agent)),
+        EventBody::PriorityChanged(b) => {
+            format!("extra priority is now {} minutes", b.extra_priority_minutes)
+        }
+        EventBody::RuleFired(b) => format!("rule {}: {}", b.rule, b.actions.join(", ")),
+        EventBody::AlarmRaised(b) => format!("alarm: {}", describe_alarm(b)),
+        EventBody::TransferReturned(b) => {
+            format!("nobody accepted the transfer, returned to {}", name_of(&b.to_agent))
+        }
+        EventBody::Message(_)
+        | EventBody::Note(_)
+        | EventBody::Whisper(_)
+        | EventBody::DueTimesChanged(_) => String::new(),
+    }
+}
+
+/// The subject of an alarm and the action that was taken.
+fn describe_alarm(raised: &v1::AlarmRaised) -> String {
+    let kind = raised.kind().as_str_name().trim_start_matches("ALARM_KIND_").to_lowercase();
+    format!("{} ({})", kind.replace('_', " "), raised.actions.join(", "))
+}

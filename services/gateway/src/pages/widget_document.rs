@@ -1,0 +1,201 @@
+//! `GET /v1/widget/{key}`: what the widget needs before it connects. Every page of a site loads it.
+//!
+//! Anybody can read it, so it must contain no secret. The gateway notes which origins ask, and
+//! nothing about the visitors.
+
+use crate::admission::http_error::HttpError;
+use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::identity::auth::MAX_SITE_KEY_BYTES;
+use crate::identity::page_origins::CallingPage;
+use crate::pages::built_pages::has_matching_etag;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use frontdesk_core::identity::page_origins::PageOrigin;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::rules::PublicInvitation;
+use frontdesk_core::site::images::ImageId;
+use frontdesk_core::site::widget::{WidgetPosition, WidgetTheme};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_telemetry::tasks;
+use parking_lot::Mutex;
+use serde::Serialize;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Opening hours can change the document at any moment.
+const MAX_ENCODED_AGE: Duration = Duration::from_secs(1);
+/// The desk hears of an origin once in this time.
+const ORIGIN_REPORT_INTERVAL: Duration = Duration::from_secs(60);
+/// Origins of a site that are reported in that time. Invented ones must not keep the desk busy.
+const MAX_REPORTED_ORIGINS: usize = 16;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct WidgetDocument<'s> {
+    appearance: WidgetAppearance<'s>,
+    texts: &'s BTreeMap<String, BTreeMap<String, String>>,
+    show_typing_text: bool,
+    invitations: Vec<PublicInvitation>,
+    /// Whether a chat may start without a first message.
+    #[serde(rename = "quick_replies")]
+    has_quick_replies: bool,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct WidgetAppearance<'s> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    color: Option<&'s str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    position: Option<WidgetPosition>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    theme: Option<WidgetTheme>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    logo: Option<ImageId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    team_picture: Option<ImageId>,
+}
+
+impl<'s> WidgetDocument<'s> {
+    fn of_site(site: &'s SiteConfig, now: Timestamp) -> Self {
+        let widget = &site.widget;
+        let appearance = WidgetAppearance {
+            color: widget.color.as_deref(),
+            position: widget.position,
+            theme: widget.theme,
+            logo: widget.logo,
+            team_picture: widget.team_picture,
+        };
+        Self {
+            appearance,
+            texts: &widget.texts,
+            show_typing_text: widget.show_typing_text,
+            invitations: site.rules.public_invitations(&site.calendars, now),
+            has_quick_replies: site.rules.has_quick_replies(),
+        }
+    }
+}
+
+struct EncodedWidgetDocument {
+    source: Weak<SiteConfig>,
+    encoded_at: Instant,
+    json: Bytes,
+    etag: String,
+}
+
+/// Has one entry for each site that exists.
+#[derive(Default)]
+pub(crate) struct WidgetDocumentCache {
+    documents: Mutex<HashMap<SiteId, Arc<EncodedWidgetDocument>>>,
+    reported_origins: Mutex<HashMap<SiteId, Vec<(PageOrigin, Instant)>>>,
+}
+
+impl WidgetDocumentCache {
+    fn find_or_encode(
+        &self,
+        site: &Arc<SiteConfig>,
+        now: Timestamp,
+    ) -> Result<Arc<EncodedWidgetDocument>, ApiError> {
+        let cached = self.documents.lock().get(&site.id).cloned();
+        if let Some(cached) = cached
+            && cached.source.as_ptr() == Arc::as_ptr(site)
+            && cached.encoded_at.elapsed() < MAX_ENCODED_AGE
+        {
+            return Ok(cached);
+        }
+        let json = serde_json::to_vec(&WidgetDocument::of_site(site, now))
+            .map_err(|error| ApiError::Internal(error.to_string()))?;
+        let encoded = Arc::new(EncodedWidgetDocument {
+            source: Arc::downgrade(site),
+            encoded_at: Instant::now(),
+            etag: format!("\"{}\"", sha1_smol::Sha1::from(&json).digest()),
+            json: json.into(),
+        });
+        self.documents.lock().insert(site.id.clone(), encoded.clone());
+        Ok(encoded)
+    }
+
+    /// Returns whether the desk must hear of the origin now.
+    fn remember_origin_if_due(&self, site: &SiteId, origin: &PageOrigin) -> bool {
+        let mut sites = self.reported_origins.lock();
+        let reported = sites.entry(site.clone()).or_default();
+        reported.retain(|(_, reported_at)| reported_at.elapsed() < ORIGIN_REPORT_INTERVAL);
+        let is_due =
+            reported.len() < MAX_REPORTED_ORIGINS && reported.iter().all(|(o, _)| o != origin);
+        if is_due {
+            reported.push((origin.clone(), Instant::now()));
+        }
+        is_due
+    }
+}
+
+pub(crate) async fn serve_widget_document(
+    State(shared): State<Arc<GatewayState>>,
+    Path(key): Path<String>,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let unknown_key = || ApiError::NotFound("a site with this key".into());
+    if key.len() > MAX_SITE_KEY_BYTES {
+        return Err(unknown_key().into());
+    }
+    let call = shared.deps.desk.find_site_by_widget_key(&key);
+    let site = with_deadline(CALL_DEADLINE, "desk", call).await?.ok_or_else(unknown_key)?;
+    let page = CallingPage::from_headers(&headers).filter(|page| !page.is_served_by_gateway());
+    if let Some(page) = &page {
+        report_origin(&shared, &site.id, &page.origin);
+    }
+    // A person who tries a change on their own machine must see it at once.
+    let caching = match page {
+        Some(page) if !page.origin.is_loopback() => "max-age=60, stale-while-revalidate=60",
+        _ => "no-cache",
+    };
+    let document = shared.widget_documents.find_or_encode(&site, shared.now())?;
+    let answer_headers = [
+        (header::CONTENT_TYPE, "application/json"),
+        (header::ETAG, document.etag.as_str()),
+        (header::CACHE_CONTROL, caching),
+    ];
+    Ok(match has_matching_etag(&headers, &document.etag) {
+        true => (StatusCode::NOT_MODIFIED, answer_headers).into_response(),
+        false => (answer_headers, document.json.clone()).into_response(),
+    })
+}
+
+/// The page does not wait for the desk. A lost report is repeated with a later request.
+fn report_origin(shared: &GatewayState, site: &SiteId, origin: &PageOrigin) {
+    if origin.is_opaque() || !shared.widget_documents.remember_origin_if_due(site, origin) {
+        return;
+    }
+    let (desk, site, origin) = (shared.deps.desk.clone(), site.clone(), origin.to_string());
+    let now = shared.now();
+    tasks::spawn_tracked(&shared.tasks, "gateway.report_origin", async move {
+        let call = desk.record_seen_origin(&site, &origin, now);
+        if let Err(error) = with_deadline(CALL_DEADLINE, "desk", call).await {
+            tracing::debug!(%site, %origin, %error, "failed to record the origin of a page");
+        }
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn few_origins_are_reported_each_minute() {
+        let cache = WidgetDocumentCache::default();
+        let is_due = |site: &str, n: usize| {
+            let origin = PageOrigin::from_header(&format!("https://shop-{n}.example"));
+            cache.remember_origin_if_due(&site.parse().unwrap(), &origin)
+        };
+        assert!(is_due("one", 0) && !is_due("one", 0));
+        assert_eq!((1..100).filter(|n| is_due("one", *n)).count(), MAX_REPORTED_ORIGINS - 1);
+        assert!(is_due("two", 0));
+        tokio::time::advance(ORIGIN_REPORT_INTERVAL).await;
+        assert!(is_due("one", 0));
+    }
+}

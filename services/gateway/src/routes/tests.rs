@@ -1,0 +1,458 @@
+//! Tests of the HTTP routes.
+
+use super::{
+    admin_routes, build_http_router, chat_routes, cross_origin_routes, oidc_routes,
+    operator_routes, people_routes, routes_without_role_calls,
+};
+use crate::admission::peer_address::PeerAddress;
+use crate::settings::DemoSettings;
+use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY, TestClient, test_agent_id};
+use axum::body::Body;
+use axum::http::{HeaderMap, Method, Request, StatusCode, header};
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Millis;
+use frontdesk_proto::v1::{self, client_frame::Request as Ask, server_frame::Frame};
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+use tonic::codegen::Service as _;
+use uuid::Uuid;
+
+struct HttpAnswer {
+    status: StatusCode,
+    headers: HeaderMap,
+    body: Vec<u8>,
+}
+
+impl HttpAnswer {
+    fn json(&self) -> serde_json::Value {
+        serde_json::from_slice(&self.body).unwrap()
+    }
+
+    fn header(&self, name: &str) -> &str {
+        self.headers.get(name).map_or("", |v| v.to_str().unwrap())
+    }
+}
+
+async fn send_request(
+    fixture: &GatewayFixture,
+    method: Method,
+    path: &str,
+    headers: &[(&str, &str)],
+    body: impl Into<Body>,
+) -> HttpAnswer {
+    let mut request = Request::builder().method(method).uri(path);
+    for (name, value) in headers {
+        request = request.header(*name, *value);
+    }
+    let request = request.extension(PeerAddress::default()).body(body.into()).unwrap();
+    let response = build_http_router(fixture.gateway.shared.clone()).call(request).await.unwrap();
+    let (parts, body) = response.into_parts();
+    let body = axum::body::to_bytes(body, usize::MAX).await.unwrap().to_vec();
+    HttpAnswer { status: parts.status, headers: parts.headers, body }
+}
+
+async fn send_get(fixture: &GatewayFixture, path: &str, headers: &[(&str, &str)]) -> HttpAnswer {
+    send_request(fixture, Method::GET, path, headers, Body::empty()).await
+}
+
+/// The status of a transcript request with this token, for a conversation that does not exist.
+pub(crate) async fn request_transcript_status(fixture: &GatewayFixture, token: &str) -> u16 {
+    let path = format!("/v1/conversations/{}/transcript", Uuid::now_v7());
+    let bearer = format!("Bearer {token}");
+    send_get(fixture, &path, &[("authorization", &bearer)]).await.status.as_u16()
+}
+
+async fn request_visitor_token(
+    fixture: &GatewayFixture,
+    previous: &str,
+    headers: &[(&str, &str)],
+) -> HttpAnswer {
+    let body = serde_json::json!({ "siteKey": SITE_KEY, "previousToken": previous });
+    send_request(fixture, Method::POST, "/v1/visitor/token", headers, body.to_string()).await
+}
+
+/// Creates a visitor with an open conversation. Returns the token and the conversation's id.
+async fn start_conversation(fixture: &GatewayFixture) -> (String, String) {
+    let token = fixture.new_visitor_token();
+    let (mut client, _) =
+        TestClient::connect_and_sign_in(fixture, true, token.clone(), vec![]).await;
+    match client.send_and_wait(Ask::Start(v1::StartConversation::default())).await {
+        Frame::Conversation(state) => (format!("Bearer {token}"), state.conversation_id),
+        other => panic!("not started: {other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn admin_call_is_parsed_only_for_the_staff() {
+    let fixture = GatewayFixture::start().await;
+    let (visitor, supervisor) = (fixture.new_visitor_token(), fixture.supervisor_token());
+    for (token, status) in [("nonsense".to_owned(), 401), (visitor, 403), (supervisor, 400)] {
+        let bearer = format!("Bearer {token}");
+        let headers = [("authorization", bearer.as_str())];
+        let answer = send_request(&fixture, Method::POST, "/v1/admin/ListAgents", &headers, "{");
+        assert_eq!(answer.await.status.as_u16(), status);
+    }
+}
+
+#[tokio::test]
+async fn openapi_describes_exactly_the_served_routes() {
+    let described: serde_json::Value = serde_json::from_str(operator_routes::OPENAPI_JSON).unwrap();
+    let mut documented = BTreeSet::new();
+    for (path, item) in described["paths"].as_object().unwrap() {
+        for method in item.as_object().unwrap().keys() {
+            documented.insert((method.to_uppercase(), path.clone()));
+        }
+    }
+    let served = cross_origin_routes()
+        .endpoints
+        .into_iter()
+        .chain(chat_routes().endpoints)
+        .chain(admin_routes().endpoints)
+        .chain(oidc_routes().endpoints)
+        .chain(people_routes().endpoints)
+        .chain(routes_without_role_calls().endpoints);
+    let served: BTreeSet<_> =
+        served.map(|(m, p)| (m.to_string(), p.replace("{*path}", "{path}"))).collect();
+    assert_eq!(documented, served);
+}
+
+#[tokio::test]
+async fn visitor_keeps_identity_with_earlier_token() {
+    let fixture = GatewayFixture::start().await;
+    let first = request_visitor_token(&fixture, "", &[]).await;
+    assert_eq!(first.status, StatusCode::OK);
+    let token = first.json()["token"].as_str().unwrap().to_owned();
+    let repeated = request_visitor_token(&fixture, &token, &[]).await.json();
+    assert_eq!(repeated["subject"]["id"], first.json()["subject"]["id"]);
+    let other = request_visitor_token(&fixture, "garbage", &[]).await.json();
+    assert_ne!(other["subject"]["id"], first.json()["subject"]["id"]);
+    // An agent's token must not be turned into a visitor's.
+    let agent = request_visitor_token(&fixture, &fixture.agent_token(), &[]).await.json();
+    assert_eq!(agent["subject"]["kind"], "PARTICIPANT_KIND_VISITOR");
+    assert_ne!(agent["subject"]["id"], test_agent_id().to_string());
+}
+
+#[tokio::test]
+async fn visitor_token_needs_known_key_and_allowed_page() {
+    let fixture = GatewayFixture::start().await;
+    let good = [("origin", "https://shop.example")];
+    let answer = request_visitor_token(&fixture, "", &good).await;
+    assert_eq!(answer.status, StatusCode::OK);
+    assert_eq!(answer.header("access-control-allow-origin"), "*");
+
+    for other in ["https://evil.example", "http://shop.example", "null", "http://localhost"] {
+        let answer = request_visitor_token(&fixture, "", &[("origin", other)]).await;
+        assert_eq!(answer.status, StatusCode::FORBIDDEN, "{other}");
+        // The page may read the reason.
+        assert_eq!(answer.header("access-control-allow-origin"), "*", "{other}");
+        assert!(answer.json()["message"].as_str().unwrap().contains(other));
+    }
+    assert_eq!(fixture.gateway.shared.refused_pages.describe_refused_pages().len(), 4);
+
+    let body = r#"{"siteKey":"pk_unknown"}"#;
+    let answer = send_request(&fixture, Method::POST, "/v1/visitor/token", &[], body).await;
+    assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
+    let answer = send_request(&fixture, Method::POST, "/v1/visitor/token", &[], "{").await;
+    assert_eq!(answer.status, StatusCode::BAD_REQUEST);
+    assert_eq!(answer.json()["code"], "ERROR_CODE_INVALID_ARGUMENT");
+}
+
+#[tokio::test]
+async fn loopback_pages_are_allowed_when_set() {
+    let fixture = GatewayFixture::start_with_settings(|s| s.loopback_origins = true).await;
+    for (origin, status) in [
+        ("http://localhost:3000", StatusCode::OK),
+        ("http://shop.localhost", StatusCode::OK),
+        ("http://127.0.0.1.evil.example", StatusCode::FORBIDDEN),
+    ] {
+        assert_eq!(request_visitor_token(&fixture, "", &[("origin", origin)]).await.status, status);
+    }
+}
+
+#[tokio::test]
+async fn other_pages_cannot_try_passwords() {
+    let fixture = GatewayFixture::start().await;
+    let sign_in = async |site: &str, origin: &str| {
+        let body = serde_json::json!({ "site": site, "email": AGENT_EMAIL, "password": PASSWORD });
+        let headers = [("origin", origin), ("host", "chat.example")];
+        send_request(&fixture, Method::POST, "/v1/agent/sign-in", &headers, body.to_string())
+            .await
+            .status
+    };
+    assert_eq!(sign_in("demo", "https://chat.example").await, StatusCode::OK);
+    assert_eq!(sign_in("demo", "https://shop.example").await, StatusCode::OK);
+    for site in ["demo", "unknown", "no site"] {
+        assert_eq!(sign_in(site, "https://evil.example").await, StatusCode::FORBIDDEN, "{site}");
+    }
+}
+
+#[tokio::test]
+async fn own_pages_are_recognised_over_http2() {
+    let fixture = GatewayFixture::start().await;
+    let token = format!("Bearer {}", fixture.new_visitor_token());
+    let url = format!("https://chat.example/v1/conversations/{}/transcript", Uuid::now_v7());
+    let status = async |origin: &str| {
+        send_get(&fixture, &url, &[("authorization", &token), ("origin", origin)]).await.status
+    };
+    assert_eq!(status("https://chat.example").await, StatusCode::NOT_FOUND);
+    assert_eq!(status("https://other.example").await, StatusCode::FORBIDDEN);
+}
+
+#[tokio::test]
+async fn agents_sign_in_and_guessing_is_throttled() {
+    let fixture = GatewayFixture::start_with_limit("network_sign_in_attempts_per_minute", 3).await;
+    let sign_in = async |password: &str| {
+        let body = serde_json::json!({
+            "site": "demo", "email": AGENT_EMAIL, "password": password,
+        });
+        send_request(&fixture, Method::POST, "/v1/agent/sign-in", &[], body.to_string()).await
+    };
+    let answer = sign_in(PASSWORD).await;
+    assert_eq!(answer.json()["subject"]["kind"], "PARTICIPANT_KIND_AGENT");
+    assert_eq!(sign_in("wrong").await.status, StatusCode::UNAUTHORIZED);
+    assert_eq!(sign_in("wrong").await.status, StatusCode::UNAUTHORIZED);
+    let limited = sign_in(PASSWORD).await;
+    assert_eq!(limited.status, StatusCode::TOO_MANY_REQUESTS);
+    assert!(limited.header("retry-after").parse::<u64>().unwrap() >= 1);
+}
+
+#[tokio::test]
+async fn http_requests_draw_on_the_budget_of_the_person() {
+    let fixture = GatewayFixture::start_with_limit("person_requests_per_second", 1).await;
+    tokio::time::pause();
+    let token = fixture.new_visitor_token();
+    for status in [404, 404, 429] {
+        assert_eq!(request_transcript_status(&fixture, &token).await, status);
+    }
+    assert_eq!(request_transcript_status(&fixture, &fixture.new_visitor_token()).await, 404);
+}
+
+#[tokio::test]
+async fn uploaded_file_is_served_as_a_download() {
+    let fixture = GatewayFixture::start().await;
+    let (token, id) = start_conversation(&fixture).await;
+    let path = format!("/v1/conversations/{id}/attachments");
+    let headers = [("authorization", token.as_str()), ("x-file-name", "n%C3%B6te.txt")];
+    let up = send_request(&fixture, Method::POST, &path, &headers, "grüße").await;
+    assert_eq!(up.status, StatusCode::CREATED);
+    assert_eq!(up.json()["name"], "nöte.txt");
+    assert_eq!(up.json()["mediaType"], "text/plain");
+
+    let file = format!("/v1/attachments/{}", up.json()["id"].as_str().unwrap());
+    let down = send_get(&fixture, &file, &headers).await;
+    assert_eq!(down.body, "grüße".as_bytes());
+    assert!(down.header("content-disposition").starts_with("attachment; "));
+    assert_eq!(down.header("x-content-type-options"), "nosniff");
+    assert!(down.header("content-security-policy").contains("sandbox"));
+
+    let supervisor = format!("Bearer {}", fixture.supervisor_token());
+    assert!(
+        fixture.desk.audit_entries().is_empty(),
+        "access to the own conversation is not recorded"
+    );
+    let downloaded = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
+    assert_eq!(downloaded.status, StatusCode::OK);
+    assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::READ_CONVERSATION);
+    fixture.desk.audit_log_fails.store(true, Ordering::SeqCst);
+    let refused = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
+    assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);
+
+    let stranger = format!("Bearer {}", fixture.new_visitor_token());
+    let answer = send_get(&fixture, &file, &[("authorization", &stranger)]).await;
+    assert_eq!(answer.status, StatusCode::NOT_FOUND);
+    assert_eq!(send_get(&fixture, &file, &[]).await.status, StatusCode::UNAUTHORIZED);
+    let evil = [("authorization", token.as_str()), ("origin", "https://evil.example")];
+    assert_eq!(send_get(&fixture, &file, &evil).await.status, StatusCode::FORBIDDEN);
+}
+
+#[tokio::test]
+async fn files_that_are_too_large_or_empty_are_refused() {
+    let fixture = GatewayFixture::start_with_settings(|s| s.attachment_max_bytes = 1_000).await;
+    let (token, id) = start_conversation(&fixture).await;
+    let path = format!("/v1/conversations/{id}/attachments");
+    let headers = [("authorization", token.as_str())];
+    let upload = async |body: String| {
+        send_request(&fixture, Method::POST, &path, &headers, body).await.status
+    };
+    assert_eq!(upload("x".repeat(1_000)).await, StatusCode::CREATED);
+    assert_eq!(upload("x".repeat(1_001)).await, StatusCode::PAYLOAD_TOO_LARGE);
+    assert_eq!(upload(String::new()).await, StatusCode::BAD_REQUEST);
+    let elsewhere = format!("/v1/conversations/{}/attachments", Uuid::now_v7());
+    let answer = send_request(&fixture, Method::POST, &elsewhere, &headers, "x").await;
+    assert_eq!(answer.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn transcript_is_complete_and_private() {
+    let fixture = GatewayFixture::start().await;
+    let token = fixture.new_visitor_token();
+    let (mut client, _) =
+        TestClient::connect_and_sign_in(&fixture, false, token.clone(), vec![]).await;
+    let Frame::Conversation(state) =
+        client.send_and_wait(Ask::Start(v1::StartConversation::default())).await
+    else {
+        panic!("not started")
+    };
+    let id = state.conversation_id;
+    let send = v1::SendMessage {
+        conversation_id: id.clone(),
+        client_msg_id: "m".into(),
+        text: "grüße 你好".into(),
+        attachment_ids: Vec::new(),
+        previous_client_msg_id: String::new(),
+        answer: None,
+    };
+    client.send_and_wait(Ask::Send(send)).await;
+    let path = format!("/v1/conversations/{id}/transcript");
+    let bearer = format!("Bearer {token}");
+    let answer = send_get(&fixture, &path, &[("authorization", &bearer)]).await;
+    let whole: v1::GetConversationResponse = serde_json::from_slice(&answer.body).unwrap();
+    assert_eq!(whole.conversation.unwrap().conversation_id, id);
+    assert_eq!(whole.events.len(), 3);
+    let text =
+        send_get(&fixture, &format!("{path}?format=text"), &[("authorization", &bearer)]).await;
+    assert!(String::from_utf8(text.body).unwrap().contains("Visitor: grüße 你好"));
+    let stranger = format!("Bearer {}", fixture.new_visitor_token());
+    let answer = send_get(&fixture, &path, &[("authorization", &stranger)]).await;
+    assert_eq!(answer.status, StatusCode::NOT_FOUND);
+    let expired = fixture.token_with_lifetime(UserRole::Visitor, Uuid::now_v7(), Millis::ZERO);
+    let expired = format!("Bearer {expired}");
+    let answer = send_get(&fixture, &path, &[("authorization", &expired)]).await;
+    assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
+    assert_eq!(answer.header("www-authenticate"), "Bearer");
+}
+
+#[tokio::test]
+async fn operator_routes_and_root_answer() {
+    let fixture = GatewayFixture::start().await;
+    for path in ["/livez", "/readyz", "/openapi.json"] {
+        assert_eq!(send_get(&fixture, path, &[]).await.status, StatusCode::OK, "{path}");
+    }
+    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "console/");
+    assert_eq!(send_get(&fixture, "/demo/config.json", &[]).await.status, StatusCode::NOT_FOUND);
+    assert_eq!(send_get(&fixture, "/nothing", &[]).await.status, StatusCode::NOT_FOUND);
+    assert_eq!(send_get(&fixture, "/v1/ws", &[]).await.status, StatusCode::UPGRADE_REQUIRED);
+
+    let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
+    let fixture = GatewayFixture::start_with_settings(|s| s.demo = demo).await;
+    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "demo/");
+    let config = send_get(&fixture, "/demo/config.json", &[]).await;
+    assert_eq!(config.json()["siteKey"], SITE_KEY);
+}
+
+#[tokio::test]
+async fn address_without_its_last_slash_redirects() {
+    let fixture = GatewayFixture::start().await;
+    for (path, target) in [("/console", "console/"), ("/admin?site=a", "admin/?site=a")] {
+        assert_eq!(send_get(&fixture, path, &[]).await.header("location"), target);
+    }
+}
+
+#[tokio::test]
+async fn wrong_address_is_a_page_for_browsers_and_json_for_programs() {
+    let fixture = GatewayFixture::start().await;
+    for (path, link) in [("/nothing", "\"console/\""), ("/console/a/b", "\"../../console/\"")] {
+        let page = send_get(&fixture, path, &[("accept", "text/html,*/*")]).await;
+        assert_eq!(page.status, StatusCode::NOT_FOUND);
+        assert!(String::from_utf8_lossy(&page.body).contains(link), "{path}");
+        assert_eq!(send_get(&fixture, path, &[]).await.json()["code"], "ERROR_CODE_NOT_FOUND");
+    }
+}
+
+#[tokio::test]
+async fn pages_have_strict_csp_and_revalidate() {
+    let fixture = GatewayFixture::start_with_settings(|s| {
+        s.demo = Some(DemoSettings { site_key: SITE_KEY.into() })
+    })
+    .await;
+    for path in frontdesk_web::web_file_paths().map(|p| format!("/{p}")).collect::<Vec<_>>() {
+        let page = send_get(&fixture, &path, &[]).await;
+        assert_eq!(page.status, StatusCode::OK, "{path}");
+        let policy = page.header("content-security-policy");
+        assert!(policy.starts_with("default-src 'none'"), "{path}");
+        assert!(!policy.contains("unsafe"), "{path}");
+        assert_eq!(page.header("x-content-type-options"), "nosniff");
+        let etag = page.header("etag").to_owned();
+        let revalidated =
+            send_get(&fixture, &path, &[(header::IF_NONE_MATCH.as_str(), &etag)]).await;
+        assert_eq!(revalidated.status, StatusCode::NOT_MODIFIED, "{path}");
+        assert!(revalidated.body.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn every_answer_has_security_headers() {
+    let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
+    let fixture = GatewayFixture::start_with_settings(|s| s.demo = demo).await;
+    let routes = cross_origin_routes()
+        .endpoints
+        .into_iter()
+        .chain(admin_routes().endpoints)
+        .chain(oidc_routes().endpoints)
+        .chain(people_routes().endpoints)
+        .chain(routes_without_role_calls().endpoints)
+        .chain([(Method::GET, "/nothing")]);
+    for (method, path) in routes {
+        let path = path.replace("{*path}", "none").replace("{id}", "none");
+        let answer = send_request(&fixture, method.clone(), &path, &[], Body::empty()).await;
+        let context = format!("{method} {path}: {:?}", answer.headers);
+        assert_eq!(answer.header("x-content-type-options"), "nosniff", "{context}");
+        assert_eq!(answer.header("referrer-policy"), "no-referrer", "{context}");
+        let policy = answer.header("content-security-policy");
+        assert!(policy.starts_with("default-src 'none'"), "{context}");
+        assert!(
+            policy.contains("frame-ancestors 'none'") || path.starts_with("/demo"),
+            "{context}"
+        );
+        assert!(["no-store", "no-cache"].contains(&answer.header("cache-control")), "{context}");
+        assert!(!answer.header("cross-origin-resource-policy").is_empty(), "{context}");
+        assert_eq!(answer.header("strict-transport-security"), "", "{context}");
+    }
+    // Tokens must not be cached.
+    assert_eq!(request_visitor_token(&fixture, "", &[]).await.header("cache-control"), "no-store");
+}
+
+#[tokio::test]
+async fn only_allowed_pages_may_call_api_routes() {
+    let fixture = GatewayFixture::start().await;
+    let token = format!("Bearer {}", fixture.new_visitor_token());
+    for (method, path) in cross_origin_routes().endpoints {
+        let path = path.replace("{id}", &Uuid::now_v7().to_string()).replace("{key}", SITE_KEY);
+        let headers =
+            [("origin", "https://evil.example"), ("access-control-request-method", "POST")];
+        let preflight =
+            send_request(&fixture, Method::OPTIONS, &path, &headers, Body::empty()).await;
+        assert_eq!(preflight.status, StatusCode::OK, "{method} {path}");
+        assert!(
+            preflight.header("access-control-allow-methods").contains(method.as_str()),
+            "{path}"
+        );
+        assert!(
+            preflight.header("access-control-allow-headers").contains("authorization"),
+            "{path}"
+        );
+        assert_eq!(preflight.header("access-control-allow-credentials"), "", "{path}");
+        // Any page may read the look of the widget and its images.
+        let public_paths = ["/v1/widget/", "/v1/images/"];
+        if method == Method::GET && public_paths.iter().any(|start| path.starts_with(start)) {
+            continue;
+        }
+        let body = serde_json::json!({
+            "siteKey": SITE_KEY, "site": "demo", "email": AGENT_EMAIL, "password": PASSWORD,
+        });
+        let headers = [("origin", "https://evil.example"), ("authorization", token.as_str())];
+        let refused = send_request(&fixture, method, &path, &headers, body.to_string()).await;
+        assert_eq!(refused.status, StatusCode::FORBIDDEN, "{path}");
+    }
+    for (_, path) in oidc_routes()
+        .endpoints
+        .into_iter()
+        .chain(routes_without_role_calls().endpoints)
+        .filter(|(_, path)| !path.starts_with("/widget"))
+    {
+        let path = path.replace("{*path}", "none");
+        let answer = send_get(&fixture, &path, &[("origin", "https://shop.example")]).await;
+        assert_eq!(answer.header("access-control-allow-origin"), "", "{path}");
+    }
+}
