@@ -9,7 +9,7 @@ needs=(chromium=chromium faketime=faketime redis-server=redis-server pgbouncer=p
 needs+=(go=golang-go javac=default-jdk-headless)
 # Debian does not put PostgreSQL's server programs on the PATH.
 compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || needs+=(postgres=postgresql)
-# GUIDE.md has an example in PHP.
+# The handbook has an example in PHP.
 needs+=(php=php-cli)
 tests/need.sh "${needs[@]}"
 tests/need-mail-server.sh

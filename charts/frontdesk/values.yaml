@@ -1,5 +1,4 @@
-# All values of the chart. `tests/chart/run.sh --fix` copies the comments that begin with `--` into
-# the tables of README.md; `@section` begins a new table.
+# All values of the chart. The comments follow the convention of helm-docs.
 
 # @section -- Names and image
 # -- Replaces the chart's name (`frontdesk`) in the names and labels of objects. Do not change it after the first install.
@@ -175,7 +174,7 @@ internalTls:
     renewBefore: 720h
 
 # @section -- Settings of Frontdesk
-# Sections of Frontdesk's settings file. OPERATIONS.md explains their keys. The chart itself sets
+# Sections of Frontdesk's settings file. The handbook explains their keys. The chart itself sets
 # addresses, the limit of connections, and how gateways stop.
 settings:
   # -- `[telemetry]`: `traces` with `endpoint`, `sample_ratio`, `accept_traceparent` and `queue_spans`.
@@ -678,7 +677,7 @@ monitoring:
     disabled: []
     # -- More labels of each alert, such as a team.
     alertLabels: {}
-    # -- Address where you have published `RUNBOOK.md`, followed by `#`. Each alert then links to its section (`runbook_url`).
+    # -- Address where you have published the folder `services/docs/operate/runbook`, followed by `/`. Each alert then links to its section (`runbook_url`).
     runbookBase: ""
   dashboards:
     # -- Create two Grafana dashboards, as ConfigMaps.

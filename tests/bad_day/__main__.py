@@ -1,4 +1,4 @@
-"""`make bad-day`: breaks the surroundings of a real Frontdesk under load, checks what OPERATIONS.md
+"""`make bad-day`: breaks the surroundings of a real Frontdesk under load, checks what the handbook
 promises, and prints the measured times as a Markdown table. The exit status is 1 if a row fails."""
 
 import argparse

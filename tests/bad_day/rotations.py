@@ -1,4 +1,4 @@
-"""Certificates, token keys and passwords are replaced in the order that OPERATIONS.md gives."""
+"""Certificates, token keys and passwords are replaced in the order that the handbook gives."""
 
 import base64
 import json

@@ -56,7 +56,7 @@ async function applyDesk() {
   await frontdesk.apply(describeDesk(imageId));
 }
 
-/** A page with the content security policy that WIDGET.md recommends. */
+/** A page with the content security policy that the handbook recommends. */
 function addStrictPage(options) {
   const chat = fixture.frontdesk.listen;
   const policy = `default-src 'none'; script-src ${chat}; connect-src ${chat} ${chat.replace("http", "ws")};

@@ -15,6 +15,12 @@ from operator_values import BALANCERS, DROP_RELABELING, POD_ADDITIONS, SCRAPERS
 REPOSITORY_FOLDER = Path(__file__).resolve().parents[2]
 CHART_FOLDER = REPOSITORY_FOLDER / "charts" / "frontdesk"
 EXAMPLES_FOLDER = CHART_FOLDER / "examples"
+#: The texts of the pages about Kubernetes, by path.
+DOCUMENTS = {
+    str(page.relative_to(REPOSITORY_FOLDER)): page.read_text()
+    for folder in ["charts/frontdesk", "services/docs/operate/kubernetes", "services/docs/operate/runbook"]
+    for page in sorted((REPOSITORY_FOLDER / folder).glob("*.md"))
+}
 NAMESPACE = "chat"
 #: The parser in C is faster, but not available everywhere.
 YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)

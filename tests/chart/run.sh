@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Renders the chart with Helm and checks the result. The real binary also loads the settings files:
 # $FRONTDESK_BIN, or target/debug/frontdesk. Arguments are passed to pytest.
-# `tests/chart/run.sh --fix` updates the table of values in the chart's README.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -9,5 +8,4 @@ tests/install.sh chart
 export FRONTDESK_BIN=${FRONTDESK_BIN:-$PWD/target/debug/frontdesk}
 export LOADTEST_BIN=${LOADTEST_BIN:-$(dirname "$FRONTDESK_BIN")/frontdesk-loadtest}
 export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$PWD/target/tools/chart
-if [ "${1:-}" = --fix ]; then exec python3 tests/chart/values_table.py; fi
 exec python3 -m pytest -p no:cacheprovider tests/chart "$@"

@@ -18,7 +18,6 @@ import yaml
 import chart
 
 FRONTDESK_BINARY = os.environ["FRONTDESK_BIN"]
-DOCUMENTS = ["README.md", "RUNBOOK.md"]
 #: The name of the release in the documents.
 RELEASE = NAMESPACE = "frontdesk"
 #: The options of Helm in the documents, and whether each has a value.
@@ -36,8 +35,7 @@ def code_blocks(text, language):
 
 def printed_commands():
     """Document and command: the lines of shell blocks, commands in the text and in comments."""
-    for name in DOCUMENTS:
-        text = (chart.CHART_FOLDER / name).read_text()
+    for name, text in chart.DOCUMENTS.items():
         for block in code_blocks(text, "sh"):
             for line in block.replace("\\\n", " ").splitlines():
                 yield name, line
@@ -128,8 +126,7 @@ class DocumentedCommands(unittest.TestCase):
                 self.assertIn("kind: StatefulSet", result["manifest"])
 
     def test_set_options_render(self):
-        for document in DOCUMENTS:
-            text = (chart.CHART_FOLDER / document).read_text()
+        for document, text in chart.DOCUMENTS.items():
             for path, value in re.findall(r"`--set ([\w.]+)=(\w+)`", text):
                 with self.subTest(document=document, path=path):
                     nested = parse_value(value)
@@ -202,7 +199,7 @@ class DocumentedCommands(unittest.TestCase):
         self.assertEqual(rest[:2], ["secret", "generic"])
         name, literal = rest[2], rest[3]
         key = re.match(r"--from-(?:literal|file)=([\w-]+)=", literal)[1]
-        text = (chart.CHART_FOLDER / "README.md").read_text()
+        text = "".join(chart.DOCUMENTS.values())
         text += "".join(p.read_text() for p in chart.EXAMPLES_FOLDER.glob("*.yaml"))
         self.assertRegex(text, rf"name: {re.escape(name)}\b")
         defaults = chart.load_chart().values
@@ -235,8 +232,8 @@ class DocumentedCommands(unittest.TestCase):
     def test_yaml_examples_render(self):
         known = set(chart.load_chart().values)
         rendered = 0
-        for document in DOCUMENTS:
-            for block in code_blocks((chart.CHART_FOLDER / document).read_text(), "yaml"):
+        for document, text in chart.DOCUMENTS.items():
+            for block in code_blocks(text, "yaml"):
                 example = yaml.safe_load(block)
                 with self.subTest(document=document, block=block[:60]):
                     if set(example) == {"rules"}:

@@ -7,15 +7,22 @@ import unittest
 import yaml
 
 import chart
-import values_table
 
 
 class Documents(unittest.TestCase):
-    def test_table_in_the_readme_is_current(self):
-        rows, missing = values_table.read_value_rows()
-        self.assertEqual(missing, [], "values without a comment")
-        self.assertGreater(len(rows), 100)
-        self.assertEqual(values_table.split_readme()[1], values_table.render_markdown_tables(), "run tests/chart/run.sh --fix")
+    def test_every_value_has_a_comment(self):
+        """values.yaml is the reference of the chart. A comment also covers the values inside its value."""
+        missing, described, path, previous = [], [], [], ""
+        for line in (chart.CHART_FOLDER / "values.yaml").read_text().splitlines():
+            if match := re.match(r"( *)([A-Za-z][\w.-]*):(.*)", line):
+                path = path[: len(match[1]) // 2] + [match[2]]
+                if previous.strip().startswith("# -- "):
+                    described.append(path)
+                elif match[3].strip() and not any(path[: len(outer)] == outer for outer in described):
+                    missing.append(".".join(path))
+            previous = line
+        self.assertEqual(missing, [])
+        self.assertGreater(len(described), 100)
 
     def test_schema_and_values_have_the_same_keys(self):
         def check_values_are_in_schema(values, schema, path=""):
@@ -79,19 +86,21 @@ class Documents(unittest.TestCase):
         changes = yaml.safe_load(meta["annotations"]["artifacthub.io/changes"])
         self.assertLessEqual({c["kind"] for c in changes}, {"added", "changed", "fixed", "removed", "deprecated", "security"})
 
-    def test_values_in_the_readme_exist(self):
+    def test_values_in_the_documents_exist(self):
         """Values in code and in `--set` options."""
         values = yaml.safe_load((chart.CHART_FOLDER / "values.yaml").read_text())
         schema = chart.load_chart().schema
-        text = (chart.CHART_FOLDER / "README.md").read_text()
+        text = "".join(text for name, text in chart.DOCUMENTS.items() if "runbook" not in name)
+        text += (chart.CHART_FOLDER / "values.yaml").read_text()
         named = set(re.findall(r"`((?:%s)\.[\w.]+)[`=:]" % "|".join(values), text))
         named |= set(re.findall(r"--set ((?:%s)\.[\w.]+)=" % "|".join(values), text))
+        named -= set(re.findall(r"event\s`([\w.]+)`", text))
         self.assertGreater(len(named), 20)
         for path in named:
             known = schema
             for key in path.split("."):
                 known = self.resolve_reference(known.get("properties", {}).get(key, {}))
-                self.assertTrue(known, f"the README names the value {path}, which does not exist")
+                self.assertTrue(known, f"a document names the value {path}, which does not exist")
 
     def test_notes_explain_the_first_sign_in(self):
         for name, values in chart.chart_cases().items():

@@ -1,4 +1,4 @@
-//! Runs commands exactly as OPERATIONS.md prints them.
+//! Finds the commands and examples of the handbook, and runs commands exactly as it prints them.
 
 use std::env;
 use std::ffi::OsString;
@@ -9,21 +9,32 @@ use std::process::Command;
 /// Folder of PostgreSQL's programs in Linux distributions that do not add them to the path.
 const POSTGRES_VERSIONS_FOLDER: &str = "/usr/lib/postgresql";
 
-/// The command in a section that begins with these words. Panics when there is none.
-pub fn find_documented_command(section: &str, prefix: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../OPERATIONS.md");
-    let text = fs::read_to_string(path).expect("cannot read OPERATIONS.md");
-    let mut lines = text.lines().skip_while(|line| *line != format!("## {section}")).skip(1);
-    let section_lines = lines.by_ref().take_while(|line| !line.starts_with("## "));
-    let mut in_code = false;
-    for line in section_lines {
-        if line.starts_with("```") {
-            in_code = line == "```sh";
-        } else if in_code && line.starts_with(prefix) {
-            return line.to_owned();
+/// The code blocks in one language, from a page such as `operate/backup.md` or from all pages of a
+/// folder such as `guides`. Blocks in lists lose their indentation.
+pub fn find_code_blocks(page_or_folder: &str, language: &str) -> Vec<String> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/docs").join(page_or_folder);
+    let pages = match fs::read_dir(&path) {
+        Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
+        Err(_) => vec![path],
+    };
+    let mut blocks = Vec::new();
+    for page in pages {
+        let text = fs::read_to_string(&page).unwrap_or_else(|e| panic!("{}: {e}", page.display()));
+        for rest in text.split(&format!("```{language}\n")).skip(1) {
+            let (block, _) = rest.split_once("```").expect("the code block has no end");
+            let indentation = block.rsplit('\n').next().unwrap_or_default();
+            let lines = block.lines().map(|line| line.strip_prefix(indentation).unwrap_or(line));
+            blocks.push(lines.map(|line| format!("{line}\n")).collect());
         }
     }
-    panic!("OPERATIONS.md has no command {prefix:?} in the section {section:?}");
+    blocks
+}
+
+/// The command on a page that begins with these words. Panics when there is none.
+pub fn find_documented_command(page: &str, prefix: &str) -> String {
+    let commands = find_code_blocks(page, "sh").concat();
+    let command = commands.lines().find(|line| line.starts_with(prefix));
+    command.unwrap_or_else(|| panic!("{page} has no command {prefix:?}")).to_owned()
 }
 
 /// Runs a command line in a shell, with PostgreSQL's programs on the path, and returns its output.

@@ -57,9 +57,19 @@ fn fuzz_site_configuration(bytes: &[u8]) -> bool {
         .is_ok_and(|text| frontdesk_desk::preview_config(text, &site, &[]).is_ok())
 }
 
-/// The example documents in GUIDE.md.
+/// The example documents in the handbook.
 fn guide_configurations() -> Vec<&'static str> {
-    let guide = include_str!("../../../GUIDE.md");
+    let guide = concat!(
+        include_str!("../../../services/docs/start/configure-in-a-file.md"),
+        include_str!("../../../services/docs/guides/agents.md"),
+        include_str!("../../../services/docs/guides/alarms.md"),
+        include_str!("../../../services/docs/guides/assignment.md"),
+        include_str!("../../../services/docs/guides/privacy.md"),
+        include_str!("../../../services/docs/guides/queues.md"),
+        include_str!("../../../services/docs/guides/routing.md"),
+        include_str!("../../../services/docs/guides/rules.md"),
+        include_str!("../../../services/docs/api/customers.md")
+    );
     let blocks = guide.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());
     blocks.filter(|text| fuzz_site_configuration(text.as_bytes())).collect()
 }

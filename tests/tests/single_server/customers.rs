@@ -9,6 +9,7 @@ use frontdesk_proto::v1::{
     AgentStatus, Error, ErrorCode, IssueVisitorTokenRequest, ListConversations, RefreshToken,
     StartConversation, Token,
 };
+use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::{TestConnection, message_text, message_texts, new_message};
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
@@ -271,17 +272,12 @@ async fn customer_is_exported_and_erased_by_subject() {
 async fn examples_in_the_guide_sign_valid_jwts() {
     let server = TestServer::start().await;
     let secret = create_secret(&server, &[]);
-    let guide = concat!(env!("CARGO_MANIFEST_DIR"), "/../GUIDE.md");
-    let guide = std::fs::read_to_string(guide).expect("cannot read GUIDE.md");
-    let (_, section) =
-        guide.split_once("## Sign your customers in").expect("the section is missing");
     for (language, program, call) in [
         ("js", "node", "console.log(chatIdentity({ id: 7, name: 'Zoë', email: 'z@x' }));"),
         ("python", "python3", "print(chat_identity({'id': 7, 'name': 'Zoë', 'email': 'z@x'}))"),
         ("php", "php", "echo chat_identity(['id' => 7, 'name' => 'Zoë', 'email' => 'z@x']);"),
     ] {
-        let (_, rest) = section.split_once(&format!("```{language}\n")).expect("no example");
-        let (example, _) = rest.split_once("```").expect("the example has no end");
+        let example = find_code_blocks("api/customers.md", language).swap_remove(0);
         let file =
             server.data_folder().join(if language == "js" { "example.mjs" } else { "example" });
         std::fs::write(&file, format!("{example}\n{call}\n")).expect("cannot write the file");

@@ -4,23 +4,20 @@ use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_proto::v1::{AgentStatus, StartConversation};
+use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use std::path::Path;
 
-/// The first example document in GUIDE.md.
+/// The complete example with which the handbook begins.
 fn first_guide_example() -> String {
-    guide_examples().swap_remove(0)
+    find_code_blocks("start/configure-in-a-file.md", "yaml").swap_remove(0)
 }
 
-/// All example documents in GUIDE.md.
+/// All complete documents in the handbook.
 fn guide_examples() -> Vec<String> {
-    let guide = Path::new(env!("CARGO_MANIFEST_DIR")).join("../GUIDE.md");
-    let guide = std::fs::read_to_string(guide).expect("cannot read GUIDE.md");
-    let yaml_blocks = guide.split("```yaml\n").skip(1).filter(|part| part.contains("queues:"));
-    yaml_blocks
-        .map(|part| part.split("```").next().expect("the YAML block has no end").to_owned())
-        .collect()
+    let blocks = ["start", "guides"].map(|folder| find_code_blocks(folder, "yaml")).concat();
+    blocks.into_iter().filter(|block| block.contains("queues:")).collect()
 }
 
 fn write_configuration(folder: &Path, text: &str) -> String {

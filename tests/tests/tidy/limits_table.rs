@@ -1,4 +1,4 @@
-//! Checks that the table of limits in OPERATIONS.md agrees with the catalogue in `core`.
+//! Checks that the table of limits in the handbook agrees with the catalogue in `core`.
 
 use crate::read_repository_file;
 use frontdesk_core::limits::{Counting, LIMITS, Limit};
@@ -28,13 +28,15 @@ fn expected_row(limit: &Limit, present_rows: &[&str]) -> String {
 
 #[test]
 fn operations_guide_lists_every_limit_with_its_default() {
-    let guide = read_repository_file("OPERATIONS.md").expect("cannot read OPERATIONS.md").text;
+    let guide = read_repository_file("services/docs/operate/limits.md")
+        .expect("cannot read the handbook")
+        .text;
     let table = guide.lines().skip_while(|line| *line != TABLE_HEADER).skip(2);
     let rows: Vec<&str> = table.take_while(|line| line.starts_with('|')).collect();
     let expected: Vec<String> = LIMITS.iter().map(|limit| expected_row(limit, &rows)).collect();
     assert!(
         rows == expected && !rows.iter().any(|row| row.contains('…')),
-        "the table of limits in OPERATIONS.md must have these rows; replace each … with words:\n{}",
+        "the table of limits in the handbook must have these rows; replace each … with words:\n{}",
         expected.join("\n")
     );
 }

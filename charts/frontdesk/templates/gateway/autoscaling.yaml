@@ -1,6 +1,6 @@
 {{- with .Values.gateway.autoscaling }}
 {{- if eq .kind "hpa" }}
-# Needs the custom metrics API, such as from prometheus-adapter: see the chart's README.
+# Needs the custom metrics API, such as from prometheus-adapter: see "Configure the Helm chart" in the handbook.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

@@ -1,6 +1,7 @@
 {{/*
 The alerts. The summary says what is broken, the description what it means for visitors and agents.
-RUNBOOK.md has a section for each alert. tests/chart checks that the metrics and labels exist.
+services/docs/operate/runbook has a page for each group, with a section for each alert.
+tests/chart checks that the metrics and labels exist.
 */}}
 
 {{/* The share of requests that failed with "unavailable, retry": (list matchers "5m"). */}}

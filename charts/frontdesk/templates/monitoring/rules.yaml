@@ -19,6 +19,7 @@ metadata:
 spec:
   groups:
     {{- range $alerts.groups }}
+    {{- $page := trimPrefix "frontdesk." .name }}
     - name: {{ .name }}
       rules:
         {{- range .rules }}
@@ -44,7 +45,7 @@ spec:
             summary: {{ .summary | quote }}
             description: {{ .description | quote }}
             {{- with $.Values.monitoring.rules.runbookBase }}
-            runbook_url: {{ printf "%s%s" . (lower $alert) | quote }}
+            runbook_url: {{ printf "%s%s.md#%s" . $page (lower $alert) | quote }}
             {{- end }}
         {{- end }}
         {{- end }}

@@ -67,7 +67,7 @@ fn wrong_ticket_settings_are_refused_at_their_field() {
 
 #[test]
 fn examples_of_the_guide_are_valid() {
-    let guide = concat!(env!("CARGO_MANIFEST_DIR"), "/../../TICKETS.md");
+    let guide = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/guides/tickets.md");
     let guide = std::fs::read_to_string(guide).unwrap();
     let examples: Vec<_> = guide.split("```yaml").skip(1).collect();
     assert!(!examples.is_empty());

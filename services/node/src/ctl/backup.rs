@@ -88,7 +88,7 @@ fn refuse_cluster_folder(
     let url = url.map_or_else(|| "\"$URL\"".to_owned(), |url| quote_for_shell(&url));
     Err(CtlError::Cluster(format!(
         "a cluster keeps its data in PostgreSQL: {task} `{}` (it reads the password from \
-         PGPASSWORD, or asks for it); see \"Backup, restore and privacy\" in OPERATIONS.md",
+         PGPASSWORD, or asks for it); see \"Back up and restore\" in the handbook",
         postgres_command(&url)
     )))
 }

@@ -21,8 +21,8 @@ const ERASE_TIMEOUT: Duration = Duration::from_secs(900);
 const VACUUM_NOTICE: &str = "\
 Frontdesk no longer reads this data. PostgreSQL keeps copies in unused space until it
 overwrites them, and in its logs, replicas and backups until you delete those. To remove the
-copies in unused space at once, run VACUUM FULL: see \"Backup, restore and privacy\" in
-OPERATIONS.md.";
+copies in unused space at once, run VACUUM FULL: see \"Protect personal data\" in the
+handbook.";
 
 /// One conversation of an export.
 #[derive(Serialize)]

@@ -88,7 +88,7 @@ async fn open_journal_with_text(settings: &PostgresSettings) -> PostgresJournal 
     journal
 }
 
-/// Follows the steps of OPERATIONS.md.
+/// Follows the steps of the handbook.
 #[tokio::test]
 async fn restored_dump_accepts_new_appends() {
     let (settings, target_settings) =

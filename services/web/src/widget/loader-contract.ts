@@ -15,7 +15,7 @@ export interface StartDetails {
   attributes: Record<string, string>;
 }
 
-/** The argument of each event of `frontdesk("on", …)`. WIDGET.md describes them. */
+/** The argument of each event of `frontdesk("on", …)`. The handbook describes them. */
 export interface PageEvents {
   ready: Record<string, never>;
   open: Record<string, never>;

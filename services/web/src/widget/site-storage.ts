@@ -1,4 +1,4 @@
-// The widget's values in the browser's storage. WIDGET.md lists them for privacy notices.
+// The widget's values in the browser's storage. The handbook lists them for privacy notices.
 
 import { getBrowserStorage, readStoredText, writeStoredText } from "../ui/browser-storage";
 

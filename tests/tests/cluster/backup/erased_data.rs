@@ -1,6 +1,5 @@
 //! Erases a visitor's data and searches for it in everything that the clusters store.
 
-use super::GUIDE_SECTION;
 use super::cluster_access::ClusterAccess;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::documented_commands;
@@ -13,7 +12,7 @@ use std::process::Command;
 pub(super) const ERASED_DATA_MARK: &str = "Mcluster7Qx";
 
 /// The visitor's data is not in the tables, the voters' disks or the broker. After VACUUM FULL, as
-/// OPERATIONS.md describes, it is in no file of the database either.
+/// the handbook describes, it is in no file of the database either.
 pub(super) async fn check_erased_visitor_is_nowhere(
     cluster: &TestCluster,
     restored: &SecondCluster,
@@ -77,7 +76,7 @@ pub(super) async fn check_erased_visitor_is_nowhere(
     }
 
     let line = documented_commands::find_documented_command(
-        GUIDE_SECTION,
+        "guides/privacy.md",
         "psql \"$URL\" --command 'VACUUM FULL",
     );
     documented_commands::run_in_shell(&line, folder, &[("URL", url)]);

@@ -1,4 +1,4 @@
-//! Dumps a cluster's database during conversations and restores it as OPERATIONS.md describes. A
+//! Dumps a cluster's database during conversations and restores it as the handbook describes. A
 //! new presence group must then serve everything. After that, a visitor's data is erased and must
 //! not remain anywhere.
 
@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use tokio::sync::watch;
 
-const GUIDE_SECTION: &str = "Backup, restore and privacy";
+const BACKUP_PAGE: &str = "operate/backup.md";
 /// Visitors who send messages during the dump.
 const TALKING_VISITORS: usize = 8;
 /// Messages of each visitor before the dump starts.
@@ -97,7 +97,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
     let (database_url, restored_url) = create_restored_database(&cluster, folder.path());
     let (dump_url, dump_folder) = (database_url.clone(), folder.path().to_owned());
     let dump = tokio::task::spawn_blocking(move || {
-        let line = documented_commands::find_documented_command(GUIDE_SECTION, "pg_dump ");
+        let line = documented_commands::find_documented_command(BACKUP_PAGE, "pg_dump ");
         documented_commands::run_in_shell(&line, &dump_folder, &[("URL", &dump_url)]);
     });
     dump.await.expect("the task that runs pg_dump panicked");
@@ -109,7 +109,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
     for talking_visitor in talking_visitors {
         talking_visitor.await.expect("a visitor's task panicked");
     }
-    let restore = documented_commands::find_documented_command(GUIDE_SECTION, "pg_restore ");
+    let restore = documented_commands::find_documented_command(BACKUP_PAGE, "pg_restore ");
     documented_commands::run_in_shell(&restore, folder.path(), &[("NEW_URL", &restored_url)]);
     let run_sql = |sql: &str| {
         documented_commands::run_in_shell(
@@ -124,7 +124,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
     run_sql("INSERT INTO shards SELECT n, 100000 + n FROM generate_series(0, 255) n");
     let restored = SecondCluster::start(cluster.ready_message(), &restored_url).await;
     check_outdated_epochs_are_reported(&restored).await;
-    let line = documented_commands::find_documented_command(GUIDE_SECTION, "psql \"$NEW_URL\"");
+    let line = documented_commands::find_documented_command(BACKUP_PAGE, "psql \"$NEW_URL\"");
     documented_commands::run_in_shell(&line, folder.path(), &[("NEW_URL", &restored_url)]);
     wait_until("doctor reports no problem after the epochs are deleted", || async {
         doctor_failures(&restored).is_empty().then_some(())

@@ -236,7 +236,11 @@ fn numbers_of_rules_and_times_are_limited() {
 
 #[test]
 fn documented_examples_are_accepted() {
-    let examples = include_str!("../../../../../RULES.md").split("```yaml").skip(1);
+    let pages = concat!(
+        include_str!("../../../../docs/guides/rules.md"),
+        include_str!("../../../../docs/guides/follow-ups.md")
+    );
+    let examples = pages.split("```yaml").skip(1);
     let to_site = |example: &str| check_text(example.split_once("```").unwrap().0).unwrap();
     let sites: Vec<_> = examples.map(to_site).collect();
     assert!(sites[0].rules.has_quick_replies());

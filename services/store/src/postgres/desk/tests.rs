@@ -355,7 +355,7 @@ async fn audit_log_cannot_be_truncated() {
     assert_eq!(desk.list_audit_entries(query).await, Ok(vec![sample_audit_entry(1)]));
 }
 
-/// Follows OPERATIONS.md: only the owner of the tables can remove old entries, and the protection
+/// Follows the handbook: only the owner of the tables can remove old entries, and the protection
 /// is in force again afterwards.
 #[tokio::test]
 async fn table_owner_can_delete_old_audit_entries() {

@@ -1,5 +1,5 @@
 // The parts of a site's document that these pages know. Values that equal their default are absent.
-// ADMIN.md describes the whole document.
+// The handbook describes the whole document.
 
 export interface SiteDocument {
   readonly title?: string;
