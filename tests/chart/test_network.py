@@ -244,7 +244,7 @@ class Routes(unittest.TestCase):
     def setUp(self):
         text = (chart.REPOSITORY_FOLDER / "services/gateway/src/api/openapi.json").read_text()
         self.paths = {re.sub(r"\{[^}]*\}", "x", path) for path in json.loads(text)["paths"]}
-        sources = (chart.REPOSITORY_FOLDER / "services/gateway/src/routes/mod.rs").read_text()
+        sources = "".join(p.read_text() for p in chart.REPOSITORY_FOLDER.glob("services/gateway/src/*/mod.rs"))
         pages = re.findall(r'\.add_(?:get|post)_route\(\s*"(/[^"]*)"', sources)
         self.paths |= {re.sub(r"\{[^}]*\}", "x", path) for path in pages}
         protos = (chart.REPOSITORY_FOLDER / "proto/frontdesk/v1").glob("*.proto")

@@ -4,6 +4,10 @@
 //! conversations, and delivers events to clients who may see them. It decides nothing about
 //! conversations and stores nothing important: a client that reconnects to another gateway misses
 //! nothing.
+//!
+//! It has five rooms: `api`, `pages`, `live`, `identity` and `admission`. Each uses only those after
+//! it, and `settings` and `deps`. A room's state holds the state of the next room and dereferences
+//! to it, so it reaches all lower rooms and no higher one. `server` and `routes` assemble the rooms.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
@@ -12,10 +16,8 @@ mod api;
 mod deps;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
-mod gateway_state;
 mod identity;
 mod live;
-mod metrics;
 mod pages;
 mod routes;
 mod server;
@@ -24,11 +26,14 @@ mod settings;
 mod testing;
 
 pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, ReadinessCheck};
-pub use identity::oidc::{OidcSettings, SiteAccessGrant, StaffRole, check_oidc_provider};
+pub use identity::oidc::check_oidc_provider;
 pub use identity::tokens::{TokenKeyError, check_token_keys};
 pub use live::delivery::direct_delivery::{DirectDeliveryFallbackBus, count_presence_rejoins};
 pub use live::open_connections::connection_inspector::{
     ConnectionInspector, ConnectionStateStatistics, ConversationReader, SlowReader,
 };
 pub use server::{Gateway, GatewayStartError, RunningGateway, TokenKeyring};
-pub use settings::{DemoSettings, GatewaySettings, TokenAlgorithm, TokenKey};
+pub use settings::{
+    DemoSettings, GatewaySettings, OidcSettings, SiteAccessGrant, StaffRole, TokenAlgorithm,
+    TokenKey,
+};

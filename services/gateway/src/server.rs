@@ -1,20 +1,20 @@
 //! Starts and stops a gateway.
 
+use crate::admission::AdmissionState;
 use crate::admission::call_traces;
 use crate::admission::listener;
+use crate::api::ApiState;
 use crate::api::admin::GrpcAdminService;
 use crate::api::grpc_auth::GrpcAuthService;
-use crate::api::rule_counter;
 use crate::deps::GatewayDeps;
-use crate::gateway_state::GatewayState;
+use crate::identity::IdentityState;
 use crate::identity::oidc;
 use crate::identity::tokens::{TokenIssuer, TokenKeyError};
-use crate::live::agents::agent_profiles;
-use crate::live::delivery::dispatch;
+use crate::live::LiveState;
 use crate::live::open_connections::connection_inspector::ConnectionInspector;
 use crate::live::open_connections::drain;
-use crate::live::open_connections::revoked_sessions;
 use crate::live::transports::grpc::GrpcChatService;
+use crate::pages::PagesState;
 use crate::routes;
 use crate::settings::{GatewaySettings, TokenKey};
 use axum::Router;
@@ -91,7 +91,7 @@ impl Gateway {
             tasks::spawn_tracked(
                 &shared.tasks,
                 "gateway.listener",
-                listener::accept_sockets(shared.clone(), listener, tls, router),
+                listener::accept_sockets(shared.admission.clone(), listener, tls, router),
             );
             tracing::info!(address = %local_addr, "gateway is listening");
             Ok(RunningGateway { local_addr, shared })
@@ -117,50 +117,18 @@ fn start_tasks(
     settings: GatewaySettings,
     deps: GatewayDeps,
     token_issuer: TokenIssuer,
-) -> Result<(Arc<GatewayState>, Router), GatewayStartError> {
+) -> Result<(Arc<ApiState>, Router), GatewayStartError> {
     let oidc = oidc::create_oidc_client(&settings).map_err(GatewayStartError::Oidc)?;
-    // Subscribe before the first connection, so that no event is missed.
-    let subscription = deps.bus.subscribe_as_gateway(deps.node_id.clone());
-    let shared = GatewayState::new(settings, deps, token_issuer, oidc);
-    let router = build_gateway_router(&shared)?;
-    // Each of these tasks ends when `stopping` is cancelled.
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.dispatch",
-        dispatch::dispatch_bus_deliveries(shared.clone(), subscription),
-    );
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.presence",
-        dispatch::forward_presence_changes(shared.clone()),
-    );
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.reattach_shards",
-        dispatch::reattach_moved_shards(shared.clone()),
-    );
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.profiles",
-        agent_profiles::sync_profiles_to_presence(shared.clone()),
-    );
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.revoked_sessions",
-        revoked_sessions::watch_revoked_sessions(shared.clone()),
-    );
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.rule_counts",
-        rule_counter::flush_rule_counts_regularly(shared.clone()),
-    );
+    let identity = IdentityState::new(AdmissionState::new(settings, deps), token_issuer, oidc);
+    let shared = ApiState::start(PagesState::new(LiveState::start(identity)));
+    let router = build_gateway_router(&shared).inspect_err(|_| shared.stopping.cancel())?;
     Ok((shared, router))
 }
 
 /// A running gateway. Dropping it stops nothing; call `stop`.
 pub struct RunningGateway {
     local_addr: SocketAddr,
-    pub(crate) shared: Arc<GatewayState>,
+    pub(crate) shared: Arc<ApiState>,
 }
 
 impl RunningGateway {
@@ -171,12 +139,12 @@ impl RunningGateway {
 
     /// Access to statistics of the connections.
     pub fn inspector(&self) -> ConnectionInspector {
-        ConnectionInspector::new(self.shared.clone())
+        ConnectionInspector::new(self.shared.live.clone())
     }
 
     /// Access to the token keys, to replace them.
     pub fn token_keyring(&self) -> TokenKeyring {
-        TokenKeyring(self.shared.clone())
+        TokenKeyring(self.shared.live.clone())
     }
 
     /// Prepares a planned stop when clients can connect to another gateway. Refuses new clients and
@@ -207,7 +175,7 @@ impl RunningGateway {
 
 /// The token keys of a running gateway.
 #[derive(Clone)]
-pub struct TokenKeyring(Arc<GatewayState>);
+pub struct TokenKeyring(Arc<LiveState>);
 
 impl TokenKeyring {
     /// Replaces all token keys. The first one signs. Connections whose token was signed by a
@@ -227,7 +195,7 @@ impl TokenKeyring {
     }
 }
 
-fn build_gateway_router(shared: &Arc<GatewayState>) -> Result<Router, GatewayStartError> {
+fn build_gateway_router(shared: &Arc<ApiState>) -> Result<Router, GatewayStartError> {
     let traced_services =
         tonic::service::Routes::new(AuthServiceServer::new(GrpcAuthService::new(shared.clone())))
             .add_service(AdminServiceServer::new(GrpcAdminService::new(shared.clone())))
@@ -235,16 +203,13 @@ fn build_gateway_router(shared: &Arc<GatewayState>) -> Result<Router, GatewaySta
             .into_axum_router()
             .reset_fallback()
             .route_layer(axum::middleware::from_fn(call_traces::trace_grpc_call));
-    let mut grpc = tonic::service::Routes::new(GrpcChatService::new(shared.clone()));
+    let mut grpc = tonic::service::Routes::new(GrpcChatService::new(shared.live.clone()));
     if shared.settings.grpc_reflection {
         grpc = add_reflection(grpc).map_err(|e| GatewayStartError::Schema(e.to_string()))?;
     }
     let grpc = grpc.prepare().into_axum_router();
     // The fallback of the HTTP routes answers all unknown paths.
-    Ok(grpc
-        .reset_fallback()
-        .merge(traced_services)
-        .merge(routes::build_http_router(shared.clone())))
+    Ok(grpc.reset_fallback().merge(traced_services).merge(routes::build_http_router(shared)))
 }
 
 fn add_reflection(

@@ -3,6 +3,7 @@
 
 mod crate_dependencies;
 mod document_links;
+mod gateway_rooms;
 mod limits_table;
 mod log_event_names;
 mod metric_catalog;

@@ -3,8 +3,8 @@
 //! The other limits count requests and bytes. Some input costs time without being either: pings of
 //! HTTP/2, empty WebSocket fragments, or a batch that is only padding. This limit covers all of it.
 
+use crate::admission::AdmissionState;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
 use frontdesk_core::limits::{LimitExceeded, Resource};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -23,7 +23,7 @@ const BYTES_PER_OPERATION: usize = 256;
 
 /// Runs `work`, and pauses it while the network of `peer` is over its budget.
 pub(crate) fn limit_busy_time<F: Future + Unpin>(
-    shared: &GatewayState,
+    shared: &AdmissionState,
     peer: PeerAddress,
     work: F,
 ) -> LimitedWork<'_, F> {
@@ -32,7 +32,7 @@ pub(crate) fn limit_busy_time<F: Future + Unpin>(
 
 /// Refuses a network that is so far over its budget that its connections are being closed.
 pub(crate) fn check_busy_time(
-    shared: &GatewayState,
+    shared: &AdmissionState,
     peer: PeerAddress,
 ) -> Result<(), LimitExceeded> {
     pay_busy_time(shared, peer, 0).map(drop)
@@ -50,7 +50,7 @@ pub(crate) fn yield_after_large_reads(cx: &mut Context<'_>, read_bytes: usize) {
 
 /// Returns how long the task must pause.
 fn pay_busy_time(
-    shared: &GatewayState,
+    shared: &AdmissionState,
     peer: PeerAddress,
     micros: u32,
 ) -> Result<Option<Duration>, LimitExceeded> {
@@ -63,7 +63,7 @@ fn pay_busy_time(
 }
 
 pub(crate) struct LimitedWork<'a, F> {
-    shared: &'a GatewayState,
+    shared: &'a AdmissionState,
     peer: PeerAddress,
     work: F,
     unpaid_micros: u32,

@@ -1,8 +1,9 @@
 //! The rules that uploads and downloads have in common.
 
+use crate::admission::AdmissionState;
 use crate::admission::limiter::LimitPermit;
 use crate::deps::FileChunks;
-use crate::gateway_state::{GatewayState, with_deadline};
+use crate::deps::with_deadline;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use std::sync::Arc;
@@ -23,14 +24,17 @@ pub(crate) struct DownloadPlace {
 }
 
 impl DownloadPlace {
-    pub(crate) fn reserve(shared: &GatewayState, requester: &Requester) -> Result<Self, ApiError> {
+    pub(crate) fn reserve(
+        shared: &AdmissionState,
+        requester: &Requester,
+    ) -> Result<Self, ApiError> {
         Ok(Self { _permit: Arc::new(shared.limiter.hold(Resource::Downloads, requester, 1)?) })
     }
 }
 
 /// `None` when the file has been deleted.
 pub(crate) async fn open_attachment(
-    shared: &GatewayState,
+    shared: &AdmissionState,
     record: &AttachmentRecord,
 ) -> Result<Option<FileChunks<'static>>, ApiError> {
     let opening = shared.deps.blobs.open_file(&record.site, record.id);

@@ -4,14 +4,74 @@ pub(crate) mod busy_time;
 pub(crate) mod call_traces;
 pub(crate) mod client_json;
 pub(crate) mod file_transfers;
+mod health;
 pub(crate) mod http_error;
 pub(crate) mod limiter;
 pub(crate) mod listener;
 pub(crate) mod login_throttle;
 pub(crate) mod peer_address;
-pub(crate) mod proof_of_work;
 pub(crate) mod response_headers;
+pub(crate) mod route_list;
 pub(crate) mod small_bodies;
 #[cfg(test)]
 mod tls_tests;
 pub(crate) mod token_refusal;
+
+use crate::deps::GatewayDeps;
+use crate::settings::GatewaySettings;
+use frontdesk_core::time::Timestamp;
+use limiter::Limiter;
+use login_throttle::NetworkLoginThrottle;
+use route_list::RouteList;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+pub(crate) struct AdmissionState {
+    pub(crate) settings: GatewaySettings,
+    pub(crate) deps: GatewayDeps,
+    pub(crate) limiter: Limiter,
+    pub(crate) login_throttle: NetworkLoginThrottle,
+    /// Owns all tasks of the gateway.
+    pub(crate) tasks: TaskTracker,
+    /// Cancelled when the gateway stops.
+    pub(crate) stopping: CancellationToken,
+    /// Set when a planned stop has begun.
+    draining: AtomicBool,
+}
+
+impl AdmissionState {
+    pub(crate) fn new(settings: GatewaySettings, deps: GatewayDeps) -> Arc<Self> {
+        Arc::new(Self {
+            limiter: Limiter::new(&settings),
+            login_throttle: NetworkLoginThrottle::default(),
+            settings,
+            deps,
+            tasks: TaskTracker::new(),
+            stopping: CancellationToken::new(),
+            draining: AtomicBool::new(false),
+        })
+    }
+
+    pub(crate) fn now(&self) -> Timestamp {
+        self.deps.clock.now()
+    }
+
+    /// Refuses new clients from now on.
+    pub(crate) fn begin_draining(&self) {
+        self.draining.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether new clients are refused.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.draining.load(Ordering::Relaxed) || self.stopping.is_cancelled()
+    }
+}
+
+pub(crate) fn routes(shared: Arc<AdmissionState>) -> RouteList {
+    RouteList::untraced()
+        .add_get_route("/livez", health::serve_liveness)
+        .add_get_route("/readyz", health::serve_readiness)
+        .with_state(shared)
+}

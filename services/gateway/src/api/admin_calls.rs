@@ -7,8 +7,8 @@ use crate::admission::client_json::parse_client_json;
 use crate::admission::http_error::{HttpError, grpc_status_to_response, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_limited_body;
+use crate::api::ApiState;
 use crate::api::admin::GrpcAdminService;
-use crate::gateway_state::GatewayState;
 use crate::identity::auth::parse_bearer_token;
 use axum::Extension;
 use axum::body::Body;
@@ -88,7 +88,7 @@ admin_calls! {
 }
 
 struct JsonCall {
-    shared: Arc<GatewayState>,
+    shared: Arc<ApiState>,
     peer: PeerAddress,
     headers: HeaderMap,
     body: Body,
@@ -111,7 +111,7 @@ impl JsonCall {
 }
 
 /// Parsing a large body takes long and multiplies its size, so strangers must not cause it.
-fn check_staff_token(shared: &GatewayState, headers: &HeaderMap) -> Result<(), ApiError> {
+fn check_staff_token(shared: &ApiState, headers: &HeaderMap) -> Result<(), ApiError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let verified = shared.token_issuer.verify(parse_bearer_token(value)?, shared.now());
     let verified = verified.map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
@@ -129,7 +129,7 @@ fn encode_answer<T: Serialize>(answer: Result<tonic::Response<T>, tonic::Status>
 }
 
 pub(crate) async fn serve_admin_call(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     Path(method): Path<String>,
     headers: HeaderMap,

@@ -3,7 +3,8 @@
 
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::account_accepts_token;
 use crate::identity::tokens::{ClientTokenError, VerifiedToken};
 use crate::live::connection::token_expiry_instant;
@@ -26,14 +27,14 @@ pub(crate) type AdminStream<T> = BoxStream<'static, Result<T, Status>>;
 
 /// The right to one stream. Dropping it frees the stream's place among the connections.
 pub(crate) struct AdminStreamPermit {
-    shared: Arc<GatewayState>,
+    shared: Arc<ApiState>,
     token: VerifiedToken,
     _connection: [LimitPermit; 2],
 }
 
 impl AdminStreamPermit {
     pub(crate) fn admit_stream(
-        shared: &Arc<GatewayState>,
+        shared: &Arc<ApiState>,
         token: &str,
         peer: PeerAddress,
     ) -> Result<Self, ApiError> {

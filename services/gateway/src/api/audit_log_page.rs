@@ -1,6 +1,7 @@
 //! `ListAuditEntries`: the audit log of the caller's site, page by page.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::requests::common::resolve_page_limit;
 use frontdesk_core::audit::{
     AuditAction, AuditActorFilter, AuditAuthor, AuditEntry, AuditPosition, AuditQuery,
@@ -13,7 +14,7 @@ use frontdesk_proto::{protobuf_time, v1};
 use frontdesk_rpc::ApiError;
 
 pub(crate) async fn list_audit_entries(
-    shared: &GatewayState,
+    shared: &ApiState,
     principal: &Principal,
     request: v1::ListAuditEntriesRequest,
 ) -> Result<v1::ListAuditEntriesResponse, ApiError> {

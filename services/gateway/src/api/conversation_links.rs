@@ -4,8 +4,9 @@
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_json_body;
+use crate::api::ApiState;
 use crate::api::people::refuse_pages_of_other_origins;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::issue_token_with_lifetime;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
@@ -25,7 +26,7 @@ use std::sync::Arc;
 const LINK_TOKEN_LIFETIME: Millis = Millis::from_mins(60);
 
 pub(crate) async fn serve_conversation_link(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -37,7 +38,7 @@ pub(crate) async fn serve_conversation_link(
 }
 
 async fn open_conversation_link(
-    shared: &GatewayState,
+    shared: &ApiState,
     peer: PeerAddress,
     secret: &str,
 ) -> Result<v1::OpenConversationLinkResponse, ApiError> {

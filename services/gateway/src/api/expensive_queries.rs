@@ -4,14 +4,14 @@
 
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
+use crate::api::ApiState;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::ApiError;
 
 /// The caller keeps the permit until the query has ended, also if it streams its answer.
 pub(crate) fn begin_expensive_query(
-    shared: &GatewayState,
+    shared: &ApiState,
     principal: &Principal,
     peer: PeerAddress,
 ) -> Result<LimitPermit, ApiError> {

@@ -2,9 +2,9 @@
 //! not web pages.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::admission::proof_of_work::issue_challenge;
-use crate::gateway_state::GatewayState;
+use crate::api::ApiState;
 use crate::identity::auth;
+use crate::identity::proof_of_work::issue_challenge;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::auth_service_server::AuthService;
@@ -12,11 +12,11 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 pub(crate) struct GrpcAuthService {
-    shared: Arc<GatewayState>,
+    shared: Arc<ApiState>,
 }
 
 impl GrpcAuthService {
-    pub(crate) fn new(shared: Arc<GatewayState>) -> Self {
+    pub(crate) fn new(shared: Arc<ApiState>) -> Self {
         Self { shared }
     }
 }

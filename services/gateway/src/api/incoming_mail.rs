@@ -3,7 +3,8 @@
 
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::with_deadline;
 use crate::identity::api_keys::{sign_in_with_api_key, site_of_api_key};
 use crate::identity::auth::{authenticate_token, parse_bearer_token};
 use crate::pages::files::upload_body::unfinished_upload_error;
@@ -28,7 +29,7 @@ const MAX_BODY_BYTES: usize = 100 * 1024 * 1024;
 const BODY_DEADLINE: Duration = Duration::from_secs(300);
 
 pub(crate) async fn serve_incoming_mail(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -63,7 +64,7 @@ pub(crate) async fn serve_incoming_mail(
 
 /// Accepts the API key itself beside its token, because a mail server makes one request per mail.
 async fn authenticate_mail_server(
-    shared: &GatewayState,
+    shared: &ApiState,
     peer: PeerAddress,
     headers: &HeaderMap,
 ) -> Result<Principal, HttpError> {
@@ -86,7 +87,7 @@ async fn authenticate_mail_server(
 }
 
 async fn read_mail_body(
-    shared: &GatewayState,
+    shared: &ApiState,
     requester: &Requester,
     body: Body,
 ) -> Result<RawMail, HttpError> {

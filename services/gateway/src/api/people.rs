@@ -4,7 +4,8 @@
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::{read_json_body, read_limited_body};
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::http_callers::authenticate_request;
 use crate::identity::page_origins::{CallingPage, page_refused_error};
 use crate::identity::{passwords, visitor_blocks};
@@ -27,7 +28,7 @@ use std::sync::Arc;
 const MAX_PROFILE_BODY_BYTES: usize = 384 * 1024;
 
 pub(crate) async fn serve_waiting_count(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
@@ -46,7 +47,7 @@ pub(crate) async fn serve_waiting_count(
 }
 
 pub(crate) async fn serve_profile_change(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -70,7 +71,7 @@ pub(crate) async fn serve_profile_change(
 }
 
 pub(crate) async fn serve_password_change(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -84,7 +85,7 @@ pub(crate) async fn serve_password_change(
 }
 
 pub(crate) async fn serve_password_link(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -96,7 +97,7 @@ pub(crate) async fn serve_password_link(
 }
 
 pub(crate) async fn serve_password_link_use(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -107,7 +108,7 @@ pub(crate) async fn serve_password_link_use(
 }
 
 pub(crate) async fn serve_password_reset_request(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -119,7 +120,7 @@ pub(crate) async fn serve_password_reset_request(
 }
 
 pub(crate) async fn serve_visitor_block(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Path(conversation_id): Path<String>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
@@ -141,7 +142,7 @@ pub(crate) fn refuse_pages_of_other_origins(headers: &HeaderMap) -> Result<(), A
 
 /// Refuses visitors and bots.
 async fn authenticate_person(
-    shared: &GatewayState,
+    shared: &ApiState,
     peer: PeerAddress,
     headers: &HeaderMap,
 ) -> Result<(Principal, AuditAuthor), HttpError> {
@@ -153,7 +154,7 @@ async fn authenticate_person(
 }
 
 async fn load_own_account(
-    shared: &GatewayState,
+    shared: &ApiState,
     principal: &Principal,
 ) -> Result<Arc<AgentAccount>, ApiError> {
     let agent = principal.agent_id();

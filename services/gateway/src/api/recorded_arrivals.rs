@@ -2,7 +2,7 @@
 
 use crate::admission::file_transfers::PROGRESS_DEADLINE;
 use crate::admission::limiter::LimitPermit;
-use crate::gateway_state::GatewayState;
+use crate::api::ApiState;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
 use frontdesk_proto::v1;
@@ -20,7 +20,7 @@ pub(crate) type RecordedConversationPageSender =
 
 /// Sends all pages until the caller disconnects or the gateway stops.
 pub(crate) async fn stream_recorded_conversations(
-    shared: Arc<GatewayState>,
+    shared: Arc<ApiState>,
     principal: Principal,
     request: v1::ListRecordedArrivalsRequest,
     pages: RecordedConversationPageSender,
@@ -39,7 +39,7 @@ pub(crate) async fn stream_recorded_conversations(
 }
 
 async fn send_recorded_conversation_pages(
-    shared: &GatewayState,
+    shared: &ApiState,
     principal: &Principal,
     request: &v1::ListRecordedArrivalsRequest,
     pages: &RecordedConversationPageSender,

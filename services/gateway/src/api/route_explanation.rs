@@ -1,6 +1,7 @@
 //! Explains to a supervisor to which queue the site's rules send a visit, and why.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::queue::routes::{self, VisitContext};
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
@@ -9,7 +10,7 @@ use frontdesk_proto::v1;
 use tonic::Status;
 
 pub(crate) async fn explain_queue_choice(
-    shared: &GatewayState,
+    shared: &ApiState,
     principal: &Principal,
     request: v1::ExplainQueueChoiceRequest,
 ) -> Result<v1::ExplainQueueChoiceResponse, Status> {

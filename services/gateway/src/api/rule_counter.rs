@@ -1,7 +1,8 @@
 //! Adds up counts of invitations and canned replies, and passes them to `desk` every few seconds.
 //! Counts may be lost when `desk` is away, but they are never stored twice.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::counts::{RuleCount, RuleCountKey};
 use parking_lot::Mutex;
@@ -39,7 +40,7 @@ impl RuleCounter {
 }
 
 /// Runs until the gateway stops, and then passes on the last counts.
-pub(crate) async fn flush_rule_counts_regularly(shared: Arc<GatewayState>) {
+pub(crate) async fn flush_rule_counts_regularly(shared: Arc<ApiState>) {
     loop {
         let is_stopping = tokio::select! {
             () = shared.stopping.cancelled() => true,
@@ -52,7 +53,7 @@ pub(crate) async fn flush_rule_counts_regularly(shared: Arc<GatewayState>) {
     }
 }
 
-async fn flush_rule_counts(shared: &GatewayState) {
+async fn flush_rule_counts(shared: &ApiState) {
     for (site, counts) in shared.rule_counter.take_counts_by_site() {
         let call = shared.deps.statistics.add_rule_counts(&site, counts);
         if let Err(error) = with_deadline(CALL_DEADLINE, "desk", call).await {

@@ -4,7 +4,8 @@
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_limited_body;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::find_widget_site_checking_origin;
 use crate::identity::http_callers::authenticate_request;
 use crate::identity::page_origins::CallingPage;
@@ -32,7 +33,7 @@ struct CannedReplyUse {
 }
 
 pub(crate) async fn serve_invitation_count(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     Path(site_key): Path<String>,
     headers: HeaderMap,
@@ -44,7 +45,7 @@ pub(crate) async fn serve_invitation_count(
 }
 
 async fn count_invitation(
-    shared: &GatewayState,
+    shared: &ApiState,
     peer: PeerAddress,
     site_key: &str,
     headers: &HeaderMap,
@@ -63,7 +64,7 @@ async fn count_invitation(
 }
 
 pub(crate) async fn serve_canned_reply_use(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -78,7 +79,7 @@ pub(crate) async fn serve_canned_reply_use(
 }
 
 pub(crate) async fn serve_canned_reply_uses(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
@@ -90,7 +91,7 @@ pub(crate) async fn serve_canned_reply_uses(
 
 /// The site of the calling agent or supervisor.
 async fn authenticate_staff(
-    shared: &GatewayState,
+    shared: &ApiState,
     peer: PeerAddress,
     headers: &HeaderMap,
     scope: ApiKeyScope,
@@ -108,7 +109,7 @@ async fn read_count_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError
 }
 
 fn count_existing_rule(
-    shared: &GatewayState,
+    shared: &ApiState,
     site: &SiteConfig,
     key: RuleCountKey,
 ) -> Result<StatusCode, HttpError> {

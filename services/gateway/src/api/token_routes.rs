@@ -2,12 +2,13 @@
 
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::admission::proof_of_work::issue_challenge;
 use crate::admission::small_bodies::read_json_body;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::api_keys::site_of_api_key;
 use crate::identity::auth;
 use crate::identity::page_origins::{CallingPage, check_page_origin, page_refused_error};
+use crate::identity::proof_of_work::issue_challenge;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
@@ -18,7 +19,7 @@ use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 pub(crate) async fn serve_visitor_token(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -32,7 +33,7 @@ pub(crate) async fn serve_visitor_token(
 }
 
 pub(crate) async fn serve_visitor_challenge(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
@@ -45,7 +46,7 @@ pub(crate) async fn serve_visitor_challenge(
 }
 
 pub(crate) async fn serve_account_sign_in(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<ApiState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     headers: HeaderMap,
     body: Body,
@@ -64,7 +65,7 @@ pub(crate) async fn serve_account_sign_in(
 /// visitors' browsers to guess passwords, or to use up their network's sign-in attempts. An unknown
 /// site allows no page.
 async fn check_sign_in_origin(
-    shared: &GatewayState,
+    shared: &ApiState,
     headers: &HeaderMap,
     site: &str,
 ) -> Result<(), ApiError> {

@@ -2,8 +2,9 @@
 
 use crate::admission::file_transfers::open_attachment;
 use crate::admission::peer_address::PeerAddress;
+use crate::api::ApiState;
 use crate::api::expensive_queries::begin_expensive_query;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
@@ -27,7 +28,7 @@ pub(crate) type ExportPageSender = mpsc::Sender<Result<v1::ExportVisitorPage, St
 
 /// Finds the visitor, records the export in the audit log, and starts to send pages.
 pub(crate) async fn export_visitor(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<ApiState>,
     principal: &Principal,
     peer: PeerAddress,
     visitor: &str,
@@ -73,7 +74,7 @@ pub(crate) async fn export_visitor(
 }
 
 async fn send_conversation_pages(
-    shared: &GatewayState,
+    shared: &ApiState,
     summary: &ConversationSummary,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
@@ -111,7 +112,7 @@ async fn send_conversation_pages(
 
 /// Sends a file's description, and then one page for each chunk of the file store.
 async fn send_file_pages(
-    shared: &GatewayState,
+    shared: &ApiState,
     file: AttachmentRecord,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {

@@ -2,7 +2,8 @@
 //! in the answer that creates the key.
 
 use crate::admission::token_refusal::TokenRefusal;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::auth::issue_account_token;
 use crate::identity::session_basis::SessionBasis;
 use frontdesk_core::audit::AuditAuthor;
@@ -54,7 +55,7 @@ pub(crate) fn site_of_api_key(key: &str) -> &str {
 /// Counts among the network's sign-in attempts. Nobody can guess a key, so wrong keys neither block
 /// the account nor delay sign-ins with a password.
 pub(crate) async fn sign_in_with_api_key(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     key: &str,
 ) -> Result<v1::Token, TokenRefusal> {
@@ -86,7 +87,7 @@ pub(crate) async fn sign_in_with_api_key(
 /// Whether the token rests on a revoked key. While `desk` does not answer, the cached configuration
 /// decides, so that bots can reconnect as people can.
 pub(crate) async fn is_api_key_revoked(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteId,
     basis: &SessionBasis,
 ) -> Result<bool, ApiError> {
@@ -103,7 +104,7 @@ pub(crate) async fn is_api_key_revoked(
 }
 
 pub(crate) async fn create_api_key(
-    shared: &GatewayState,
+    shared: &IdentityState,
     (site, author): (SiteId, AuditAuthor),
     request: v1::CreateApiKeyRequest,
 ) -> Result<v1::CreateApiKeyResponse, ApiError> {
@@ -124,27 +125,16 @@ pub(crate) async fn create_api_key(
 }
 
 pub(crate) async fn list_api_keys(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteId,
 ) -> Result<v1::ListApiKeysResponse, ApiError> {
     let keys = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.list_api_keys(site)).await?;
     Ok(v1::ListApiKeysResponse { keys: keys.iter().map(api_key_to_proto).collect() })
 }
 
-/// The key's connections to this gateway end at once, and those to others within seconds.
-pub(crate) async fn revoke_api_key(
-    shared: &GatewayState,
-    (site, author): (SiteId, AuditAuthor),
-    key_id: &str,
-) -> Result<v1::ApiKey, ApiError> {
-    let id = ApiKeyId(key_id.parse().map_err(|_| ApiError::NotFound("API key".into()))?);
-    let call = shared.deps.desk.revoke_api_key(&site, id, author);
-    let revoked = with_deadline(CALL_DEADLINE, "desk", call).await?;
-    shared.connection_table.close_revoked_api_keys(&site, |key| key == id);
-    Ok(api_key_to_proto(&revoked))
-}
-
-fn api_key_to_proto(ApiKeyWithAccount { key, account }: &ApiKeyWithAccount) -> v1::ApiKey {
+pub(crate) fn api_key_to_proto(
+    ApiKeyWithAccount { key, account }: &ApiKeyWithAccount,
+) -> v1::ApiKey {
     let bot = Participant::from_agent_profile(account.id, &account.profile);
     v1::ApiKey {
         id: key.id.to_string(),

@@ -2,17 +2,18 @@
 
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::admission::proof_of_work::verify_proof;
 use crate::admission::token_refusal::TokenRefusal;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::api_keys::{is_api_key_revoked, sign_in_with_api_key};
 use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::identity::page_origins::{CallingPage, check_page_origin};
+use crate::identity::proof_of_work::verify_proof;
+use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::TokenContent;
-use crate::live::open_connections::connection_table::ConnectionCredentials;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
@@ -36,7 +37,7 @@ pub(crate) const MAX_SITE_KEY_BYTES: usize = 200;
 
 /// The site of a widget's key, if the calling page may use the widget.
 pub(crate) async fn find_widget_site_checking_origin(
-    shared: &GatewayState,
+    shared: &IdentityState,
     key: &str,
     page: Option<&CallingPage>,
 ) -> Result<Arc<SiteConfig>, ApiError> {
@@ -52,7 +53,7 @@ pub(crate) async fn find_widget_site_checking_origin(
 
 /// Issues a token for an anonymous visitor or a customer of a site.
 pub(crate) async fn issue_visitor_token(
-    shared: &GatewayState,
+    shared: &IdentityState,
     peer: PeerAddress,
     config: &SiteConfig,
     request: &v1::IssueVisitorTokenRequest,
@@ -98,7 +99,7 @@ pub(crate) async fn issue_visitor_token(
 /// Returns the id of the new visitor. A proof of work replaces the site's budget: otherwise many
 /// networks could use the budget up by repeating one proof.
 fn admit_new_visitor(
-    shared: &GatewayState,
+    shared: &IdentityState,
     peer: PeerAddress,
     site: &SiteConfig,
     proof: Option<&v1::ProofOfWork>,
@@ -114,7 +115,7 @@ fn admit_new_visitor(
 
 /// Issues a token for an account, with its password or with an API key.
 pub(crate) async fn sign_in_to_account(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     request: &v1::SignInRequest,
 ) -> Result<v1::Token, TokenRefusal> {
@@ -127,7 +128,7 @@ pub(crate) async fn sign_in_to_account(
 
 /// Issues a token for an agent or supervisor with a password.
 pub(crate) async fn sign_in_with_password(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     request: &v1::SignInRequest,
 ) -> Result<v1::Token, TokenRefusal> {
@@ -179,7 +180,7 @@ pub(crate) async fn sign_in_with_password(
 
 /// Issues a staff token with a browser token. The person must have proved or set the password.
 pub(crate) fn issue_tokens_after_password(
-    shared: &GatewayState,
+    shared: &IdentityState,
     request: &v1::SignInRequest,
     account: &AgentAccount,
 ) -> Result<v1::Token, ApiError> {
@@ -192,7 +193,7 @@ pub(crate) fn issue_tokens_after_password(
 }
 
 /// Refuses addresses that must sign in with the OpenID provider.
-pub(crate) fn check_password_allowed(shared: &GatewayState, email: &str) -> Result<(), ApiError> {
+pub(crate) fn check_password_allowed(shared: &IdentityState, email: &str) -> Result<(), ApiError> {
     match &shared.oidc {
         Some(oidc) if !oidc.settings.allows_password_sign_in(email) => Err(ApiError::Forbidden(
             format!("this account cannot use a password, sign in with {}", oidc.settings.label),
@@ -204,7 +205,7 @@ pub(crate) fn check_password_allowed(shared: &GatewayState, email: &str) -> Resu
 /// Applies all limits of the network before the check takes a place that other networks share. The
 /// attempt counts as failed until it is forgiven.
 pub(crate) fn admit_password_check(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
 ) -> Result<LimitPermit, ApiError> {
     let requester = Requester::from_address(address);
@@ -217,14 +218,14 @@ pub(crate) fn admit_password_check(
 
 /// Issues a token for an account. The caller must have verified the person before.
 pub(crate) fn issue_staff_token(
-    shared: &GatewayState,
+    shared: &IdentityState,
     account: &AgentAccount,
 ) -> Result<v1::Token, ApiError> {
     issue_account_token(shared, account, &SessionBasis::Ordinary)
 }
 
 pub(crate) fn issue_account_token(
-    shared: &GatewayState,
+    shared: &IdentityState,
     account: &AgentAccount,
     basis: &SessionBasis,
 ) -> Result<v1::Token, ApiError> {
@@ -243,7 +244,7 @@ pub(crate) fn issue_account_token(
 /// accounts, and API keys that are revoked or lack `scope`. Counts the call as one request of the
 /// caller.
 pub(crate) async fn authenticate_token(
-    shared: &GatewayState,
+    shared: &IdentityState,
     peer: PeerAddress,
     token: &str,
     scope: ApiKeyScope,
@@ -296,13 +297,13 @@ pub(crate) fn parse_bearer_token(value: Option<&str>) -> Result<&str, ApiError> 
     }
 }
 
-fn issue_token(shared: &GatewayState, grant: TokenContent<'_>) -> Result<v1::Token, ApiError> {
+fn issue_token(shared: &IdentityState, grant: TokenContent<'_>) -> Result<v1::Token, ApiError> {
     let lifetime = token_lifetime(&shared.settings, grant.principal.role);
     issue_token_with_lifetime(shared, grant, shared.now(), lifetime)
 }
 
 pub(crate) fn issue_token_with_lifetime(
-    shared: &GatewayState,
+    shared: &IdentityState,
     grant: TokenContent<'_>,
     now: Timestamp,
     lifetime: Millis,

@@ -1,7 +1,8 @@
 //! Browser tokens prove that a client has signed in to an account before. Such a client is not
 //! delayed by wrong passwords of strangers. A browser token must never replace a password.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::tokens::{ClientTokenError, TokenIssuer};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -47,7 +48,7 @@ pub(crate) fn issue_browser_token(
 
 /// Whether the request has a valid browser token of the account that it names.
 pub(crate) async fn is_known_browser(
-    shared: &GatewayState,
+    shared: &IdentityState,
     sign_in: &SignInRequest,
     now: Timestamp,
 ) -> bool {

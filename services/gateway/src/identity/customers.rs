@@ -3,7 +3,8 @@
 
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::token_refusal::TokenRefusal;
-use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::auth::issue_token_with_lifetime;
 use crate::identity::identity_secrets::derive_valid_secrets;
 use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
@@ -51,7 +52,7 @@ pub(crate) fn check_anonymous_visitors_allowed(site: &SiteConfig) -> Result<(), 
 
 /// Issues a token that expires with the JWT. The caller must have verified `anonymous_visitor`.
 pub(crate) async fn issue_customer_token(
-    shared: &GatewayState,
+    shared: &IdentityState,
     peer: PeerAddress,
     site: &SiteConfig,
     jwt: &str,
@@ -84,7 +85,7 @@ pub(crate) async fn issue_customer_token(
 
 /// After an error, the client's next request moves the remaining conversations.
 async fn move_open_conversations(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteId,
     sign_in: &CustomerSignIn,
 ) -> Result<(), ApiError> {

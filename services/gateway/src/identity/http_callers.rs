@@ -5,7 +5,8 @@ use super::page_origins::{CallingPage, check_page_origin};
 use super::session_basis::ConversationScope;
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::principal::Principal;
@@ -13,7 +14,7 @@ use frontdesk_rpc::ApiError;
 
 /// The caller of a route that visitors may not use.
 pub(crate) async fn authenticate_request(
-    shared: &GatewayState,
+    shared: &IdentityState,
     peer: PeerAddress,
     headers: &HeaderMap,
     scope: ApiKeyScope,
@@ -24,7 +25,7 @@ pub(crate) async fn authenticate_request(
 /// The caller, and the conversations for which the token is valid. Refuses web pages that may not
 /// call for the caller's site.
 pub(crate) async fn authenticate_participant(
-    shared: &GatewayState,
+    shared: &IdentityState,
     peer: PeerAddress,
     headers: &HeaderMap,
     scope: ApiKeyScope,

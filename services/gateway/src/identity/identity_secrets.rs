@@ -1,7 +1,8 @@
 //! The HS256 secrets with which a site's back end signs JWTs. A secret is derived from a token key
 //! and never stored, so a reader of the database cannot sign in as a customer.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::api_keys::{encode_hex, random_hex};
 use crate::identity::tokens::TokenIssuer;
 use frontdesk_core::audit::AuditAuthor;
@@ -41,7 +42,7 @@ fn derive_identity_secret(
 }
 
 pub(crate) async fn create_identity_secret(
-    shared: &GatewayState,
+    shared: &IdentityState,
     (site, author): (SiteId, AuditAuthor),
     request: &v1::CreateIdentitySecretRequest,
 ) -> Result<v1::CreateIdentitySecretResponse, ApiError> {
@@ -69,7 +70,7 @@ pub(crate) async fn create_identity_secret(
 }
 
 pub(crate) async fn list_identity_secrets(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteId,
 ) -> Result<v1::ListIdentitySecretsResponse, ApiError> {
     let config =
@@ -81,7 +82,7 @@ pub(crate) async fn list_identity_secrets(
 }
 
 pub(crate) async fn remove_identity_secret(
-    shared: &GatewayState,
+    shared: &IdentityState,
     (site, author): (SiteId, AuditAuthor),
     id: &str,
 ) -> Result<v1::IdentitySecret, ApiError> {
@@ -91,7 +92,7 @@ pub(crate) async fn remove_identity_secret(
 }
 
 fn identity_secret_to_proto(
-    shared: &GatewayState,
+    shared: &IdentityState,
     record: &IdentitySecretRecord,
 ) -> v1::IdentitySecret {
     v1::IdentitySecret {

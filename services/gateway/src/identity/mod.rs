@@ -11,7 +11,51 @@ pub(crate) mod identity_token;
 pub(crate) mod oidc;
 pub(crate) mod page_origins;
 pub(crate) mod passwords;
+pub(crate) mod proof_of_work;
 pub(crate) mod session_basis;
 pub(crate) mod token_lifetimes;
 pub(crate) mod tokens;
 pub(crate) mod visitor_blocks;
+
+use crate::admission::AdmissionState;
+use crate::admission::route_list::RouteList;
+use oidc::OidcClient;
+use page_origins::RefusedPages;
+use std::ops::Deref;
+use std::sync::Arc;
+use tokens::TokenIssuer;
+
+pub(crate) struct IdentityState {
+    pub(crate) admission: Arc<AdmissionState>,
+    pub(crate) token_issuer: TokenIssuer,
+    /// Signs staff in with an OpenID provider, if one is set.
+    pub(crate) oidc: Option<Arc<OidcClient>>,
+    pub(crate) refused_pages: RefusedPages,
+}
+
+impl IdentityState {
+    pub(crate) fn new(
+        admission: Arc<AdmissionState>,
+        token_issuer: TokenIssuer,
+        oidc: Option<Arc<OidcClient>>,
+    ) -> Arc<Self> {
+        Arc::new(Self { admission, token_issuer, oidc, refused_pages: RefusedPages::default() })
+    }
+}
+
+impl Deref for IdentityState {
+    type Target = AdmissionState;
+
+    fn deref(&self) -> &AdmissionState {
+        &self.admission
+    }
+}
+
+pub(crate) fn routes(shared: Arc<IdentityState>) -> RouteList {
+    RouteList::traced()
+        .add_get_route("/auth/methods", oidc::routes::serve_sign_in_methods)
+        .add_get_route("/auth/oidc/start", oidc::routes::serve_sign_in_start)
+        .add_get_route("/auth/oidc/callback", oidc::routes::serve_provider_callback)
+        .add_post_route("/auth/oidc/token", oidc::routes::serve_staff_token)
+        .with_state(shared)
+}

@@ -1,6 +1,6 @@
 //! Checks whether a web page may call for a site, and remembers refused pages.
 
-use crate::gateway_state::GatewayState;
+use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
@@ -39,7 +39,7 @@ impl CallingPage {
 
 /// Whether a page of another server may call for the site.
 pub(crate) fn is_origin_allowed(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteConfig,
     origin: &PageOrigin,
 ) -> bool {
@@ -49,7 +49,7 @@ pub(crate) fn is_origin_allowed(
 
 /// Refuses a page that may not call for the site, and logs it.
 pub(crate) fn check_page_origin(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteConfig,
     page: Option<&CallingPage>,
 ) -> Result<(), ApiError> {

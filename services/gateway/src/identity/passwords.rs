@@ -2,8 +2,8 @@
 //! the gateway except to its person; the desk gets only its hash.
 
 use crate::admission::token_refusal::TokenRefusal;
-use crate::api::admin::mail::parse_mail_address;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::auth::{
     MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed, issue_tokens_after_password,
     sign_in_with_password,
@@ -14,6 +14,7 @@ use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::mail::MailAddress;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
@@ -25,7 +26,7 @@ use ring::digest::{SHA256, digest};
 use std::net::IpAddr;
 
 pub(crate) async fn create_password_link(
-    shared: &GatewayState,
+    shared: &IdentityState,
     (site, author): (SiteId, AuditAuthor),
     request: &v1::CreatePasswordLinkRequest,
 ) -> Result<v1::CreatePasswordLinkResponse, ApiError> {
@@ -44,7 +45,7 @@ pub(crate) async fn create_password_link(
 }
 
 pub(crate) async fn list_password_links(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteId,
 ) -> Result<v1::ListPasswordLinksResponse, ApiError> {
     let links =
@@ -54,7 +55,7 @@ pub(crate) async fn list_password_links(
 }
 
 pub(crate) async fn describe_password_link(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     token: &str,
 ) -> Result<v1::ReadPasswordLinkResponse, ApiError> {
@@ -69,7 +70,7 @@ pub(crate) async fn describe_password_link(
 }
 
 pub(crate) async fn use_password_link(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     request: v1::UsePasswordLinkRequest,
 ) -> Result<v1::Token, ApiError> {
@@ -89,7 +90,7 @@ pub(crate) async fn use_password_link(
 
 /// The answer is the same whether or not an account has the address.
 pub(crate) async fn request_password_reset(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     request: &v1::RequestPasswordResetRequest,
 ) -> Result<(), ApiError> {
@@ -104,7 +105,7 @@ pub(crate) async fn request_password_reset(
 
 /// The old password is checked by a sign-in, so all its throttles apply.
 pub(crate) async fn change_own_password(
-    shared: &GatewayState,
+    shared: &IdentityState,
     address: IpAddr,
     (account, author): (&AgentAccount, AuditAuthor),
     request: v1::ChangeOwnPasswordRequest,
@@ -132,7 +133,7 @@ pub(crate) async fn change_own_password(
 
 /// The browser token is for the sign-in form, which names no site.
 fn issue_tokens_for_new_password(
-    shared: &GatewayState,
+    shared: &IdentityState,
     account: &AgentAccount,
 ) -> Result<v1::Token, ApiError> {
     let next_sign_in = v1::SignInRequest { email: account.email.clone(), ..Default::default() };
@@ -148,7 +149,7 @@ fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {
 }
 
 pub(crate) async fn load_usable_link(
-    shared: &GatewayState,
+    shared: &IdentityState,
     token: &str,
 ) -> Result<PasswordLinkWithAccount, ApiError> {
     let call = shared.deps.desk.read_password_link(hash_link_token(token), shared.now());
@@ -178,4 +179,9 @@ fn link_to_proto(
         expires_at: Some(timestamp_to_proto(link.expires_at)),
         usable: link.is_usable(account, now),
     }
+}
+
+pub(crate) fn parse_mail_address(text: &str) -> Result<MailAddress, ApiError> {
+    let parsed = text.trim().parse::<MailAddress>();
+    parsed.map_err(|reason| ApiError::InvalidArgument(reason.to_string()))
 }

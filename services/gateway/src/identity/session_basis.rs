@@ -1,11 +1,10 @@
 //! The credential on which a token rests, and the checks of an API key's scopes and a link's
 //! conversation. Both only take rights away: they never allow what the caller's role forbids.
 
-use crate::live::requests::request_conversation_id;
 use frontdesk_core::conversation::Customer;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
-use frontdesk_core::ids::ConversationId;
-use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::principal::Principal;
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -67,24 +66,6 @@ impl SessionBasis {
             _ => Ok(()),
         }
     }
-
-    /// A new kind of request needs the scope `send` until it is listed here.
-    pub(crate) fn check_request_scope(&self, request: &Request) -> Result<(), ApiError> {
-        self.conversation_scope().check_request(request)?;
-        self.check_scope(match request {
-            Request::Hello(_)
-            | Request::RefreshToken(_)
-            | Request::Pong(_)
-            | Request::Subscribe(_)
-            | Request::Unsubscribe(_)
-            | Request::GetHistory(_)
-            | Request::ListConversations(_)
-            | Request::ListMacros(_)
-            | Request::ListTickets(_)
-            | Request::ListTeam(_) => ApiKeyScope::Read,
-            _ => ApiKeyScope::Send,
-        })
-    }
 }
 
 /// The conversations of its person for which a token is valid.
@@ -101,25 +82,42 @@ impl ConversationScope {
             Self::Any | Self::Only(_) => Ok(()),
         }
     }
+}
 
-    /// A link allows no request that names no conversation, such as a list.
-    fn check_request(self, request: &Request) -> Result<(), ApiError> {
-        match (self, request) {
-            (Self::Any, _) | (_, Request::RefreshToken(_) | Request::Pong(_)) => Ok(()),
-            (Self::Only(_), Request::ProvideContact(_)) => Err(address_change_by_link_error()),
-            (Self::Only(_), _) => {
-                let id = request_conversation_id(request).and_then(|id| id.parse().ok());
-                self.check_conversation(id.ok_or_else(outside_link_error)?)
-            }
+pub(crate) fn outside_link_error() -> ApiError {
+    ApiError::Forbidden("a link opens only its own conversation".into())
+}
+
+/// The credentials of a connection after its Hello.
+#[derive(Debug, Clone)]
+pub(crate) struct ConnectionCredentials {
+    /// The key that signed the token.
+    pub(crate) kid: Arc<str>,
+    /// The account, with its generation when the token was issued. Only for staff.
+    pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
+    /// The key with which a bot has signed in.
+    pub(crate) api_key: Option<ApiKeyId>,
+    pub(crate) conversation_scope: ConversationScope,
+}
+
+impl ConnectionCredentials {
+    pub(crate) fn new(
+        principal: &Principal,
+        generation: u32,
+        kid: Arc<str>,
+        basis: &SessionBasis,
+    ) -> Self {
+        let account =
+            principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
+        Self {
+            kid,
+            account,
+            api_key: basis.api_key_id(),
+            conversation_scope: basis.conversation_scope(),
         }
     }
-}
 
-/// The holder of a forwarded link would get all further mails.
-pub(crate) fn address_change_by_link_error() -> ApiError {
-    ApiError::Forbidden("a link does not allow changing the address".into())
-}
-
-fn outside_link_error() -> ApiError {
-    ApiError::Forbidden("a link opens only its own conversation".into())
+    pub(crate) fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {
+        Some((&self.account.as_ref()?.0, self.api_key?))
+    }
 }

@@ -2,7 +2,8 @@
 //! no message. Only requests that concern no open conversation must therefore ask the desk.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
@@ -23,7 +24,7 @@ const MAX_SEARCHED_CONVERSATIONS: u32 = 1_000;
 
 /// Refuses a blocked visitor.
 pub(crate) async fn check_visitor_not_blocked(
-    shared: &GatewayState,
+    shared: &IdentityState,
     visitor: &Principal,
 ) -> Result<(), ApiError> {
     let id = VisitorId::from_uuid(visitor.id);
@@ -37,7 +38,7 @@ pub(crate) async fn check_visitor_not_blocked(
 }
 
 pub(crate) async fn block_visitor(
-    shared: &GatewayState,
+    shared: &IdentityState,
     (caller, peer): (&Principal, PeerAddress),
     request: &v1::BlockVisitorRequest,
 ) -> Result<v1::VisitorBlock, ApiError> {
@@ -99,7 +100,7 @@ fn check_reason_and_duration(
 }
 
 async fn close_open_conversations(
-    shared: &GatewayState,
+    shared: &IdentityState,
     block: &VisitorBlockRecord,
 ) -> Result<(), ApiError> {
     let (sessions, filter) = (&shared.deps.sessions, ConversationFilter::OfVisitor(block.visitor));
@@ -120,7 +121,7 @@ async fn close_open_conversations(
 }
 
 pub(crate) async fn list_visitor_blocks(
-    shared: &GatewayState,
+    shared: &IdentityState,
     site: &SiteId,
 ) -> Result<v1::ListVisitorBlocksResponse, ApiError> {
     let call = shared.deps.desk.list_visitor_blocks(site, shared.now());
@@ -129,7 +130,7 @@ pub(crate) async fn list_visitor_blocks(
 }
 
 pub(crate) async fn lift_visitor_block(
-    shared: &GatewayState,
+    shared: &IdentityState,
     (site, author): (SiteId, AuditAuthor),
     visitor: &str,
 ) -> Result<v1::VisitorBlock, ApiError> {

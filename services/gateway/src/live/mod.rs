@@ -4,7 +4,94 @@ pub(crate) mod agents;
 pub(crate) mod connection;
 pub(crate) mod delivery;
 pub(crate) mod frames;
+pub(crate) mod metrics;
 pub(crate) mod open_connections;
 pub(crate) mod requests;
 pub(crate) mod supervisor_board;
 pub(crate) mod transports;
+
+use self::metrics::{GatewayMetrics, TransportKind};
+use crate::admission::route_list::RouteList;
+use crate::identity::IdentityState;
+use agents::agent_profiles::sync_profiles_to_presence;
+use agents::pollers::PollerTable;
+use delivery::dispatch::{
+    dispatch_bus_deliveries, forward_presence_changes, reattach_moved_shards,
+};
+use delivery::registry::ReaderRegistry;
+use frames::outbox::Outbox;
+use frontdesk_core::ids::ConnectionId;
+use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_telemetry::tasks::spawn_tracked;
+use open_connections::connection_table::ConnectionTable;
+use open_connections::revoked_sessions::watch_revoked_sessions;
+use std::ops::Deref;
+use std::sync::Arc;
+use supervisor_board::BoardWatchers;
+use transports::{frames_route, websocket_upgrade};
+
+pub(crate) struct LiveState {
+    pub(crate) identity: Arc<IdentityState>,
+    pub(crate) connection_table: ConnectionTable,
+    registry: ReaderRegistry,
+    supervisor_boards: BoardWatchers,
+    pollers: PollerTable,
+    metrics: GatewayMetrics,
+}
+
+impl LiveState {
+    /// Starts the room's tasks. Each ends when `stopping` is cancelled.
+    pub(crate) fn start(identity: Arc<IdentityState>) -> Arc<Self> {
+        let live = Arc::new(Self {
+            identity,
+            connection_table: ConnectionTable::default(),
+            registry: ReaderRegistry::new(),
+            supervisor_boards: BoardWatchers::default(),
+            pollers: PollerTable::default(),
+            metrics: GatewayMetrics::new(),
+        });
+        // Subscribe before the first connection, so that no event is missed.
+        let deliveries = live.deps.bus.subscribe_as_gateway(live.deps.node_id.clone());
+        let tasks = &live.tasks;
+        spawn_tracked(tasks, "gateway.dispatch", dispatch_bus_deliveries(live.clone(), deliveries));
+        spawn_tracked(tasks, "gateway.presence", forward_presence_changes(live.clone()));
+        spawn_tracked(tasks, "gateway.reattach_shards", reattach_moved_shards(live.clone()));
+        spawn_tracked(tasks, "gateway.profiles", sync_profiles_to_presence(live.clone()));
+        spawn_tracked(tasks, "gateway.revoked_sessions", watch_revoked_sessions(live.clone()));
+        live
+    }
+
+    /// Registers a connection, so that a stop can close it.
+    fn register_connection(
+        &self,
+        connection: ConnectionId,
+        transport: TransportKind,
+        outbox: &Arc<Outbox>,
+    ) {
+        self.connection_table.add_connection(connection, transport, outbox);
+        if self.stopping.is_cancelled() {
+            outbox.request_close(CloseCode::Draining);
+        }
+    }
+
+    /// Asks all connections to end.
+    pub(crate) fn close_all_connections(&self, code: CloseCode) {
+        self.connection_table.outboxes().iter().for_each(|outbox| outbox.request_close(code));
+    }
+}
+
+impl Deref for LiveState {
+    type Target = IdentityState;
+
+    fn deref(&self) -> &IdentityState {
+        &self.identity
+    }
+}
+
+pub(crate) fn routes(shared: Arc<LiveState>) -> RouteList {
+    RouteList::untraced()
+        .add_post_route("/v1/frames", frames_route::serve_frames)
+        .allow_other_origins()
+        .add_get_route("/v1/ws", websocket_upgrade::serve_websocket_upgrade)
+        .with_state(shared)
+}

@@ -1,7 +1,7 @@
 //! The embedded web pages, with a policy that lets no foreign code run in them.
 
 use crate::admission::http_error::{HttpError, json_response};
-use crate::gateway_state::GatewayState;
+use crate::pages::PagesState;
 use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -52,7 +52,7 @@ impl EmbeddedWebApp {
 }
 
 /// The target is relative, because a proxy may serve the gateway below a path.
-pub(crate) async fn redirect_to_start_page(State(shared): State<Arc<GatewayState>>) -> Redirect {
+pub(crate) async fn redirect_to_start_page(State(shared): State<Arc<PagesState>>) -> Redirect {
     Redirect::temporary(if shared.settings.demo.is_some() { "demo/" } else { "console/" })
 }
 
@@ -96,14 +96,14 @@ pub(crate) async fn serve_portal_file(Path(path): Path<String>, headers: HeaderM
 }
 
 pub(crate) async fn serve_demo_index(
-    shared: State<Arc<GatewayState>>,
+    shared: State<Arc<PagesState>>,
     headers: HeaderMap,
 ) -> Response {
     serve_demo_file(shared, Path(String::new()), headers).await
 }
 
 pub(crate) async fn serve_demo_file(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path(path): Path<String>,
     headers: HeaderMap,
 ) -> Response {
@@ -114,7 +114,7 @@ pub(crate) async fn serve_demo_file(
 }
 
 /// The configuration of the widget in the demo shop.
-pub(crate) async fn serve_demo_config(State(shared): State<Arc<GatewayState>>) -> Response {
+pub(crate) async fn serve_demo_config(State(shared): State<Arc<PagesState>>) -> Response {
     match &shared.settings.demo {
         Some(demo) => {
             let has_mailbox = shared.settings.mailbox_key.is_some();

@@ -1,7 +1,8 @@
 //! The logo and team picture of a site, and the pictures of its agents. Any page may show them.
 
 use crate::admission::http_error::HttpError;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::pages::PagesState;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -51,7 +52,7 @@ impl ImageCache {
 }
 
 pub(crate) async fn serve_image(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path(id): Path<String>,
 ) -> Result<Response, HttpError> {
     let not_found = || ApiError::NotFound("image".into());
@@ -63,7 +64,7 @@ pub(crate) async fn serve_image(
 
 /// Answers 204 without a picture, because browsers would log a 404 on every page of the site.
 pub(crate) async fn serve_agent_picture(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path((site, agent)): Path<(String, String)>,
 ) -> Result<Response, HttpError> {
     let (site, agent): (SiteId, AgentId) = (site.parse()?, agent.parse()?);
@@ -77,7 +78,7 @@ pub(crate) async fn serve_agent_picture(
     Ok(image_response(content.unwrap_or_default(), "public, max-age=300"))
 }
 
-async fn load_image(shared: &GatewayState, key: ImageKey) -> Result<Option<Bytes>, ApiError> {
+async fn load_image(shared: &PagesState, key: ImageKey) -> Result<Option<Bytes>, ApiError> {
     if let Some(content) = shared.images.find_image(key) {
         return Ok(Some(content));
     }

@@ -4,8 +4,9 @@
 
 use crate::admission::http_error::HttpError;
 use crate::admission::small_bodies::read_limited_body;
-use crate::api::admin::mail::parse_mail_address;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::passwords::parse_mail_address;
+use crate::pages::PagesState;
 use crate::pages::mailbox_page::{MailboxView, build_locked_page, build_mailbox_page};
 use axum::body::Body;
 use axum::extract::{Query, State};
@@ -41,7 +42,7 @@ struct MailboxForm {
 }
 
 pub(crate) async fn serve_mailbox(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Query(query): Query<MailboxQuery>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
@@ -63,7 +64,7 @@ pub(crate) async fn serve_mailbox(
 
 /// The key must be in the form, so that no other page can send it with the cookie alone.
 pub(crate) async fn serve_mailbox_form(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     body: Body,
 ) -> Result<Response, HttpError> {
     let key = mailbox_key(&shared)?;
@@ -83,7 +84,7 @@ pub(crate) async fn serve_mailbox_form(
     Ok((StatusCode::BAD_REQUEST, page).into_response())
 }
 
-fn mailbox_key(shared: &GatewayState) -> Result<&str, ApiError> {
+fn mailbox_key(shared: &PagesState) -> Result<&str, ApiError> {
     shared.settings.mailbox_key.as_deref().ok_or_else(|| ApiError::NotFound("this page".into()))
 }
 
@@ -98,7 +99,7 @@ fn parse_form(body: &[u8]) -> Option<MailboxForm> {
     Query::<MailboxForm>::try_from_uri(&uri).ok().map(|Query(form)| form)
 }
 
-async fn submit_mail(shared: &GatewayState, form: MailboxForm) -> Result<MailReceipt, ApiError> {
+async fn submit_mail(shared: &PagesState, form: MailboxForm) -> Result<MailReceipt, ApiError> {
     let MailboxForm { reply_to, name, from, to, subject, text, .. } = form;
     let draft = match reply_to {
         Some(number) => DevMailDraft::Reply { number, text },
@@ -115,7 +116,7 @@ async fn submit_mail(shared: &GatewayState, form: MailboxForm) -> Result<MailRec
 }
 
 async fn show_mailbox(
-    shared: &GatewayState,
+    shared: &PagesState,
     query: &MailboxQuery,
     notice: Option<&str>,
 ) -> Result<Response, ApiError> {

@@ -10,3 +10,65 @@ pub(crate) mod transcript;
 pub(crate) mod unknown_paths;
 pub(crate) mod unsubscribe;
 pub(crate) mod widget_document;
+
+use crate::admission::route_list::RouteList;
+use crate::live::LiveState;
+use files::attachments;
+use images::ImageCache;
+use std::ops::Deref;
+use std::sync::Arc;
+use widget_document::WidgetDocumentCache;
+
+pub(crate) struct PagesState {
+    pub(crate) live: Arc<LiveState>,
+    pub(crate) images: ImageCache,
+    widget_documents: WidgetDocumentCache,
+}
+
+impl PagesState {
+    pub(crate) fn new(live: Arc<LiveState>) -> Arc<Self> {
+        let (images, widget_documents) = Default::default();
+        Arc::new(Self { live, images, widget_documents })
+    }
+}
+
+impl Deref for PagesState {
+    type Target = LiveState;
+
+    fn deref(&self) -> &LiveState {
+        &self.live
+    }
+}
+
+pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
+    let for_all_origins = RouteList::traced()
+        .add_get_route("/v1/widget/{key}", widget_document::serve_widget_document)
+        .add_get_route("/v1/images/{image}", images::serve_image)
+        .add_post_route("/v1/conversations/{id}/attachments", attachments::serve_attachment_upload)
+        .add_get_route("/v1/attachments/{id}", attachments::serve_attachment_download)
+        .add_get_route("/v1/conversations/{id}/transcript", transcript::serve_transcript)
+        .allow_other_origins();
+    let for_own_pages = RouteList::traced()
+        .add_get_route("/v1/sites/{site}/agents/{agent}/picture", images::serve_agent_picture)
+        .add_get_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe_question)
+        .add_post_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe)
+        .add_get_route("/mailbox/", mailbox::serve_mailbox)
+        .add_post_route("/mailbox/", mailbox::serve_mailbox_form);
+    RouteList::untraced()
+        .add_get_route("/", built_pages::redirect_to_start_page)
+        .add_get_route("/demo/config.json", built_pages::serve_demo_config)
+        .add_get_route("/widget/{*path}", built_pages::serve_widget_file)
+        .add_get_route("/console/", built_pages::serve_console_index)
+        .add_get_route("/console/{*path}", built_pages::serve_console_file)
+        .add_get_route("/supervisor/", built_pages::serve_supervisor_index)
+        .add_get_route("/supervisor/{*path}", built_pages::serve_supervisor_file)
+        .add_get_route("/admin/", built_pages::serve_admin_index)
+        .add_get_route("/admin/{*path}", built_pages::serve_admin_file)
+        .add_get_route("/portal/", built_pages::serve_portal_index)
+        .add_get_route("/portal/{*path}", built_pages::serve_portal_file)
+        .add_get_route("/demo/", built_pages::serve_demo_index)
+        .add_get_route("/demo/{*path}", built_pages::serve_demo_file)
+        .merge(for_all_origins)
+        .merge(for_own_pages)
+        .with_state(shared)
+}

@@ -4,11 +4,12 @@
 use crate::admission::file_transfers::{DownloadPlace, PROGRESS_BYTES};
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::common::history_event_to_push;
+use crate::pages::PagesState;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Path, Query, State};
@@ -45,7 +46,7 @@ pub(crate) struct TranscriptQuery {
 }
 
 pub(crate) async fn serve_transcript(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path(id): Path<String>,
     Query(query): Query<TranscriptQuery>,
     Extension(peer): Extension<PeerAddress>,
@@ -122,7 +123,7 @@ impl TranscriptFormat {
 }
 
 struct TranscriptWriter {
-    shared: Arc<GatewayState>,
+    shared: Arc<PagesState>,
     requester: Requester,
     principal: Principal,
     conversation: ConversationId,

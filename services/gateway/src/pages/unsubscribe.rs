@@ -2,7 +2,8 @@
 //! anything, because mail scanners open links. Mail programs send it with one click (RFC 8058).
 
 use crate::admission::http_error::HttpError;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::pages::PagesState;
 use crate::pages::plain_page::build_plain_page;
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
@@ -71,7 +72,7 @@ enum UnsubscribeStep {
 }
 
 pub(crate) async fn serve_unsubscribe_question(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path((site, token)): Path<(String, String)>,
     Query(query): Query<UnsubscribeQuery>,
 ) -> Result<Response, HttpError> {
@@ -82,7 +83,7 @@ pub(crate) async fn serve_unsubscribe_question(
 }
 
 pub(crate) async fn serve_unsubscribe(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path((site, token)): Path<(String, String)>,
     Query(query): Query<UnsubscribeQuery>,
 ) -> Result<Response, HttpError> {
@@ -93,7 +94,7 @@ pub(crate) async fn serve_unsubscribe(
 }
 
 async fn build_unsubscribe_page(
-    shared: &GatewayState,
+    shared: &PagesState,
     site: &SiteId,
     query: &UnsubscribeQuery,
     step: UnsubscribeStep,

@@ -4,9 +4,10 @@
 //! nothing about the visitors.
 
 use crate::admission::http_error::HttpError;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::MAX_SITE_KEY_BYTES;
 use crate::identity::page_origins::CallingPage;
+use crate::pages::PagesState;
 use crate::pages::built_pages::has_matching_etag;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -135,7 +136,7 @@ impl WidgetDocumentCache {
 }
 
 pub(crate) async fn serve_widget_document(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path(key): Path<String>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
@@ -167,7 +168,7 @@ pub(crate) async fn serve_widget_document(
 }
 
 /// The page does not wait for the desk. A lost report is repeated with a later request.
-fn report_origin(shared: &GatewayState, site: &SiteId, origin: &PageOrigin) {
+fn report_origin(shared: &PagesState, site: &SiteId, origin: &PageOrigin) {
     if origin.is_opaque() || !shared.widget_documents.remember_origin_if_due(site, origin) {
         return;
     }

@@ -1,67 +1,19 @@
 //! Tests of the HTTP routes.
 
-use super::{
-    admin_routes, build_http_router, chat_routes, cross_origin_routes, oidc_routes,
-    operator_routes, people_routes, routes_without_role_calls,
-};
-use crate::admission::peer_address::PeerAddress;
+use super::routes_of_all_rooms;
+use crate::api::OPENAPI_JSON;
 use crate::settings::DemoSettings;
 use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY, TestClient, test_agent_id};
+use crate::testing::{HttpAnswer, request_transcript_status, send_get, send_request};
 use axum::body::Body;
-use axum::http::{HeaderMap, Method, Request, StatusCode, header};
+use axum::http::{Method, StatusCode, header};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1::{self, client_frame::Request as Ask, server_frame::Frame};
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
-use tonic::codegen::Service as _;
 use uuid::Uuid;
-
-struct HttpAnswer {
-    status: StatusCode,
-    headers: HeaderMap,
-    body: Vec<u8>,
-}
-
-impl HttpAnswer {
-    fn json(&self) -> serde_json::Value {
-        serde_json::from_slice(&self.body).unwrap()
-    }
-
-    fn header(&self, name: &str) -> &str {
-        self.headers.get(name).map_or("", |v| v.to_str().unwrap())
-    }
-}
-
-async fn send_request(
-    fixture: &GatewayFixture,
-    method: Method,
-    path: &str,
-    headers: &[(&str, &str)],
-    body: impl Into<Body>,
-) -> HttpAnswer {
-    let mut request = Request::builder().method(method).uri(path);
-    for (name, value) in headers {
-        request = request.header(*name, *value);
-    }
-    let request = request.extension(PeerAddress::default()).body(body.into()).unwrap();
-    let response = build_http_router(fixture.gateway.shared.clone()).call(request).await.unwrap();
-    let (parts, body) = response.into_parts();
-    let body = axum::body::to_bytes(body, usize::MAX).await.unwrap().to_vec();
-    HttpAnswer { status: parts.status, headers: parts.headers, body }
-}
-
-async fn send_get(fixture: &GatewayFixture, path: &str, headers: &[(&str, &str)]) -> HttpAnswer {
-    send_request(fixture, Method::GET, path, headers, Body::empty()).await
-}
-
-/// The status of a transcript request with this token, for a conversation that does not exist.
-pub(crate) async fn request_transcript_status(fixture: &GatewayFixture, token: &str) -> u16 {
-    let path = format!("/v1/conversations/{}/transcript", Uuid::now_v7());
-    let bearer = format!("Bearer {token}");
-    send_get(fixture, &path, &[("authorization", &bearer)]).await.status.as_u16()
-}
 
 async fn request_visitor_token(
     fixture: &GatewayFixture,
@@ -97,21 +49,15 @@ async fn admin_call_is_parsed_only_for_the_staff() {
 
 #[tokio::test]
 async fn openapi_describes_exactly_the_served_routes() {
-    let described: serde_json::Value = serde_json::from_str(operator_routes::OPENAPI_JSON).unwrap();
+    let described: serde_json::Value = serde_json::from_str(OPENAPI_JSON).unwrap();
     let mut documented = BTreeSet::new();
     for (path, item) in described["paths"].as_object().unwrap() {
         for method in item.as_object().unwrap().keys() {
             documented.insert((method.to_uppercase(), path.clone()));
         }
     }
-    let served = cross_origin_routes()
-        .endpoints
-        .into_iter()
-        .chain(chat_routes().endpoints)
-        .chain(admin_routes().endpoints)
-        .chain(oidc_routes().endpoints)
-        .chain(people_routes().endpoints)
-        .chain(routes_without_role_calls().endpoints);
+    let fixture = GatewayFixture::start().await;
+    let served = routes_of_all_rooms(&fixture.gateway.shared).endpoints.into_iter();
     let served: BTreeSet<_> =
         served.map(|(m, p)| (m.to_string(), p.replace("{*path}", "{path}"))).collect();
     assert_eq!(documented, served);
@@ -385,13 +331,9 @@ async fn pages_have_strict_csp_and_revalidate() {
 async fn every_answer_has_security_headers() {
     let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
     let fixture = GatewayFixture::start_with_settings(|s| s.demo = demo).await;
-    let routes = cross_origin_routes()
+    let routes = routes_of_all_rooms(&fixture.gateway.shared)
         .endpoints
         .into_iter()
-        .chain(admin_routes().endpoints)
-        .chain(oidc_routes().endpoints)
-        .chain(people_routes().endpoints)
-        .chain(routes_without_role_calls().endpoints)
         .chain([(Method::GET, "/nothing")]);
     for (method, path) in routes {
         let path = path.replace("{*path}", "none").replace("{id}", "none");
@@ -417,13 +359,18 @@ async fn every_answer_has_security_headers() {
 async fn only_allowed_pages_may_call_api_routes() {
     let fixture = GatewayFixture::start().await;
     let token = format!("Bearer {}", fixture.new_visitor_token());
-    for (method, path) in cross_origin_routes().endpoints {
+    let mut open_paths = Vec::new();
+    for (method, path) in routes_of_all_rooms(&fixture.gateway.shared).endpoints {
         let path = path.replace("{id}", &Uuid::now_v7().to_string()).replace("{key}", SITE_KEY);
         let headers =
             [("origin", "https://evil.example"), ("access-control-request-method", "POST")];
         let preflight =
             send_request(&fixture, Method::OPTIONS, &path, &headers, Body::empty()).await;
-        assert_eq!(preflight.status, StatusCode::OK, "{method} {path}");
+        if preflight.header("access-control-allow-origin").is_empty() {
+            continue;
+        }
+        assert!(path.starts_with("/v1/"), "other origins can read {path}");
+        open_paths.push(path.clone());
         assert!(
             preflight.header("access-control-allow-methods").contains(method.as_str()),
             "{path}"
@@ -433,9 +380,9 @@ async fn only_allowed_pages_may_call_api_routes() {
             "{path}"
         );
         assert_eq!(preflight.header("access-control-allow-credentials"), "", "{path}");
-        // Any page may read the look of the widget and its images.
-        let public_paths = ["/v1/widget/", "/v1/images/"];
-        if method == Method::GET && public_paths.iter().any(|start| path.starts_with(start)) {
+        // Any page may read the look of the widget and its images. Frames have their own refusal.
+        let is_public = ["/v1/widget/", "/v1/images/"].iter().any(|start| path.starts_with(start));
+        if method == Method::GET && is_public || path == "/v1/frames" {
             continue;
         }
         let body = serde_json::json!({
@@ -445,14 +392,7 @@ async fn only_allowed_pages_may_call_api_routes() {
         let refused = send_request(&fixture, method, &path, &headers, body.to_string()).await;
         assert_eq!(refused.status, StatusCode::FORBIDDEN, "{path}");
     }
-    for (_, path) in oidc_routes()
-        .endpoints
-        .into_iter()
-        .chain(routes_without_role_calls().endpoints)
-        .filter(|(_, path)| !path.starts_with("/widget"))
-    {
-        let path = path.replace("{*path}", "none");
-        let answer = send_get(&fixture, &path, &[("origin", "https://shop.example")]).await;
-        assert_eq!(answer.header("access-control-allow-origin"), "", "{path}");
+    for end in ["/frames", "/token", "/attachments", "/transcript", SITE_KEY] {
+        assert!(open_paths.iter().any(|path| path.ends_with(end)), "the widget cannot call {end}");
     }
 }

@@ -2,6 +2,7 @@
 
 mod fake_desk;
 mod fake_roles;
+mod http_calls;
 mod in_memory_sessions;
 mod test_client;
 
@@ -9,6 +10,7 @@ pub(crate) use fake_desk::{
     AGENT_EMAIL, FakeDesk, PASSWORD, SITE_KEY, test_agent_id, test_supervisor_id,
 };
 pub(crate) use fake_roles::{FakeAttachmentBlobs, FakePresence, FakeQueueing, FakeRouting};
+pub(crate) use http_calls::{HttpAnswer, request_transcript_status, send_get, send_request};
 pub(crate) use in_memory_sessions::InMemorySessions;
 pub(crate) use test_client::TestClient;
 
@@ -132,6 +134,10 @@ impl GatewayFixture {
             rejoin_count,
             tokens: TokenIssuer::new(&[test_token_key()]).unwrap(),
         }
+    }
+
+    pub(crate) fn http_router(&self) -> axum::Router {
+        crate::routes::build_http_router(&self.gateway.shared)
     }
 
     /// A token for any person.

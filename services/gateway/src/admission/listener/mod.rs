@@ -10,10 +10,12 @@ mod tests;
 
 pub(crate) use peeked_socket::PeekedSocket;
 
+pub(crate) use request_admission::CHAT_METHOD_PATH;
+
+use crate::admission::AdmissionState;
 use crate::admission::busy_time::{check_busy_time, limit_busy_time};
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
 use axum::Router;
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_rpc::tls::TlsIdentity;
@@ -45,7 +47,7 @@ const ACCEPT_RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// State shared by all sockets.
 #[derive(Clone)]
 struct ListenerContext {
-    shared: Arc<GatewayState>,
+    shared: Arc<AdmissionState>,
     router: Router,
     tls: Option<TlsIdentity>,
 }
@@ -75,7 +77,7 @@ impl ListenerContext {
 
 /// Accepts sockets until the gateway stops. Reloads the certificates when they change.
 pub(crate) async fn accept_sockets(
-    shared: Arc<GatewayState>,
+    shared: Arc<AdmissionState>,
     listener: TcpListener,
     tls: Option<TlsIdentity>,
     router: Router,

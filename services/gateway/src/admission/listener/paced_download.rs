@@ -152,7 +152,7 @@ mod tests {
             settings.limits.set_limit("network_downloads", 1).unwrap();
         })
         .await;
-        let shared = fixture.gateway.shared.clone();
+        let shared = fixture.gateway.shared.admission.clone();
         let download = move |Path(size): Path<usize>| async move {
             match DownloadPlace::reserve(&shared, &client()) {
                 Ok(place) => (Extension(place), vec![7_u8; size]).into_response(),

@@ -3,12 +3,11 @@
 //! These budgets are not shared between networks, so a flood never makes a health check fail.
 
 use super::request_body::{BodyMemory, LimitedRequestBody};
+use crate::admission::AdmissionState;
 use crate::admission::busy_time::{check_busy_time, limit_busy_time};
 use crate::admission::http_error;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
-use crate::live::transports::grpc::CHAT_METHOD_PATH;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
@@ -28,13 +27,15 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::Service as _;
 
+/// The gRPC method of live connections.
+pub(crate) const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
 /// A socket is closed after so many refusals in a row. Even a refusal costs time, and HTTP/2 lets
 /// a client open and reset streams without waiting for answers.
 const MAX_REFUSALS_IN_A_ROW: u32 = 20;
 
 /// Serves the requests of one socket.
 pub(super) struct SocketService {
-    shared: Arc<GatewayState>,
+    shared: Arc<AdmissionState>,
     router: Router,
     socket_peer: PeerAddress,
     refusals_in_a_row: AtomicU32,
@@ -43,7 +44,11 @@ pub(super) struct SocketService {
 }
 
 impl SocketService {
-    pub(super) fn new(shared: Arc<GatewayState>, router: Router, socket_peer: PeerAddress) -> Self {
+    pub(super) fn new(
+        shared: Arc<AdmissionState>,
+        router: Router,
+        socket_peer: PeerAddress,
+    ) -> Self {
         let (refusals_in_a_row, flooded) = (AtomicU32::new(0), CancellationToken::new());
         Self { shared, router, socket_peer, refusals_in_a_row, flooded }
     }

@@ -1,9 +1,9 @@
 //! Limits what a client can hold by sending a request body slowly: a body without progress ends,
 //! and a large body draws on a budget for its memory.
 
+use crate::admission::AdmissionState;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
 use axum::body::Body;
 use bytes::Bytes;
 use frontdesk_core::limits::Resource;
@@ -34,14 +34,14 @@ pub(super) struct LimitedRequestBody {
 
 /// The memory of a body that its handler collects before it uses it.
 pub(super) struct BodyMemory {
-    shared: Arc<GatewayState>,
+    shared: Arc<AdmissionState>,
     peer: PeerAddress,
     received_bytes: usize,
     permits: Vec<LimitPermit>,
 }
 
 impl BodyMemory {
-    pub(super) fn new(shared: Arc<GatewayState>, peer: PeerAddress) -> Self {
+    pub(super) fn new(shared: Arc<AdmissionState>, peer: PeerAddress) -> Self {
         Self { shared, peer, received_bytes: 0, permits: Vec::new() }
     }
 

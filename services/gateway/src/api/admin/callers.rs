@@ -2,8 +2,8 @@
 //! `configure`.
 
 use super::{GrpcAdminService, bearer_token_of_request, peer_of_request};
+use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::{audit, auth};
-use crate::live::open_connections::connection_table::ConnectionCredentials;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::SiteId;

@@ -2,7 +2,8 @@
 //! has already been authenticated.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::page_origins::is_origin_allowed;
 use crate::live::requests::common::resolve_page_limit;
@@ -24,7 +25,7 @@ const MAX_HISTORY_PAGE: u32 = 50;
 const SEEN_ORIGIN_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);
 
 pub(super) async fn apply_configuration(
-    shared: &GatewayState,
+    shared: &ApiState,
     principal: &Principal,
     peer: PeerAddress,
     request: v1::ApplyConfigurationRequest,
@@ -48,7 +49,7 @@ pub(super) async fn apply_configuration(
 }
 
 pub(super) async fn list_history(
-    shared: &GatewayState,
+    shared: &ApiState,
     site: &SiteId,
     request: v1::ListConfigurationVersionsRequest,
 ) -> Result<v1::ListConfigurationVersionsResponse, ApiError> {
@@ -60,7 +61,7 @@ pub(super) async fn list_history(
 }
 
 pub(super) async fn upload_image(
-    shared: &GatewayState,
+    shared: &ApiState,
     site: &SiteId,
     content: Vec<u8>,
 ) -> Result<v1::UploadImageResponse, ApiError> {
@@ -70,7 +71,7 @@ pub(super) async fn upload_image(
 }
 
 pub(super) async fn load_setup_status(
-    shared: &GatewayState,
+    shared: &ApiState,
     id: &SiteId,
 ) -> Result<v1::SetupStatus, ApiError> {
     let (desk, sessions) = (&shared.deps.desk, &shared.deps.sessions);

@@ -1,7 +1,8 @@
 //! Lists a site's conversations for `AdminService`.
 
 use super::CallingSupervisor;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::requests::common::resolve_page_limit;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -18,7 +19,7 @@ const DEFAULT_LIST_LIMIT: u32 = 100;
 const MAX_LIST_LIMIT: u32 = 500;
 
 pub(super) async fn list_conversations(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::AdminListConversationsRequest,
 ) -> Result<v1::ConversationList, ApiError> {
@@ -32,7 +33,7 @@ pub(super) async fn list_conversations(
 
 /// Conversations of a site in these phases, newest first. No phases select all.
 async fn list_conversations_in_phases(
-    shared: &GatewayState,
+    shared: &ApiState,
     site: &SiteId,
     phases: &[i32],
 ) -> Result<Vec<ConversationSummary>, ApiError> {

@@ -1,14 +1,14 @@
 //! The supervisors' calls about outgoing mail. The courier sends the mails and limits them.
 
 use super::supervisor_calls::CallingSupervisor;
-use crate::gateway_state::{GatewayState, with_deadline};
-use crate::identity::passwords::load_usable_link;
-use frontdesk_core::mail::MailAddress;
+use crate::api::ApiState;
+use crate::deps::with_deadline;
+use crate::identity::passwords::{load_usable_link, parse_mail_address};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, MAIL_CALL_DEADLINE, PasswordLinkMail};
 
 pub(super) async fn check_server(
-    shared: &GatewayState,
+    shared: &ApiState,
     _: &CallingSupervisor,
     _: v1::GetMailServerStatusRequest,
 ) -> Result<v1::GetMailServerStatusResponse, ApiError> {
@@ -17,7 +17,7 @@ pub(super) async fn check_server(
 }
 
 pub(super) async fn send_test(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::SendTestMailRequest,
 ) -> Result<v1::SendTestMailResponse, ApiError> {
@@ -28,7 +28,7 @@ pub(super) async fn send_test(
 }
 
 pub(super) async fn send_password_link(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     v1::MailPasswordLinkRequest { token, language }: v1::MailPasswordLinkRequest,
 ) -> Result<v1::MailPasswordLinkResponse, ApiError> {
@@ -41,9 +41,4 @@ pub(super) async fn send_password_link(
     let call = shared.deps.courier.outgoing_mail.mail_password_link(site, mail);
     with_deadline(MAIL_CALL_DEADLINE, "courier", call).await?;
     Ok(v1::MailPasswordLinkResponse {})
-}
-
-pub(crate) fn parse_mail_address(text: &str) -> Result<MailAddress, ApiError> {
-    let parsed = text.trim().parse::<MailAddress>();
-    parsed.map_err(|reason| ApiError::InvalidArgument(reason.to_string()))
 }

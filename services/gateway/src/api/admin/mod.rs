@@ -11,13 +11,14 @@ mod webhooks;
 
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
+use crate::api::ApiState;
 use crate::api::accounts;
 use crate::api::admin_stream::AdminStream;
 use crate::api::audit_log_page;
 use crate::api::expensive_queries::begin_expensive_query;
 use crate::api::route_explanation::explain_queue_choice;
 use crate::api::statistics_requests::{check_period, check_statistics_request};
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::auth;
 use crate::identity::customers::resolve_visitor_selector;
@@ -41,11 +42,11 @@ use supervisor_calls::{CallingSupervisor, supervisor_calls};
 use tonic::{Request, Response, Status};
 
 pub(crate) struct GrpcAdminService {
-    shared: Arc<GatewayState>,
+    shared: Arc<ApiState>,
 }
 
 impl GrpcAdminService {
-    pub(crate) fn new(shared: Arc<GatewayState>) -> Self {
+    pub(crate) fn new(shared: Arc<ApiState>) -> Self {
         Self { shared }
     }
 
@@ -234,7 +235,7 @@ impl AdminService for GrpcAdminService {
     ) -> Result<Response<v1::ApiKey>, Status> {
         let author = self.authenticate_audit_author(&request).await?;
         to_grpc_response(
-            api_keys::revoke_api_key(&self.shared, author, &request.get_ref().key_id).await,
+            accounts::revoke_api_key(&self.shared, author, &request.get_ref().key_id).await,
         )
     }
 

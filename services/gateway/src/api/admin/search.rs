@@ -3,8 +3,9 @@
 
 use super::{CallingSupervisor, GrpcAdminService, bearer_token_of_request, peer_of_request};
 use crate::admission::limiter::LimitPermit;
+use crate::api::ApiState;
 use crate::api::expensive_queries::begin_expensive_query;
-use crate::gateway_state::{GatewayState, with_deadline};
+use crate::deps::with_deadline;
 use crate::identity::auth;
 use crate::live::requests::common::resolve_page_limit;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
@@ -61,7 +62,7 @@ impl GrpcAdminService {
 }
 
 pub(super) async fn search_conversations(
-    shared: &GatewayState,
+    shared: &ApiState,
     reader: &Principal,
     request: v1::SearchConversationsRequest,
 ) -> Result<v1::SearchConversationsResponse, ApiError> {
@@ -72,7 +73,7 @@ pub(super) async fn search_conversations(
 }
 
 pub(super) async fn list_customers(
-    shared: &GatewayState,
+    shared: &ApiState,
     reader: &Principal,
     request: v1::ListCustomersRequest,
 ) -> Result<v1::ListCustomersResponse, ApiError> {
@@ -83,7 +84,7 @@ pub(super) async fn list_customers(
 }
 
 pub(super) async fn get_customer(
-    shared: &GatewayState,
+    shared: &ApiState,
     reader: &Principal,
     request: v1::GetCustomerRequest,
 ) -> Result<v1::GetCustomerResponse, ApiError> {
@@ -95,7 +96,7 @@ pub(super) async fn get_customer(
 }
 
 pub(super) async fn rebuild_search_index(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     _: v1::RebuildSearchIndexRequest,
 ) -> Result<v1::RebuildSearchIndexResponse, ApiError> {

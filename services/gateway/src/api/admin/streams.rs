@@ -83,7 +83,7 @@ impl GrpcAdminService {
             .map_err(|e| error_to_client_grpc_status(&e))?;
         let (events, stream) = mpsc::channel(MAX_QUEUED_EVENTS);
         start_conversation_follower(
-            &self.shared,
+            &self.shared.live,
             principal,
             credentials,
             id,

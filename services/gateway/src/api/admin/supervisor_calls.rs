@@ -9,7 +9,7 @@ pub(super) struct CallingSupervisor {
     pub(super) peer: PeerAddress,
 }
 
-/// Each handler is an `async fn(&GatewayState, &CallingSupervisor, Request)` that returns
+/// Each handler is an `async fn(&ApiState, &CallingSupervisor, Request)` that returns
 /// `Result<Response, ApiError>`. `async_trait` does not see into a macro, so this has the signature
 /// that it would generate.
 macro_rules! supervisor_calls {

@@ -1,8 +1,9 @@
 //! The calls of `AdminService` about webhooks. Only the answer that creates a secret contains it.
 
 use super::CallingSupervisor;
+use crate::api::ApiState;
 use crate::api::expensive_queries::begin_expensive_query;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -19,7 +20,7 @@ const DEFAULT_OVERLAP_SECONDS: u64 = 24 * 3_600;
 const MAX_OVERLAP_SECONDS: u64 = 30 * 24 * 3_600;
 
 pub(super) async fn list(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     _: v1::ListWebhooksRequest,
 ) -> Result<v1::ListWebhooksResponse, ApiError> {
@@ -73,7 +74,7 @@ fn count_to_proto(count: u64) -> u32 {
 }
 
 pub(super) async fn create_secret(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::CreateWebhookSecretRequest,
 ) -> Result<v1::CreateWebhookSecretResponse, ApiError> {
@@ -96,7 +97,7 @@ pub(super) async fn create_secret(
 }
 
 pub(super) async fn test(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::TestWebhookRequest,
 ) -> Result<v1::TestWebhookResponse, ApiError> {
@@ -107,7 +108,7 @@ pub(super) async fn test(
 }
 
 pub(super) async fn retry(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::RetryWebhookRequest,
 ) -> Result<v1::RetryWebhookResponse, ApiError> {
@@ -119,7 +120,7 @@ pub(super) async fn retry(
 }
 
 pub(super) async fn replay(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::ReplayWebhookRequest,
 ) -> Result<v1::ReplayWebhookResponse, ApiError> {
@@ -134,7 +135,7 @@ pub(super) async fn replay(
 }
 
 pub(super) async fn skip(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     request: v1::SkipWebhookRequest,
 ) -> Result<v1::SkipWebhookResponse, ApiError> {
@@ -148,7 +149,7 @@ pub(super) async fn skip(
 }
 
 async fn load_webhooks(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
 ) -> Result<Vec<WebhookConfig>, ApiError> {
     let call = shared.deps.desk.find_site_config(&caller.principal.site);
@@ -158,7 +159,7 @@ async fn load_webhooks(
 
 /// Finds a webhook that can send, and writes the action to the audit log.
 async fn find_and_audit(
-    shared: &GatewayState,
+    shared: &ApiState,
     caller: &CallingSupervisor,
     name: &str,
     action: AuditAction,

@@ -6,68 +6,21 @@
 mod tests;
 
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
-use crate::live::connection::ConnectedClient;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AuditId, ConversationId};
+use frontdesk_core::ids::AuditId;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_rpc::ApiError;
 use metrics::counter;
-use parking_lot::Mutex;
 use serde_json::{Value, json};
-use std::collections::HashSet;
 use uuid::Uuid;
-
-/// Maximum number of conversations that a connection remembers as recorded. Above this it forgets
-/// all of them, and their next access is recorded again.
-const MAX_RECORDED_ACCESSES: usize = 1_000;
-
-/// The accesses of one connection that are already in the audit log.
-#[derive(Default)]
-pub(crate) struct RecordedAccesses(Mutex<HashSet<(AuditAction, ConversationId)>>);
-
-impl RecordedAccesses {
-    fn has_recorded_access(&self, act: &AuditAction, id: ConversationId) -> bool {
-        self.lock_accesses().contains(&(act.clone(), id))
-    }
-
-    fn insert_recorded_access(&self, act: AuditAction, id: ConversationId) {
-        let mut recorded = self.lock_accesses();
-        if recorded.len() >= MAX_RECORDED_ACCESSES {
-            recorded.clear();
-        }
-        recorded.insert((act, id));
-    }
-
-    fn lock_accesses(&self) -> parking_lot::MutexGuard<'_, HashSet<(AuditAction, ConversationId)>> {
-        // The set is always consistent, also after a panic.
-        self.0.lock()
-    }
-}
 
 /// Records what a supervisor is about to do. Does nothing for other callers. `details` is a JSON
 /// object and must not contain chat text.
-pub(crate) async fn record_action_if_supervisor(
-    client: &ConnectedClient,
-    act: AuditAction,
-    subject: impl ToString + Send,
-    details: Value,
-) -> Result<(), ApiError> {
-    record_principal_action_if_supervisor(
-        &client.shared,
-        client.principal(),
-        client.peer,
-        act,
-        subject,
-        details,
-    )
-    .await
-}
-
-/// Like `record_action_if_supervisor`, for a caller without a connection.
 pub(crate) async fn record_principal_action_if_supervisor(
-    shared: &GatewayState,
+    shared: &IdentityState,
     principal: &Principal,
     peer: PeerAddress,
     act: AuditAction,
@@ -101,57 +54,16 @@ pub(crate) async fn record_principal_action_if_supervisor(
 
 /// The caller as named in the audit log; `None` for a visitor.
 pub(crate) fn audit_author(
-    shared: &GatewayState,
+    shared: &IdentityState,
     principal: &Principal,
     peer: PeerAddress,
 ) -> Option<AuditAuthor> {
     AuditAuthor::from_principal(principal, shared.now(), peer.0.to_string())
 }
 
-/// Records that a supervisor reads a conversation of somebody else, once per connection.
-///
-/// Returns `NotFound` when the caller may not know that the conversation exists.
-pub(crate) async fn record_access_once_unless_own(
-    client: &ConnectedClient,
-    act: AuditAction,
-    id: ConversationId,
-) -> Result<(), ApiError> {
-    if client.principal().role != UserRole::Supervisor
-        || client.recorded_accesses().has_recorded_access(&act, id)
-    {
-        return Ok(());
-    }
-    let summary = client.load_conversation_summary(id).await?;
-    if !is_own_conversation(client.principal(), &summary) {
-        record_action_if_supervisor(client, act.clone(), id, conversation_audit_details(&summary))
-            .await?;
-        client.recorded_accesses().insert_recorded_access(act, id);
-    }
-    Ok(())
-}
-
-/// Records that a supervisor is about to change a conversation of somebody else.
-///
-/// Returns `NotFound` when the caller may not know that the conversation exists.
-pub(crate) async fn record_action_unless_own(
-    client: &ConnectedClient,
-    act: AuditAction,
-    id: ConversationId,
-    details: Value,
-) -> Result<(), ApiError> {
-    if client.principal().role != UserRole::Supervisor {
-        return Ok(());
-    }
-    let summary = client.load_conversation_summary(id).await?;
-    if is_own_conversation(client.principal(), &summary) {
-        return Ok(());
-    }
-    record_action_if_supervisor(client, act, id, details).await
-}
-
-/// Like `record_access_once_unless_own`, for a caller without a connection. Records every access.
+/// Records that a supervisor reads a conversation of somebody else.
 pub(crate) async fn record_every_access_unless_own(
-    shared: &GatewayState,
+    shared: &IdentityState,
     principal: &Principal,
     peer: PeerAddress,
     act: AuditAction,
@@ -172,13 +84,13 @@ pub(crate) async fn record_every_access_unless_own(
 }
 
 /// The queue and agent of the conversation, for the log entry.
-fn conversation_audit_details(summary: &ConversationSummary) -> Value {
+pub(crate) fn conversation_audit_details(summary: &ConversationSummary) -> Value {
     let agent = summary.assigned_or_offered_agent().map(|agent| agent.to_string());
     json!({ "queue": summary.queue.as_str(), "agent": agent })
 }
 
 /// Whether the caller has the conversation, is offered it, or had it when it was closed or parked.
-fn is_own_conversation(principal: &Principal, summary: &ConversationSummary) -> bool {
+pub(crate) fn is_own_conversation(principal: &Principal, summary: &ConversationSummary) -> bool {
     let was_last_agent =
         || summary.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id);
     match summary.phase.assigned_or_offered_agent() {

@@ -2,7 +2,7 @@
 //! the person before. This is pure logic without calls.
 
 use super::refusal::{SignInProblem, SignInRefusal};
-use super::settings::{OidcSettings, SiteAccessGrant};
+use crate::settings::{OidcSettings, SiteAccessGrant};
 use frontdesk_core::conversation::MAX_NAME_CHARS;
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::SiteId;

@@ -15,14 +15,13 @@ mod provider_http;
 mod refusal;
 pub(crate) mod routes;
 mod sealed_cookies;
-mod settings;
+mod settings_checks;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use refusal::{SignInProblem, SignInRefusal};
-pub use settings::{OidcSettings, SiteAccessGrant, StaffRole};
 
-use crate::settings::TokenKey;
+use crate::settings::{OidcSettings, TokenKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use frontdesk_core::identity::oidc_identity::OidcIdentity;

@@ -3,7 +3,8 @@
 
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
 use crate::identity::auth;
 use crate::identity::oidc::{
     CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInPage, SignInProblem, SignInRefusal,
@@ -76,7 +77,7 @@ pub(crate) fn find_cookie_value<'a>(headers: &'a HeaderMap, name: &str) -> &'a s
 }
 
 /// Lists the available ways to sign in.
-pub(crate) async fn serve_sign_in_methods(State(shared): State<Arc<GatewayState>>) -> Response {
+pub(crate) async fn serve_sign_in_methods(State(shared): State<Arc<IdentityState>>) -> Response {
     let oidc = shared.oidc.as_deref();
     let password = oidc
         .and_then(|oidc| oidc.settings.password_sign_in_emails.as_ref())
@@ -99,7 +100,7 @@ pub(crate) struct SignInStartQuery {
 }
 
 pub(crate) async fn serve_sign_in_start(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<IdentityState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     query: Result<Query<SignInStartQuery>, QueryRejection>,
 ) -> Result<Response, HttpError> {
@@ -126,7 +127,7 @@ pub(crate) async fn serve_sign_in_start(
 }
 
 pub(crate) async fn serve_provider_callback(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<IdentityState>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
     query: Result<Query<CallbackQuery>, QueryRejection>,
@@ -160,7 +161,7 @@ pub(crate) async fn serve_provider_callback(
 }
 
 async fn complete_sign_in(
-    shared: &GatewayState,
+    shared: &IdentityState,
     oidc: &OidcClient,
     peer: PeerAddress,
     (cookie, callback): (&str, CallbackQuery),
@@ -179,7 +180,7 @@ async fn complete_sign_in(
 /// Issues the token to the page after the sign-in. The ticket is in a cookie that pages of
 /// other sites cannot send.
 pub(crate) async fn serve_staff_token(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<IdentityState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
@@ -212,11 +213,11 @@ pub(crate) async fn serve_staff_token(
     Ok(response)
 }
 
-fn spend_sign_in_step(shared: &GatewayState, address: IpAddr) -> Result<(), ApiError> {
+fn spend_sign_in_step(shared: &IdentityState, address: IpAddr) -> Result<(), ApiError> {
     Ok(shared.limiter.spend(Resource::ProviderSignInSteps, &Requester::from_address(address), 1)?)
 }
 
-fn require_oidc_client(shared: &GatewayState) -> Result<&OidcClient, ApiError> {
+fn require_oidc_client(shared: &IdentityState) -> Result<&OidcClient, ApiError> {
     shared
         .oidc
         .as_deref()

@@ -1,7 +1,8 @@
 //! Keeps presence up to date about the agents who are connected here: repeats failed calls, sends
 //! changed profiles and removes closed connections. Notifies no other role.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
@@ -16,7 +17,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const REMOVAL_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Runs until the gateway stops.
-pub(crate) async fn sync_profiles_to_presence(shared: Arc<GatewayState>) {
+pub(crate) async fn sync_profiles_to_presence(shared: Arc<LiveState>) {
     loop {
         tokio::select! {
             () = shared.stopping.cancelled() => return,
@@ -35,7 +36,7 @@ pub(crate) async fn sync_profiles_to_presence(shared: Arc<GatewayState>) {
 }
 
 async fn update_changed_profile_in_presence(
-    shared: &GatewayState,
+    shared: &LiveState,
     connection: &AgentConnection,
 ) -> Result<(), ApiError> {
     let AgentConnection { reader, profile, needs_registration, .. } = connection;
@@ -52,7 +53,7 @@ async fn update_changed_profile_in_presence(
 /// Registers an open connection with presence again. After an error, `sync_profiles_to_presence`
 /// repeats it.
 pub(crate) async fn register_agent_again(
-    shared: &GatewayState,
+    shared: &LiveState,
     reader: &ReaderConnection,
     agent: AgentId,
     profile: &AgentProfile,
@@ -81,7 +82,7 @@ pub(crate) async fn register_agent_again(
 /// Removes a closed connection from presence. Retries until presence has answered or the gateway
 /// stops. Presence removes all connections of a gateway that leaves the cluster.
 pub(crate) async fn remove_closed_connection(
-    shared: &GatewayState,
+    shared: &LiveState,
     reader: &ReaderConnection,
     agent: AgentId,
 ) {
@@ -122,7 +123,7 @@ mod tests {
     use std::sync::atomic::Ordering;
 
     fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {
-        let shared = fixture.gateway.shared.clone();
+        let shared = fixture.gateway.shared.live.clone();
         let reader = new_reader(UserRole::Agent, test_agent_id().as_uuid());
         let person = shared
             .limiter

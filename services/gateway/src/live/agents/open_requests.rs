@@ -2,7 +2,8 @@
 //! conversations, their owners know the open requests, and the journal has the text. Nothing waits
 //! for the result.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use frontdesk_core::conversation::{AttentionRequest, ConversationSummary, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push, decode_event};
@@ -15,7 +16,7 @@ const MAX_CHECKED_CONVERSATIONS: usize = 20;
 /// The open invitations and mentions of an agent, oldest conversation first. Those that cannot be
 /// read now are left out; the next connection receives them.
 pub(crate) async fn load_invitation_and_mention_frames(
-    shared: &GatewayState,
+    shared: &LiveState,
     site: &SiteId,
     agent: AgentId,
 ) -> Vec<Frame> {
@@ -46,7 +47,7 @@ pub(crate) async fn load_invitation_and_mention_frames(
 }
 
 async fn load_conversation_invitations_and_mentions(
-    shared: &GatewayState,
+    shared: &LiveState,
     site: &SiteId,
     agent: AgentId,
     id: ConversationId,
@@ -67,7 +68,7 @@ async fn load_conversation_invitations_and_mentions(
 
 /// Reads the event of the invitation or mention from the journal.
 async fn load_invitation_or_mention_frame(
-    shared: &GatewayState,
+    shared: &LiveState,
     summary: &ConversationSummary,
     open_request: &AttentionRequest,
 ) -> Result<Option<Frame>, ApiError> {

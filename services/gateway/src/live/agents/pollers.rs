@@ -4,13 +4,13 @@
 //! agent share one stand-in connection, so that presence hears nothing of a single poll. A request
 //! never depends on an entry here: on another gateway it creates a new one.
 
-use crate::gateway_state::GatewayState;
-use crate::identity::audit::RecordedAccesses;
+use crate::live::LiveState;
 use crate::live::agents::agent_profiles::{register_agent_again, remove_closed_connection};
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::Outbox;
+use crate::live::requests::audit::RecordedAccesses;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::Principal;
@@ -30,7 +30,7 @@ type PollerKey = (SiteId, Uuid);
 
 /// The one connection that presence knows of an agent who polls this gateway.
 pub(crate) struct AgentStandIn {
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     reader: Arc<ReaderConnection>,
     agent: AgentId,
     /// Shared by the polls, so that not each of them writes to the audit log.
@@ -115,7 +115,7 @@ impl PollerTable {
 
 fn insert_poller(
     entries: &mut HashMap<PollerKey, PollerEntry>,
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     principal: &Principal,
     connection: KeptConnection,
 ) {
@@ -127,7 +127,7 @@ fn insert_poller(
     }
 }
 
-async fn expire_poller(shared: Arc<GatewayState>, key: PollerKey) {
+async fn expire_poller(shared: Arc<LiveState>, key: PollerKey) {
     while let Some(check_at) = shared.pollers.remove_if_expired(&key) {
         if shared.stopping.run_until_cancelled(sleep_until(check_at)).await.is_none() {
             shared.pollers.0.lock().remove(&key);

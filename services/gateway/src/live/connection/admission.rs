@@ -6,7 +6,7 @@
 
 use super::{ClientConnection, ConnectionOrigin, ConnectionStage};
 use crate::admission::limiter::LimitPermit;
-use crate::gateway_state::GatewayState;
+use crate::live::LiveState;
 use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::live::transports::ClientTransport;
 use frontdesk_core::limits::{Counting, LimitExceeded, Resource};
@@ -28,7 +28,7 @@ const FREE_UNFINISHED_BYTES: usize = 2 * 1024;
 
 /// Counts a new connection for its network and this process, until the permit is dropped.
 pub(super) fn admit_connection(
-    shared: &GatewayState,
+    shared: &LiveState,
     origin: &ConnectionOrigin,
 ) -> Result<LimitPermit, LimitExceeded> {
     let requester = origin.peer.anonymous_requester();

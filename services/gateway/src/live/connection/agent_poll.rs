@@ -5,7 +5,7 @@ use super::HttpMode;
 use super::client::ConnectedClient;
 use super::hello::{list_agent_conversations, push_to_client, send_open_invitations_and_mentions};
 use super::requests::RequestReply;
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::frames::outbox::{FollowSignal, FrameDurability};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::OfferId;

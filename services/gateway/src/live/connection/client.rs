@@ -3,13 +3,14 @@
 
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
-use crate::identity::audit::RecordedAccesses;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::session_basis::SessionBasis;
+use crate::live::LiveState;
 use crate::live::agents::agent_profiles::remove_closed_connection;
 use crate::live::agents::pollers::AgentStandIn;
 use crate::live::delivery::following;
 use crate::live::delivery::registry::ReaderConnection;
+use crate::live::requests::audit::RecordedAccesses;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::limits::Requester;
@@ -25,7 +26,7 @@ use std::sync::{Arc, OnceLock};
 
 /// The caller of requests. Dropping the last reference signs the connection off everywhere.
 pub(crate) struct ConnectedClient {
-    pub(crate) shared: Arc<GatewayState>,
+    pub(crate) shared: Arc<LiveState>,
     pub(crate) reader: Arc<ReaderConnection>,
     pub(crate) peer: PeerAddress,
     /// Names the budgets that this client draws on.
@@ -43,7 +44,7 @@ pub(crate) struct ConnectedClient {
 
 impl ConnectedClient {
     pub(crate) fn new(
-        shared: Arc<GatewayState>,
+        shared: Arc<LiveState>,
         reader: Arc<ReaderConnection>,
         peer: PeerAddress,
         agent_profile: Option<AgentProfile>,

@@ -5,20 +5,21 @@ use super::client::ConnectedClient;
 use super::requests::{RequestReply, token_expiry_instant};
 use super::{ConnectionOrigin, HttpMode, agent_poll};
 use crate::admission::limiter::LimitPermit;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::api_keys::is_api_key_revoked;
-use crate::identity::audit;
 use crate::identity::auth;
 use crate::identity::page_origins::{CallingPage, check_page_origin};
+use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::TokenTimes;
 use crate::identity::tokens::{ClientTokenError, VerifiedToken};
+use crate::live::LiveState;
 use crate::live::agents::open_requests;
 use crate::live::delivery::following;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::{FrameDurability, Outbox};
-use crate::live::open_connections::connection_table::ConnectionCredentials;
+use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
@@ -80,7 +81,7 @@ type HelloError = (CloseCode, ApiError);
 
 /// Opens a connection, or returns the code with which it must end.
 pub(super) async fn open_connection(
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     outbox: Arc<Outbox>,
     connection: ConnectionId,
     origin: ConnectionOrigin,
@@ -153,7 +154,7 @@ pub(super) async fn open_connection(
 
 /// Counts the connection for its person and site. Each resumed conversation counts as a request.
 fn admit_person(
-    shared: &GatewayState,
+    shared: &LiveState,
     requester: &Requester,
     hello: &v1::Hello,
     origin: &ConnectionOrigin,
@@ -200,7 +201,7 @@ fn unauthenticated_hello_error(reason: &str) -> HelloError {
 
 /// A web page may connect only if the site allows its origin.
 async fn check_connection_origin(
-    shared: &GatewayState,
+    shared: &LiveState,
     principal: &Principal,
     page: Option<&CallingPage>,
 ) -> Result<(), HelloError> {
@@ -217,7 +218,7 @@ async fn check_connection_origin(
 
 /// The fields that depend on the configuration of the site.
 async fn load_site_fields_of_welcome(
-    shared: &GatewayState,
+    shared: &LiveState,
     principal: &Principal,
 ) -> Result<v1::Welcome, HelloError> {
     let site =
@@ -242,7 +243,7 @@ async fn load_site_fields_of_welcome(
 
 /// A connection receives offers and events, so it needs the scope `read`.
 async fn check_api_key(
-    shared: &GatewayState,
+    shared: &LiveState,
     principal: &Principal,
     basis: &SessionBasis,
 ) -> Result<(), HelloError> {
@@ -254,7 +255,7 @@ async fn check_api_key(
 
 /// The account of an agent's token. It may have been disabled since the token was issued.
 async fn check_account_and_load_profile(
-    shared: &GatewayState,
+    shared: &LiveState,
     principal: &mut Principal,
     generation: u32,
 ) -> Result<Option<AgentProfile>, HelloError> {

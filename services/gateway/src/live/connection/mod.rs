@@ -30,12 +30,12 @@ use crate::admission::busy_time::limit_busy_time;
 use crate::admission::call_traces;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
 use crate::identity::page_origins::CallingPage;
+use crate::live::LiveState;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::{FollowSignal, Outbox};
+use crate::live::metrics::TransportKind;
 use crate::live::transports::{ClientInput, ClientTransport};
-use crate::metrics::TransportKind;
 use axum::http::HeaderMap;
 use catch_up::{CatchUpQueue, CatchUpStepResult};
 use frontdesk_core::cluster::trace_context::TraceContext;
@@ -130,7 +130,7 @@ enum ConnectionStage {
 /// Serves one connection until it ends. The future is small: its state is in one box, and nothing
 /// else lives as long as the connection.
 pub(crate) fn serve_connection<C: ClientTransport>(
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     transport: C,
     origin: ConnectionOrigin,
 ) -> impl Future<Output = ()> + Send + 'static {
@@ -156,7 +156,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
 }
 
 struct ClientConnection<C> {
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     transport: C,
     origin: ConnectionOrigin,
     id: ConnectionId,
@@ -184,7 +184,7 @@ struct ClientConnection<C> {
 }
 
 impl<C: ClientTransport> ClientConnection<C> {
-    fn new(shared: Arc<GatewayState>, transport: C, origin: ConnectionOrigin) -> Self {
+    fn new(shared: Arc<LiveState>, transport: C, origin: ConnectionOrigin) -> Self {
         let now = Instant::now();
         let deadline = now + shared.settings.hello_timeout();
         let outbox = Arc::new(Outbox::new(origin.wire_format()));

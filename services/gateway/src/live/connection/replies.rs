@@ -98,7 +98,7 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 
     pub(super) async fn close_connection(&mut self, end: ConnectionEnd) {
-        self.shared.unregister_connection(self.id);
+        self.shared.connection_table.remove_connection(self.id);
         match end {
             ConnectionEnd::Disconnected => {}
             ConnectionEnd::AllAnswered => {

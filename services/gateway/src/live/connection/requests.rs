@@ -2,9 +2,9 @@
 
 use super::hello::{self, AuthenticatedConnection, HelloRefusal};
 use super::{ClientConnection, ConnectionEnd, ConnectionStage};
+use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::token_lifetimes::{TokenTimes, renewed_token_lifetime};
 use crate::identity::tokens::TokenContent;
-use crate::live::open_connections::connection_table::ConnectionCredentials;
 use crate::live::requests::{self, RequestExecution};
 use crate::live::transports::ClientTransport;
 use frontdesk_core::time::Timestamp;
@@ -102,7 +102,7 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     fn dispatch_after_hello(&mut self, id: u32, request: Option<Request>) {
         if let (ConnectionStage::Open(open), Some(request)) = (&self.stage, &request)
-            && let Err(error) = open.client.basis.check_request_scope(request)
+            && let Err(error) = requests::check_request_scope(&open.client.basis, request)
         {
             self.trace_failed_request(&error);
             return self.send_error(id, &error, conversation_for_error(id, request));

@@ -4,7 +4,7 @@
 //! own: one check every few seconds finds the overdue ones.
 
 use super::requests::RequestReply;
-use crate::gateway_state::COMMAND_DEADLINE;
+use crate::deps::COMMAND_DEADLINE;
 use crate::live::requests::PendingMessage;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_proto::convert::MessageAcknowledgement;

@@ -1,13 +1,14 @@
 //! Streams the events of a conversation to a supervisor: first its history, then new events.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::session_basis::ConnectionCredentials;
+use crate::live::LiveState;
 use crate::live::delivery::following;
 use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::delivery::registry::{HistoryReadStep, ReaderConnection};
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::Outbox;
-use crate::live::open_connections::connection_table::ConnectionCredentials;
-use crate::metrics::TransportKind;
+use crate::live::metrics::TransportKind;
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::error_to_client_grpc_status;
@@ -30,7 +31,7 @@ pub(crate) type EventPushSender = mpsc::Sender<Result<v1::EventPush, Status>>;
 
 /// Registers the caller as a connection that follows the conversation, and starts to send events.
 pub(crate) async fn start_conversation_follower(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     principal: Principal,
     credentials: ConnectionCredentials,
     id: ConversationId,
@@ -55,7 +56,7 @@ pub(crate) async fn start_conversation_follower(
 }
 
 pub(crate) async fn load_history_page(
-    shared: &GatewayState,
+    shared: &LiveState,
     principal: &Principal,
     conversation: ConversationId,
     after: Seq,
@@ -73,7 +74,7 @@ pub(crate) async fn load_history_page(
 
 /// Streams the events of one conversation to a supervisor.
 struct ConversationFollower {
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     reader: Arc<ReaderConnection>,
 }
 
@@ -169,7 +170,7 @@ impl ConversationFollower {
 
 impl Drop for ConversationFollower {
     fn drop(&mut self) {
-        self.shared.unregister_connection(self.reader.connection_id);
+        self.shared.connection_table.remove_connection(self.reader.connection_id);
         for id in self.shared.registry.remove_reader(&self.reader) {
             following::detach_or_report_visitor_left(&self.shared, id);
         }
@@ -202,7 +203,7 @@ mod tests {
             &Default::default(),
         );
         let (events, stream) = mpsc::channel(capacity);
-        let shared = &fixture.gateway.shared;
+        let shared = &fixture.gateway.shared.live;
         start_conversation_follower(shared, supervisor, credentials, id, Seq::ZERO.into(), events)
             .await
             .unwrap();
@@ -215,7 +216,7 @@ mod tests {
         let stream = follow_new_conversation(&fixture, 1).await;
         tokio::time::sleep(RETRY_PAUSE).await;
         assert_eq!(stream.len(), 1, "the second event has no room");
-        fixture.gateway.shared.stopping.cancel();
+        fixture.gateway.shared.live.stopping.cancel();
         tokio::time::sleep(RETRY_PAUSE).await;
         assert_eq!(end_code(stream).await, Some(Code::Unavailable));
     }
@@ -225,7 +226,7 @@ mod tests {
         let fixture = GatewayFixture::start().await;
         let stream = follow_new_conversation(&fixture, 64).await;
         let started_at = Instant::now();
-        drain_clients(&fixture.gateway.shared).await;
+        drain_clients(&fixture.gateway.shared.live).await;
         assert!(started_at.elapsed() < Duration::from_secs(1), "{:?}", started_at.elapsed());
         assert_eq!(end_code(stream).await, Some(Code::Unavailable));
     }

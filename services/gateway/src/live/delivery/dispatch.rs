@@ -1,7 +1,8 @@
 //! Forwards deliveries from the bus and from presence to the connections. Each source has one task,
 //! which never waits for a connection.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use crate::live::agents::agent_profiles::register_agent_again;
 use crate::live::agents::open_requests;
 use crate::live::delivery::following;
@@ -44,7 +45,7 @@ const ATTACH_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Receives deliveries until the gateway stops.
 pub(crate) async fn dispatch_bus_deliveries(
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     mut subscription: Box<dyn Subscription>,
 ) {
     loop {
@@ -74,7 +75,7 @@ pub(crate) async fn dispatch_bus_deliveries(
     }
 }
 
-fn deliver_batch(shared: &Arc<GatewayState>, bytes: Bytes) {
+fn deliver_batch(shared: &Arc<LiveState>, bytes: Bytes) {
     match DeliveryBatch::decode(bytes) {
         Ok(batch) => {
             if batch.published_at_ms != 0 {
@@ -96,11 +97,11 @@ fn deliver_batch(shared: &Arc<GatewayState>, bytes: Bytes) {
     }
 }
 
-fn time_since(shared: &GatewayState, unix_millis: u64) -> Duration {
+fn time_since(shared: &LiveState, unix_millis: u64) -> Duration {
     shared.now().since(Timestamp::from_millis(unix_millis)).to_duration()
 }
 
-fn deliver_to_connections(shared: &Arc<GatewayState>, delivery: Delivery) {
+fn deliver_to_connections(shared: &Arc<LiveState>, delivery: Delivery) {
     let result = match delivery.kind {
         Some(Kind::Event(event)) => deliver_event(shared, &event),
         Some(Kind::Hint(hint)) => deliver_hint(shared, &hint),
@@ -130,7 +131,7 @@ fn deliver_to_connections(shared: &Arc<GatewayState>, delivery: Delivery) {
     }
 }
 
-fn deliver_event(shared: &Arc<GatewayState>, event: &EventDelivery) -> Option<DeliveryResult> {
+fn deliver_event(shared: &Arc<LiveState>, event: &EventDelivery) -> Option<DeliveryResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&event.conversation_id)?);
     let delivered = shared.registry.deliver_event(&LiveEvent {
         conversation,
@@ -159,7 +160,7 @@ fn is_latency_sampled(event: &EventDelivery) -> bool {
 }
 
 /// Measures the time from the owner's receipt of the command until now.
-fn record_delivery_time(shared: &GatewayState, event: &[u8]) {
+fn record_delivery_time(shared: &LiveState, event: &[u8]) {
     let decoded = v1::Event::decode(event).ok();
     let at = decoded.and_then(|event| timestamp_from_proto(event.at.as_ref()?));
     if let Some(at) = at {
@@ -180,7 +181,7 @@ fn decode_read_access_change(event: &EventDelivery) -> Option<ReadAccessChange> 
     Some(ReadAccessChange::Assigned { agent: assigned, remaining_readers: readers })
 }
 
-fn deliver_hint(shared: &GatewayState, hint: &HintDelivery) -> Option<DeliveryResult> {
+fn deliver_hint(shared: &LiveState, hint: &HintDelivery) -> Option<DeliveryResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&hint.conversation_id)?);
     Some(shared.registry.deliver_hint(
         conversation,
@@ -191,10 +192,7 @@ fn deliver_hint(shared: &GatewayState, hint: &HintDelivery) -> Option<DeliveryRe
 }
 
 /// Followers who have not seen the latest event have missed something.
-fn detect_gaps_from_head_beacon(
-    shared: &GatewayState,
-    beacon: &HeadBeacon,
-) -> Option<DeliveryResult> {
+fn detect_gaps_from_head_beacon(shared: &LiveState, beacon: &HeadBeacon) -> Option<DeliveryResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&beacon.conversation_id)?);
     let (head, public_head) = (Seq::new(beacon.head_seq), Seq::new(beacon.public_head_seq));
     let behind = shared.registry.detect_missed_events(conversation, head, public_head);
@@ -206,13 +204,13 @@ fn detect_gaps_from_head_beacon(
     Some(DeliveryResult::default())
 }
 
-fn handle_journal_loss(shared: &GatewayState, loss: &JournalLoss) -> Option<DeliveryResult> {
+fn handle_journal_loss(shared: &LiveState, loss: &JournalLoss) -> Option<DeliveryResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&loss.conversation_id)?);
     shared.registry.handle_journal_loss(conversation, Seq::new(loss.head_seq));
     Some(DeliveryResult::default())
 }
 
-fn deliver_agent_notice(shared: &GatewayState, notice: &AgentNotice) -> Option<DeliveryResult> {
+fn deliver_agent_notice(shared: &LiveState, notice: &AgentNotice) -> Option<DeliveryResult> {
     let site: SiteId = notice.site.parse().ok()?;
     let agent = AgentId::from_uuid(parse_uuid(&notice.agent_id)?);
     let assigned = parse_uuid(&notice.assigned_conversation_id).map(ConversationId::from_uuid);
@@ -230,7 +228,7 @@ fn parse_uuid(bytes: &[u8]) -> Option<Uuid> {
 
 /// Makes all followers read missed events from history. Sends all agents their offers and
 /// assignments again, because those may be lost too.
-fn recover_lost_deliveries(shared: &Arc<GatewayState>) {
+fn recover_lost_deliveries(shared: &Arc<LiveState>) {
     shared.registry.mark_all_behind();
     let state = shared.clone();
     // The task ends when every agent here was handled. Each call has a time limit.
@@ -242,7 +240,7 @@ fn recover_lost_deliveries(shared: &Arc<GatewayState>) {
     });
 }
 
-async fn resend_offers_and_assignments(shared: &GatewayState, site: &SiteId, agent: AgentId) {
+async fn resend_offers_and_assignments(shared: &LiveState, site: &SiteId, agent: AgentId) {
     let filter = ConversationFilter::OfAgent { agent, include_closed: false };
     let list = shared.deps.sessions.list_conversation_summaries(
         Some(site.clone()),
@@ -262,7 +260,7 @@ async fn resend_offers_and_assignments(shared: &GatewayState, site: &SiteId, age
     }
 }
 
-async fn resend_invitations_and_mentions(shared: &GatewayState, site: &SiteId, agent: AgentId) {
+async fn resend_invitations_and_mentions(shared: &LiveState, site: &SiteId, agent: AgentId) {
     for frame in open_requests::load_invitation_and_mention_frames(shared, site, agent).await {
         let frame = codec::build_push_frame(frame).encode_to_vec();
         shared.registry.agent_connections.notify_local_agent_connections(site, agent, &frame, None);
@@ -270,7 +268,7 @@ async fn resend_invitations_and_mentions(shared: &GatewayState, site: &SiteId, a
 }
 
 fn resend_offer_or_assignment(
-    shared: &GatewayState,
+    shared: &LiveState,
     site: &SiteId,
     agent: AgentId,
     summary: &ConversationSummary,
@@ -290,7 +288,7 @@ fn resend_offer_or_assignment(
 
 /// Attaches to the new owner when a shard moves, for all followed conversations of the shard.
 /// Retries until the owner answers. Runs until the gateway stops.
-pub(crate) async fn reattach_moved_shards(shared: Arc<GatewayState>) {
+pub(crate) async fn reattach_moved_shards(shared: Arc<LiveState>) {
     let mut changes = shared.deps.sessions.subscribe_shard_owner_changes();
     let mut rejoined = shared.deps.rejoin_count.clone();
     let mut unattached = BTreeSet::<ConversationId>::new();
@@ -337,7 +335,7 @@ pub(crate) async fn reattach_moved_shards(shared: Arc<GatewayState>) {
 }
 
 /// Registers all agents with presence again, after the group declared this gateway dead.
-async fn register_agents_again(shared: &GatewayState) {
+async fn register_agents_again(shared: &LiveState) {
     tracing::warn!(
         event = "gateway.declared_dead",
         "presence group declared this gateway dead, reporting its agents again"
@@ -360,7 +358,7 @@ async fn register_agents_again(shared: &GatewayState) {
 }
 
 /// Sends agents here their own status and load until the gateway stops.
-pub(crate) async fn forward_presence_changes(shared: Arc<GatewayState>) {
+pub(crate) async fn forward_presence_changes(shared: Arc<LiveState>) {
     let mut changes = shared.deps.presence.subscribe_presence_changes();
     loop {
         let change = tokio::select! {
@@ -377,7 +375,7 @@ pub(crate) async fn forward_presence_changes(shared: Arc<GatewayState>) {
     }
 }
 
-fn send_own_state_to_agent(shared: &GatewayState, agent: &AgentView) {
+fn send_own_state_to_agent(shared: &LiveState, agent: &AgentView) {
     let agents = &shared.registry.agent_connections;
     if agents.is_agent_connected(&agent.site, agent.id) {
         let frame = codec::build_push_frame(Frame::AgentState(agent_view_to_agent_state(agent)));
@@ -385,7 +383,7 @@ fn send_own_state_to_agent(shared: &GatewayState, agent: &AgentView) {
     }
 }
 
-async fn reload_and_send_agent_states(shared: &GatewayState) {
+async fn reload_and_send_agent_states(shared: &LiveState) {
     for (site, agent) in shared.registry.agent_connections.connected_agents() {
         let call = shared.deps.presence.find_agent(&site, agent);
         match with_deadline(CALL_DEADLINE, "presence", call).await {

@@ -1,7 +1,8 @@
 //! Follows conversations: keeps this gateway attached at their owners while any connection here
 //! follows them.
 
-use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::delivery::registry::ReaderConnection;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -18,7 +19,7 @@ const MAX_PARALLEL_ATTACHES: usize = 256;
 /// Makes the reader follow a conversation after `cursor`. The owner checks whether it may. A reader
 /// that follows already continues from `cursor`; if the owner refuses, nothing changes.
 pub(crate) async fn follow_conversation(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     reader: &Arc<ReaderConnection>,
     id: ConversationId,
     cursor: impl Into<ReaderCursor>,
@@ -60,7 +61,7 @@ pub(crate) async fn follow_conversation(
 }
 
 pub(crate) fn unfollow_conversation(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     reader: &ReaderConnection,
     id: ConversationId,
 ) {
@@ -72,7 +73,7 @@ pub(crate) fn unfollow_conversation(
 /// Ends the subscription of a reader who has received events that the journal has lost. Returns the
 /// error that tells the client to read the conversation again.
 pub(crate) fn end_subscription_ahead_of_journal(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     reader: &ReaderConnection,
     id: ConversationId,
 ) -> ApiError {
@@ -92,7 +93,7 @@ pub(crate) fn end_subscription_ahead_of_journal(
 
 /// Detaches this gateway from a conversation, or reports that its visitor has left. Does nothing
 /// when somebody follows again. The task ends with the owner's answer or at its time limit.
-pub(crate) fn detach_or_report_visitor_left(shared: &Arc<GatewayState>, id: ConversationId) {
+pub(crate) fn detach_or_report_visitor_left(shared: &Arc<LiveState>, id: ConversationId) {
     let Some(attach_lock) = shared.registry.attach_lock_if_visitor_absent(id) else {
         return;
     };
@@ -125,7 +126,7 @@ pub(crate) fn detach_or_report_visitor_left(shared: &Arc<GatewayState>, id: Conv
 /// Attaches to the new owners of these conversations. The followers then receive events that they
 /// may have missed. Returns the conversations whose owners have failed.
 pub(crate) async fn reattach_conversations(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     followed: Vec<ConversationId>,
 ) -> BTreeSet<ConversationId> {
     let attempts = iter(followed).map(|id| async move {
@@ -137,7 +138,7 @@ pub(crate) async fn reattach_conversations(
 }
 
 async fn reattach_conversation(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     id: ConversationId,
 ) -> Result<(), ApiError> {
     // The visitor comes first, so that the owner knows that the visitor is connected.
@@ -160,7 +161,7 @@ async fn reattach_conversation(
 }
 
 async fn reattach_for_reader(
-    shared: &Arc<GatewayState>,
+    shared: &Arc<LiveState>,
     reader: &Arc<ReaderConnection>,
     id: ConversationId,
 ) -> Result<(), ApiError> {
@@ -198,7 +199,7 @@ mod tests {
         let sessions = &fixture.sessions;
         let visitor = new_reader(UserRole::Visitor, Uuid::now_v7());
         let id = sessions.start_conversation(&visitor.principal);
-        follow_conversation(&fixture.gateway.shared, &visitor, id, Seq::ZERO).await.unwrap();
+        follow_conversation(&fixture.gateway.shared.live, &visitor, id, Seq::ZERO).await.unwrap();
         // Before this, the gateway may not have subscribed to changes of owners.
         sleep(Duration::from_secs(1)).await;
         sessions.attaching_fails.store(true, Ordering::SeqCst);

@@ -1,7 +1,8 @@
 //! Reads stored events for a client at the pace of its budget. A request of a few bytes asks for a
 //! whole chat, so without this a client could fill the gateway's memory and keep its CPU busy.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
 use frontdesk_telemetry::slow_steps::MessageStep;
@@ -15,7 +16,7 @@ const MIN_BUDGET_PAUSE: Duration = Duration::from_millis(200);
 
 /// Waits while the client is over its budget. The wait ends when the client's connection does.
 pub(crate) async fn read_page_within_budget(
-    shared: &GatewayState,
+    shared: &LiveState,
     requester: &Requester,
     query: EventPageQuery,
 ) -> Result<EventPage, ApiError> {
@@ -59,7 +60,7 @@ mod tests {
         };
         let read_from = async |address: [u8; 4]| {
             let requester = Requester::from_address(address.into());
-            let shared = &fixture.gateway.shared;
+            let shared = &fixture.gateway.shared.live;
             read_page_within_budget(shared, &requester, query.clone()).await.unwrap()
         };
         let started_at = Instant::now();

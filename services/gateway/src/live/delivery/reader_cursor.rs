@@ -1,7 +1,7 @@
 //! Checks that a resuming reader has received the event that the journal now holds at its cursor.
 //! After a failover of the database, other events may have taken the numbers of lost ones.
 
-use crate::gateway_state::GatewayState;
+use crate::live::LiveState;
 use crate::live::requests::common::history_event_to_push;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::Seq;
@@ -35,7 +35,7 @@ impl ReaderCursor {
     /// Whether the journal has lost the event. Reads it only if there are later events.
     pub(crate) async fn names_lost_event(
         &self,
-        shared: &GatewayState,
+        shared: &LiveState,
         principal: &Principal,
         summary: &ConversationSummary,
     ) -> Result<bool, ApiError> {

@@ -1,7 +1,7 @@
 //! Statistics of the gateway's connections, for operators. They contain numbers, ids and network
 //! addresses, never names or messages.
 
-use crate::gateway_state::GatewayState;
+use crate::live::LiveState;
 use crate::live::open_connections::connection_table::ConnectionStatus;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::BusyRequester;
@@ -59,10 +59,10 @@ pub struct ConversationReader {
 
 /// Reads statistics of a running gateway's connections.
 #[derive(Clone)]
-pub struct ConnectionInspector(Arc<GatewayState>);
+pub struct ConnectionInspector(Arc<LiveState>);
 
 impl ConnectionInspector {
-    pub(crate) fn new(shared: Arc<GatewayState>) -> Self {
+    pub(crate) fn new(shared: Arc<LiveState>) -> Self {
         Self(shared)
     }
 
@@ -170,7 +170,7 @@ mod tests {
         assert!(summaries.iter().any(|(_, state, count)| (*state, *count) == ("staff", 1)));
 
         // Held back, so that the connection's task cannot write it.
-        let statuses = fixture.gateway.shared.connection_table.connection_statuses();
+        let statuses = fixture.gateway.shared.live.connection_table.connection_statuses();
         let staff = statuses.iter().find(|status| status.is_staff == Some(true)).unwrap();
         staff.outbox.hold_frames();
         staff.outbox.push_frame(&[b'x'; 300_000], FrameDurability::Durable);

@@ -1,52 +1,17 @@
 //! The table of live connections. For each it holds the key that signed its token, the
 //! generation of its account, and its API key. A connection ends when one is no longer accepted.
 
-use crate::identity::session_basis::{ConversationScope, SessionBasis};
+use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::tokens::TokenIssuer;
 use crate::live::frames::outbox::Outbox;
-use crate::metrics::TransportKind;
+use crate::live::metrics::TransportKind;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
-use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::CloseCode;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use tokio::time::Instant;
-
-/// The credentials of a connection after its Hello.
-#[derive(Debug, Clone)]
-pub(crate) struct ConnectionCredentials {
-    /// The key that signed the token.
-    pub(crate) kid: Arc<str>,
-    /// The account, with its generation when the token was issued. Only for staff.
-    pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
-    /// The key with which a bot has signed in.
-    pub(crate) api_key: Option<ApiKeyId>,
-    pub(crate) conversation_scope: ConversationScope,
-}
-
-impl ConnectionCredentials {
-    pub(crate) fn new(
-        principal: &Principal,
-        generation: u32,
-        kid: Arc<str>,
-        basis: &SessionBasis,
-    ) -> Self {
-        let account =
-            principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
-        Self {
-            kid,
-            account,
-            api_key: basis.api_key_id(),
-            conversation_scope: basis.conversation_scope(),
-        }
-    }
-
-    fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {
-        Some((&self.account.as_ref()?.0, self.api_key?))
-    }
-}
 
 /// A connection as shown to operators.
 pub(crate) struct ConnectionStatus {
@@ -189,6 +154,7 @@ impl ConnectionTable {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::identity::session_basis::ConversationScope;
     use crate::live::frames::codec::WireFormat;
     use crate::testing::test_token_key;
     use uuid::Uuid;

@@ -2,7 +2,7 @@
 //! it closes anything. Remaining clients are disconnected at the deadline, with a code that lets
 //! them resume.
 
-use crate::gateway_state::GatewayState;
+use crate::live::LiveState;
 use crate::live::frames::codec;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
 use crate::settings::GatewaySettings;
@@ -44,22 +44,22 @@ impl DrainRate {
 
 /// Refuses new clients, asks all others to reconnect elsewhere, and waits until they have left.
 /// Disconnects the remaining ones at the deadline.
-pub(crate) async fn drain_clients(shared: &GatewayState) {
+pub(crate) async fn drain_clients(shared: &LiveState) {
     let settings = &shared.settings;
     shared.begin_draining();
     // Load balancers need time to notice before new connections are refused.
     sleep(Duration::from_secs(settings.drain_notice_seconds)).await;
     let deadline = Instant::now() + Duration::from_secs(settings.drain_deadline_seconds);
-    let clients = shared.connection_outboxes();
+    let clients = shared.connection_table.outboxes();
     tracing::info!(clients = clients.len(), "asking clients to reconnect to another gateway");
     tokio::select! {
         () = ask_clients_to_move(&clients, settings) => {}
         () = sleep_until(deadline) => {}
     }
-    while !shared.connection_outboxes().is_empty() && Instant::now() < deadline {
+    while !shared.connection_table.outboxes().is_empty() && Instant::now() < deadline {
         sleep(CHECK_INTERVAL).await;
     }
-    let remaining_connections = shared.connection_outboxes().len();
+    let remaining_connections = shared.connection_table.outboxes().len();
     if remaining_connections > 0 {
         tracing::warn!(
             event = "gateway.drain_timed_out",
@@ -93,7 +93,7 @@ async fn ask_clients_to_move(clients: &[Arc<Outbox>], settings: &GatewaySettings
 mod tests {
     use super::*;
     use crate::live::frames::codec::WireFormat;
-    use crate::metrics::TransportKind;
+    use crate::live::metrics::TransportKind;
     use crate::testing::GatewayFixture;
     use frontdesk_core::ids::ConnectionId;
     use uuid::Uuid;
@@ -131,7 +131,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn clients_that_stay_are_disconnected_at_the_deadline() {
         let fixture = GatewayFixture::start().await;
-        let shared = &fixture.gateway.shared;
+        let shared = &fixture.gateway.shared.live;
         let (id, client) = (Uuid::now_v7(), Arc::new(Outbox::new(WireFormat::Protobuf)));
         shared.register_connection(ConnectionId::from_uuid(id), TransportKind::Grpc, &client);
         drain_clients(shared).await;

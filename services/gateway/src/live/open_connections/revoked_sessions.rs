@@ -1,7 +1,8 @@
 //! Ends connections of accounts that were signed out everywhere, and of revoked API keys. It asks
 //! `desk` every few seconds, once for each site, however many connections it has.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -11,7 +12,7 @@ use tokio::time::sleep;
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Runs until the gateway stops.
-pub(crate) async fn watch_revoked_sessions(shared: Arc<GatewayState>) {
+pub(crate) async fn watch_revoked_sessions(shared: Arc<LiveState>) {
     loop {
         tokio::select! {
             () = shared.stopping.cancelled() => return,
@@ -22,7 +23,7 @@ pub(crate) async fn watch_revoked_sessions(shared: Arc<GatewayState>) {
     }
 }
 
-async fn close_revoked_sessions(shared: &GatewayState) {
+async fn close_revoked_sessions(shared: &LiveState) {
     for site in shared.connection_table.sites_with_staff() {
         if shared.stopping.is_cancelled() {
             return;
@@ -38,7 +39,7 @@ async fn close_revoked_sessions(shared: &GatewayState) {
     }
 }
 
-async fn close_connections_of_revoked_keys(shared: &GatewayState) {
+async fn close_connections_of_revoked_keys(shared: &LiveState) {
     for site in shared.connection_table.sites_with_api_keys() {
         if shared.stopping.is_cancelled() {
             return;
@@ -58,8 +59,8 @@ mod tests {
     use super::*;
     use crate::identity::session_basis::SessionBasis;
     use crate::identity::tokens::TokenContent;
-    use crate::routes::request_transcript_status;
     use crate::settings::TokenKey;
+    use crate::testing::request_transcript_status;
     use crate::testing::{GatewayFixture, TestClient, test_token_key};
     use crate::testing::{system_time, test_agent_id, test_principal};
     use base64::Engine as _;
@@ -78,7 +79,7 @@ mod tests {
     #[tokio::test]
     async fn signed_out_account_is_disconnected_and_its_tokens_refused() {
         let fixture = GatewayFixture::start().await;
-        let shared = &fixture.gateway.shared;
+        let shared = &fixture.gateway.shared.live;
         let (mut visitor, _) =
             TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![])
                 .await;
@@ -119,7 +120,7 @@ mod tests {
     async fn api_key_that_another_gateway_has_revoked_ends_here() {
         let fixture = GatewayFixture::start().await;
         fixture.desk.agent_is_bot.store(true, Ordering::SeqCst);
-        let shared = &fixture.gateway.shared;
+        let shared = &fixture.gateway.shared.live;
         let bot = test_principal(UserRole::Agent, test_agent_id().as_uuid());
         let [revoked_token, other_token] = [1, 2].map(|id| {
             let basis =
@@ -172,7 +173,7 @@ mod tests {
         let refreshed = agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
         assert!(matches!(refreshed, Frame::TokenRefreshed(_)), "{refreshed:?}");
         fixture.desk.account_generation.store(1, Ordering::SeqCst);
-        close_revoked_sessions(&fixture.gateway.shared).await;
+        close_revoked_sessions(&fixture.gateway.shared.live).await;
         let answer = agent.send_and_wait(Request::ListTeam(Default::default())).await;
         assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
     }

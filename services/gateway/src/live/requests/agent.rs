@@ -1,7 +1,7 @@
 //! Requests that only agents and supervisors may send.
 
 use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common, supervisor};
-use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};

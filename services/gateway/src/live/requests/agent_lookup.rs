@@ -1,6 +1,6 @@
 //! Looks up agents of the caller's site for requests that name them.
 
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::{AgentStatus, AgentView};

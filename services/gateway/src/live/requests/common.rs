@@ -5,12 +5,12 @@ use super::{
     RequestAnswer, RequestExecution, StartedRequest, finished_with_frame, guests,
     submit_and_answer_done, supervisor,
 };
-use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
-use crate::identity::audit;
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::delivery::reader_cursor::ReaderCursor;
+use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{

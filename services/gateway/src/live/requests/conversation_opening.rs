@@ -2,7 +2,7 @@
 //! Every start and every reopening must go through here.
 
 use super::submit_command_envelope;
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::ConversationOpening;

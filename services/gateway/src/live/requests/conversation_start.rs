@@ -2,7 +2,7 @@
 
 use super::RequestAnswer;
 use super::conversation_opening::submit_opening_command;
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;

@@ -5,9 +5,9 @@ use super::{
     PendingMessage, RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common,
     submit_and_answer_done, submit_command, supervisor,
 };
-use crate::gateway_state::with_deadline;
-use crate::identity::audit;
+use crate::deps::with_deadline;
 use crate::live::connection::ConnectedClient;
+use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES, MAX_MENTIONS,

@@ -2,10 +2,10 @@
 //! many an address gets.
 
 use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command};
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
-use crate::identity::audit::record_action_unless_own;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
+use crate::live::requests::audit::record_action_unless_own;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::ConversationId;

@@ -1,7 +1,7 @@
 //! Records whether a message names a file. The sweep must never remove a file of a stored message,
 //! so a file is marked before its message is submitted, and unmarked only after a refusal.
 
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::Attachment;
 use frontdesk_core::ids::{AttachmentId, ConversationId};

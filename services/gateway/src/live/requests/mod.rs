@@ -5,6 +5,7 @@
 
 mod agent;
 mod agent_lookup;
+pub(crate) mod audit;
 mod board;
 pub(crate) mod common;
 mod conversation_opening;
@@ -13,6 +14,7 @@ mod guests;
 mod mail_transcript;
 mod message_files;
 mod request_names;
+mod request_scopes;
 mod request_tracing;
 mod rules;
 mod supervisor;
@@ -23,9 +25,10 @@ mod visitor;
 
 pub(crate) use common::{PendingMessage, submit_message};
 pub(crate) use request_names::{request_conversation_id, request_name};
+pub(crate) use request_scopes::check_request_scope;
 pub(crate) use request_tracing::trace_request;
 
-use crate::gateway_state::{COMMAND_DEADLINE, with_deadline};
+use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::ConversationId;

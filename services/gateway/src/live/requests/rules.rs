@@ -1,8 +1,9 @@
 //! Answers to questions, and macros. The conversation's owner carries out all actions.
 
 use super::common::history_event_to_push;
+use super::request_scopes::address_change_by_link_error;
 use super::{PendingMessage, RequestExecution, StartedRequest, agent_lookup};
-use crate::identity::session_basis::{ConversationScope, address_change_by_link_error};
+use crate::identity::session_basis::ConversationScope;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use frontdesk_core::conversation::{AnswerInput, Command, ConversationSummary};

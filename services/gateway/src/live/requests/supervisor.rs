@@ -5,9 +5,9 @@
 
 use super::common::ensure_following_and_return_state;
 use super::{PendingMessage, RequestAnswer, RequestExecution, StartedRequest, submit_command};
-use crate::gateway_state::{COMMAND_DEADLINE, with_deadline};
-use crate::identity::audit;
+use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
+use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId};

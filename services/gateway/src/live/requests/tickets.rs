@@ -1,7 +1,7 @@
 //! Parking, fields, and the lists of parked, waiting and due conversations.
 
 use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common, supervisor};
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};

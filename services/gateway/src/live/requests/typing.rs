@@ -2,7 +2,7 @@
 //! has turned that on.
 
 use super::{RequestExecution, StartedRequest, submit_and_answer_done, submit_command};
-use crate::gateway_state::{CALL_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, MAX_TYPING_TEXT_BYTES};
 use frontdesk_core::principal::UserRole;

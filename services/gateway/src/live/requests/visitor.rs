@@ -3,7 +3,7 @@
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
 use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command};
-use crate::gateway_state::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;

@@ -1,7 +1,8 @@
 //! Collects the data of a board, with one call to each role.
 
 use super::board_content::{self, BoardData, MAX_BOARD_CONVERSATIONS};
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ConversationFilter, QueueDayCounts};
@@ -22,7 +23,7 @@ pub(super) type DayCountsSender = watch::Sender<Arc<HashMap<QueueId, QueueDayCou
 
 /// Reads today's counts periodically until the future is dropped.
 pub(super) async fn refresh_day_counts_periodically(
-    shared: &GatewayState,
+    shared: &LiveState,
     site: &SiteId,
     day_counts: &DayCountsSender,
 ) {
@@ -37,7 +38,7 @@ pub(super) async fn refresh_day_counts_periodically(
 
 /// Collects the current data of a site.
 pub(super) async fn load_board(
-    shared: &GatewayState,
+    shared: &LiveState,
     site: &SiteId,
     day_counts: &DayCountsSender,
 ) -> Result<v1::BoardPush, ApiError> {

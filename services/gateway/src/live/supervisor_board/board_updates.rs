@@ -4,7 +4,7 @@
 use super::BoardWatchers;
 use crate::live::frames::codec::{SharedPushEncoder, build_push_frame};
 use crate::live::frames::outbox::{FrameDurability, PushOutcome};
-use crate::metrics::GatewayMetrics;
+use crate::live::metrics::GatewayMetrics;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;

@@ -8,7 +8,7 @@ mod board_updates;
 #[cfg(test)]
 mod tests;
 
-use crate::gateway_state::GatewayState;
+use crate::live::LiveState;
 use crate::live::delivery::registry::ReaderConnection;
 use board_loading::DayCountsSender;
 use board_updates::BoardUpdater;
@@ -42,11 +42,7 @@ struct BoardWatcher {
 impl BoardWatchers {
     /// Adds a watcher of its site's board. The collecting task ends when nobody watches any more or
     /// the gateway stops.
-    pub(crate) fn start_watching(
-        &self,
-        shared: &Arc<GatewayState>,
-        reader: &Arc<ReaderConnection>,
-    ) {
+    pub(crate) fn start_watching(&self, shared: &Arc<LiveState>, reader: &Arc<ReaderConnection>) {
         let site = &reader.principal.site;
         if let Some(watchers_changed) = self.add_watcher(reader) {
             let (gateway_state, site) = (shared.clone(), site.clone());

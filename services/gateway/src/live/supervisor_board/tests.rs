@@ -6,7 +6,7 @@ use super::{BoardWatchers, SiteId};
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
-use crate::metrics::GatewayMetrics;
+use crate::live::metrics::GatewayMetrics;
 use crate::testing::{FakeDesk, GatewayFixture, TestClient, demo_site, system_time};
 use frontdesk_core::conversation::{
     Command, Conversation, ConversationPhase, ConversationSummary, StartRequest,

@@ -4,12 +4,12 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_limited_body;
-use crate::gateway_state::GatewayState;
 use crate::identity::page_origins::CallingPage;
+use crate::live::LiveState;
 use crate::live::connection::{self, ConnectionOrigin, HttpMode};
 use crate::live::frames::codec::MAX_BATCH_BYTES;
+use crate::live::metrics::TransportKind;
 use crate::live::transports::http::HttpTransport;
-use crate::metrics::TransportKind;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Version, header};
@@ -32,7 +32,7 @@ const MAX_KNOWN_OFFERS: usize = 100;
 const PROXY_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
 pub(crate) async fn serve_frames(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<LiveState>>,
     Extension(peer): Extension<PeerAddress>,
     request: Request,
 ) -> Result<Response, HttpError> {

@@ -2,7 +2,6 @@
 
 use crate::admission::peer_address::PeerAddress;
 use crate::live::agents::pollers::POLLER_LINGER;
-use crate::routes::build_http_router;
 use crate::testing::{GatewayFixture, test_agent_id, test_principal};
 use axum::body::Body;
 use axum::http::Request;
@@ -32,7 +31,7 @@ async fn post_frames(
         .header("accept", accept)
         .extension(PeerAddress::default())
         .body(Body::from(json!({ "frames": frames }).to_string()));
-    build_http_router(fixture.gateway.shared.clone()).call(request.unwrap()).await.unwrap()
+    fixture.http_router().call(request.unwrap()).await.unwrap()
 }
 
 async fn read_frames(response: Response) -> Vec<Frame> {
@@ -118,7 +117,7 @@ async fn visitor_stays_between_polls_and_leaves_after_the_last() {
     for _ in 0..3 {
         drop(post_frames(&fixture, POLL, "*/*", json!([hello(&token, &[(id, 2)])])).await);
         sleep(POLLER_LINGER - SECOND).await;
-        assert!(fixture.gateway.shared.connection_outboxes().is_empty());
+        assert!(fixture.gateway.shared.live.connection_table.outboxes().is_empty());
         assert_eq!(fixture.sessions.attached_gateway_count(id), 1);
     }
     sleep(2 * SECOND).await;
@@ -196,7 +195,7 @@ async fn draining_ends_polls_and_refuses_requests() {
     let poll = post_frames(&fixture, POLL, "*/*", frames.clone()).await;
     let (pushed, ()) = tokio::join!(
         read_frames(poll),
-        crate::live::open_connections::drain::drain_clients(&fixture.gateway.shared)
+        crate::live::open_connections::drain::drain_clients(&fixture.gateway.shared.live)
     );
     assert!(matches!(pushed[..], [Frame::Welcome(_), Frame::Reconnect(_)]), "{pushed:?}");
     let refusal = post_frames(&fixture, "", "*/*", frames).await;

@@ -2,12 +2,13 @@
 //! decoded and encoded only once, in the same place as those of WebSockets.
 
 use super::{ClientInput, ClientTransport};
+use crate::admission::listener::CHAT_METHOD_PATH;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
+use crate::live::LiveState;
 use crate::live::connection::{self, ConnectionOrigin};
 use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::live::frames::outbox::Outbox;
-use crate::metrics::TransportKind;
+use crate::live::metrics::TransportKind;
 use bytes::{Buf as _, Bytes};
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::raw_codec::RawCodec;
@@ -31,7 +32,6 @@ use tonic::codegen::{Body, Service, StdError, http};
 use tonic::server::{Grpc, NamedService, StreamingService};
 use tonic::{Code, Request, Response, Status, Streaming};
 
-pub(crate) const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
 /// gRPC puts a flag and a length before each message.
 const MESSAGE_PREFIX_BYTES: usize = 5;
 
@@ -46,11 +46,11 @@ struct UndecodedBytes(Arc<AtomicUsize>);
 
 #[derive(Clone)]
 pub(crate) struct GrpcChatService {
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
 }
 
 impl GrpcChatService {
-    pub(crate) fn new(shared: Arc<GatewayState>) -> Self {
+    pub(crate) fn new(shared: Arc<LiveState>) -> Self {
         Self { shared }
     }
 }

@@ -3,11 +3,11 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::listener::PeekedSocket;
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::GatewayState;
 use crate::identity::page_origins::CallingPage;
+use crate::live::LiveState;
 use crate::live::connection::{self, ConnectionOrigin};
+use crate::live::metrics::TransportKind;
 use crate::live::transports::ws::WebSocketTransport;
-use crate::metrics::TransportKind;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
@@ -30,7 +30,7 @@ const ACCEPT_GUID: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const UPGRADE_DEADLINE: Duration = Duration::from_secs(10);
 
 pub(crate) async fn serve_websocket_upgrade(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<LiveState>>,
     Extension(peer): Extension<PeerAddress>,
     mut request: Request,
 ) -> Result<Response, HttpError> {
@@ -59,7 +59,7 @@ pub(crate) async fn serve_websocket_upgrade(
 }
 
 async fn start_upgraded_connection(
-    shared: Arc<GatewayState>,
+    shared: Arc<LiveState>,
     upgrade: OnUpgrade,
     arrival: ConnectionOrigin,
 ) {

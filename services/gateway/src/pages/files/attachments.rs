@@ -3,9 +3,10 @@
 use crate::admission::file_transfers::{DownloadPlace, open_attachment};
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
+use crate::pages::PagesState;
 use crate::pages::files::upload::{FileUpload, check_conversation_open};
 use crate::pages::files::upload_body::UploadBody;
 use axum::Extension;
@@ -27,7 +28,7 @@ use std::sync::Arc;
 const DOWNLOAD_CSP: &str = "default-src 'none'; sandbox";
 
 pub(crate) async fn serve_attachment_upload(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path(id): Path<String>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
@@ -69,7 +70,7 @@ fn malformed_file_name_error() -> ApiError {
 }
 
 pub(crate) async fn serve_attachment_download(
-    State(shared): State<Arc<GatewayState>>,
+    State(shared): State<Arc<PagesState>>,
     Path(id): Path<String>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,

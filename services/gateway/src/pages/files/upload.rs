@@ -6,7 +6,8 @@
 
 use crate::admission::http_error::HttpError;
 use crate::admission::limiter::LimitPermit;
-use crate::gateway_state::{CALL_DEADLINE, GatewayState, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::pages::PagesState;
 use crate::pages::files::upload_body::{UploadBody, unfinished_upload_error};
 use axum::http::StatusCode;
 use frontdesk_core::conversation::ConversationPhase;
@@ -27,7 +28,7 @@ const UPLOAD_DEADLINE: Duration =
     UNSENT_ATTACHMENT_LIFETIME.to_duration().saturating_sub(Duration::from_secs(10 * 60));
 
 pub(crate) struct FileUpload {
-    pub(crate) shared: Arc<GatewayState>,
+    pub(crate) shared: Arc<PagesState>,
     pub(crate) uploader: Principal,
     pub(crate) conversation: ConversationId,
     pub(crate) file_name: String,
@@ -175,7 +176,7 @@ fn warn_if_not_removed(record: &AttachmentRecord, removal: Result<(), ApiError>)
 
 /// Only participants may add files, and only while the conversation is open.
 pub(crate) async fn check_conversation_open(
-    shared: &GatewayState,
+    shared: &PagesState,
     principal: &Principal,
     id: ConversationId,
 ) -> Result<(), ApiError> {

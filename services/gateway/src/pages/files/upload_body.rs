@@ -2,7 +2,7 @@
 
 use crate::admission::file_transfers::{PROGRESS_BYTES, PROGRESS_DEADLINE};
 use crate::admission::http_error::HttpError;
-use crate::gateway_state::GatewayState;
+use crate::pages::PagesState;
 use axum::body::{Body, BodyDataStream};
 use axum::http::{HeaderMap, StatusCode, header};
 use bytes::Bytes;
@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 const BUDGET_STEP_BYTES: usize = 64 * 1024;
 
 pub(crate) struct UploadBody {
-    shared: Arc<GatewayState>,
+    shared: Arc<PagesState>,
     requester: Requester,
     /// `None` after the end or a failure of the body.
     chunks: Option<BodyDataStream>,
@@ -31,7 +31,7 @@ pub(crate) struct UploadBody {
 
 impl UploadBody {
     pub(crate) fn new(
-        shared: Arc<GatewayState>,
+        shared: Arc<PagesState>,
         requester: Requester,
         headers: &HeaderMap,
         body: Body,

@@ -1,7 +1,6 @@
 //! Tests of uploads that are slow, too many, or interrupted.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::routes::build_http_router;
 use crate::testing::{GatewayFixture, TestClient, test_principal};
 use axum::body::Body;
 use axum::http::{Request, StatusCode, request};
@@ -49,7 +48,7 @@ impl<'a> UploadingVisitor<'a> {
             .header("authorization", format!("Bearer {token}"))
             .extension(PeerAddress::default())
             .body(body);
-        let mut router = build_http_router(self.fixture.gateway.shared.clone());
+        let mut router = self.fixture.http_router();
         router.call(request.unwrap()).await.unwrap().status()
     }
 }

@@ -74,7 +74,7 @@ impl Browser {
             request = request.header(*name, *value);
         }
         let request = request.body(Body::empty()).unwrap();
-        let router = &mut crate::routes::build_http_router(fixture.gateway.shared.clone());
+        let router = &mut fixture.http_router();
         let (parts, body) = router.call(request).await.unwrap().into_parts();
         for line in parts.headers.get_all("set-cookie") {
             let line = line.to_str().unwrap();

@@ -3,7 +3,10 @@
 //! Names contain their units. Limits that the protocol defines are constants in the code that
 //! enforces them, not settings.
 
-use crate::identity::oidc::OidcSettings;
+mod oidc;
+
+pub use oidc::{OidcSettings, SiteAccessGrant, StaffRole};
+
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::tls::TlsFiles;

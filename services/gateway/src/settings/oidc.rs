@@ -1,6 +1,5 @@
 //! Settings for signing in with an OpenID provider (`[gateway.oidc]`).
 
-use super::provider_http::ProviderEndpoint;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
 use serde::{Deserialize, Serialize};
@@ -113,42 +112,6 @@ impl OidcSettings {
 
     fn default_name_claim() -> String {
         "name".to_owned()
-    }
-
-    /// Validates the settings. The error is one line.
-    pub(super) fn validate(&self) -> Result<(), String> {
-        ProviderEndpoint::parse_endpoint(&self.issuer).map_err(|e| format!("issuer: {e}"))?;
-        ProviderEndpoint::parse_endpoint(&self.public_address)
-            .map_err(|e| format!("public_address: {e}"))?;
-        let plain_url =
-            self.public_address.split('?').next().unwrap_or_default().trim_end_matches('/');
-        if plain_url != self.public_address {
-            return Err(format!(
-                "public_address: write {plain_url:?}, without a query or a final slash"
-            ));
-        }
-        let problem = if self.client_id.is_empty() {
-            "client_id is empty"
-        } else if self.client_secret.is_some() && self.client_secret_file.is_some() {
-            "client_secret and client_secret_file are both set"
-        } else if !self.scopes.iter().any(|scope| scope == "openid") {
-            "scopes: `openid` is missing"
-        } else if self.grants.is_empty() {
-            "grants: at least one is needed, otherwise nobody can sign in"
-        } else if self.grants.iter().any(|g| g.claim.is_some() == g.values.is_empty()) {
-            "grants: a claim needs values, and values need a claim"
-        } else {
-            return Ok(());
-        };
-        Err(problem.to_owned())
-    }
-
-    /// The client secret, from the settings or from its file.
-    pub(super) fn load_client_secret(&self) -> Result<Option<String>, String> {
-        let Some(file) = &self.client_secret_file else { return Ok(self.client_secret.clone()) };
-        let read = std::fs::read_to_string(file);
-        let read = read.map_err(|e| format!("client_secret_file: {}: {e}", file.display()))?;
-        Ok(Some(read.trim_end().to_owned()))
     }
 
     /// Whether this email address may sign in with a password.

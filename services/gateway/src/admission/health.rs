@@ -1,21 +1,19 @@
-//! Routes for load balancers and developers: health and the API description. Metrics must not be
-//! served here, because every client could read them.
+//! Health routes for load balancers. Metrics must not be served here, because every client could
+//! read them.
 
-use crate::gateway_state::{CALL_DEADLINE, GatewayState};
+use crate::admission::AdmissionState;
+use crate::deps::CALL_DEADLINE;
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
-/// The OpenAPI 3.1 description of every route.
-pub(crate) const OPENAPI_JSON: &str = include_str!("../api/openapi.json");
-
-pub(crate) async fn serve_liveness() -> &'static str {
+pub(super) async fn serve_liveness() -> &'static str {
     "ok\n"
 }
 
 /// Whether the process can serve. The body names the part that cannot.
-pub(crate) async fn serve_readiness(State(shared): State<Arc<GatewayState>>) -> Response {
+pub(super) async fn serve_readiness(State(shared): State<Arc<AdmissionState>>) -> Response {
     if shared.is_draining() {
         return (StatusCode::SERVICE_UNAVAILABLE, "stopping\n").into_response();
     }
@@ -28,8 +26,4 @@ pub(crate) async fn serve_readiness(State(shared): State<Arc<GatewayState>>) -> 
             (StatusCode::SERVICE_UNAVAILABLE, "not ready: a check timed out\n").into_response()
         }
     }
-}
-
-pub(crate) async fn serve_openapi_of_all_routes() -> Response {
-    ([(header::CONTENT_TYPE, "application/json")], OPENAPI_JSON).into_response()
 }

@@ -1,0 +1,99 @@
+//! Records in the audit log what supervisors do over a live connection.
+
+use crate::identity::audit::{
+    conversation_audit_details, is_own_conversation, record_principal_action_if_supervisor,
+};
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::principal::UserRole;
+use frontdesk_rpc::ApiError;
+use parking_lot::Mutex;
+use serde_json::Value;
+use std::collections::HashSet;
+
+/// Maximum number of conversations that a connection remembers as recorded. Above this it forgets
+/// all of them, and their next access is recorded again.
+const MAX_RECORDED_ACCESSES: usize = 1_000;
+
+/// The accesses of one connection that are already in the audit log.
+#[derive(Default)]
+pub(crate) struct RecordedAccesses(Mutex<HashSet<(AuditAction, ConversationId)>>);
+
+impl RecordedAccesses {
+    fn has_recorded_access(&self, act: &AuditAction, id: ConversationId) -> bool {
+        self.lock_accesses().contains(&(act.clone(), id))
+    }
+
+    fn insert_recorded_access(&self, act: AuditAction, id: ConversationId) {
+        let mut recorded = self.lock_accesses();
+        if recorded.len() >= MAX_RECORDED_ACCESSES {
+            recorded.clear();
+        }
+        recorded.insert((act, id));
+    }
+
+    fn lock_accesses(&self) -> parking_lot::MutexGuard<'_, HashSet<(AuditAction, ConversationId)>> {
+        // The set is always consistent, also after a panic.
+        self.0.lock()
+    }
+}
+
+/// See `record_principal_action_if_supervisor`.
+pub(crate) async fn record_action_if_supervisor(
+    client: &ConnectedClient,
+    act: AuditAction,
+    subject: impl ToString + Send,
+    details: Value,
+) -> Result<(), ApiError> {
+    record_principal_action_if_supervisor(
+        &client.shared,
+        client.principal(),
+        client.peer,
+        act,
+        subject,
+        details,
+    )
+    .await
+}
+
+/// Records that a supervisor reads a conversation of somebody else, once per connection.
+///
+/// Returns `NotFound` when the caller may not know that the conversation exists.
+pub(crate) async fn record_access_once_unless_own(
+    client: &ConnectedClient,
+    act: AuditAction,
+    id: ConversationId,
+) -> Result<(), ApiError> {
+    if client.principal().role != UserRole::Supervisor
+        || client.recorded_accesses().has_recorded_access(&act, id)
+    {
+        return Ok(());
+    }
+    let summary = client.load_conversation_summary(id).await?;
+    if !is_own_conversation(client.principal(), &summary) {
+        record_action_if_supervisor(client, act.clone(), id, conversation_audit_details(&summary))
+            .await?;
+        client.recorded_accesses().insert_recorded_access(act, id);
+    }
+    Ok(())
+}
+
+/// Records that a supervisor is about to change a conversation of somebody else.
+///
+/// Returns `NotFound` when the caller may not know that the conversation exists.
+pub(crate) async fn record_action_unless_own(
+    client: &ConnectedClient,
+    act: AuditAction,
+    id: ConversationId,
+    details: Value,
+) -> Result<(), ApiError> {
+    if client.principal().role != UserRole::Supervisor {
+        return Ok(());
+    }
+    let summary = client.load_conversation_summary(id).await?;
+    if is_own_conversation(client.principal(), &summary) {
+        return Ok(());
+    }
+    record_action_if_supervisor(client, act, id, details).await
+}

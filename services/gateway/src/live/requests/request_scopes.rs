@@ -1,0 +1,44 @@
+//! Checks requests against the scopes of an API key and the conversation of a link.
+
+use super::request_conversation_id;
+use crate::identity::session_basis::{ConversationScope, SessionBasis, outside_link_error};
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_rpc::ApiError;
+
+/// A new kind of request needs the scope `send` until it is listed here.
+pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Result<(), ApiError> {
+    check_link_allows(basis.conversation_scope(), request)?;
+    basis.check_scope(match request {
+        Request::Hello(_)
+        | Request::RefreshToken(_)
+        | Request::Pong(_)
+        | Request::Subscribe(_)
+        | Request::Unsubscribe(_)
+        | Request::GetHistory(_)
+        | Request::ListConversations(_)
+        | Request::ListMacros(_)
+        | Request::ListTickets(_)
+        | Request::ListTeam(_) => ApiKeyScope::Read,
+        _ => ApiKeyScope::Send,
+    })
+}
+
+/// A link allows no request that names no conversation, such as a list.
+fn check_link_allows(scope: ConversationScope, request: &Request) -> Result<(), ApiError> {
+    match (scope, request) {
+        (ConversationScope::Any, _) | (_, Request::RefreshToken(_) | Request::Pong(_)) => Ok(()),
+        (ConversationScope::Only(_), Request::ProvideContact(_)) => {
+            Err(address_change_by_link_error())
+        }
+        (ConversationScope::Only(_), _) => {
+            let id = request_conversation_id(request).and_then(|id| id.parse().ok());
+            scope.check_conversation(id.ok_or_else(outside_link_error)?)
+        }
+    }
+}
+
+/// The holder of a forwarded link would get all further mails.
+pub(super) fn address_change_by_link_error() -> ApiError {
+    ApiError::Forbidden("a link does not allow changing the address".into())
+}
