@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test recipes fuzz soak shift attack bad-day bench cost-bench webhook-bench click-bench search-bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test test-all fuzz soak shift attack bad-day bench microbench click-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -43,7 +43,7 @@ deny: ## Check the licences, sources and duplicates of dependencies, and securit
 verify: pages deny ## Check format, lints, dependencies and the rules of the repository.
 	cargo fmt --all --check
 	tests/build.sh --deny-warnings --examples
-	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --workspace --test tidy
+	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --test tidy
 	npm run check
 	tests/python/lint.sh
 
@@ -53,11 +53,11 @@ fix: ## Format the code and apply the fixes of the linters.
 	npm run fix
 	tests/python/lint.sh --fix
 
-test: pages ## Install what the tests need and run all tests.
-	tests/run.sh
+test: pages ## Run the tests that every change must pass, or some suites: make test SUITES="unit browser"
+	tests/run.sh $(SUITES)
 
-recipes: pages ## Run all recipes for web sites in a browser, also the one for WordPress.
-	tests/recipes.sh
+test-all: pages ## Also run the suites that are slow or need root (tests/README.md).
+	tests/run.sh all
 
 fuzz: ## Fuzz the decoders, 60 s each: make fuzz SECONDS=60 TARGETS="token voter-request"
 	tests/fuzz/run.sh $(or $(SECONDS),60) $(TARGETS)
@@ -78,22 +78,16 @@ bad-day: pages ## Fill disks, fail over, move clocks, all under load: make bad-d
 	cargo build --release --locked -p frontdesk-node -p frontdesk-loadtest
 	python3 -B tests/bad_day $(ARGS)
 
-bench: pages ## Measure the CPU time per message, the latency and the memory per connection.
-	loadtest/bench.sh
+bench: pages ## Measure CPU time, latency and memory: make bench ARGS="--only saturate" BASELINE=../old/target/release
+	cargo build --release --locked -p frontdesk-node -p frontdesk-loadtest
+	python3 -B loadtest/bench.py $(ARGS) $(BASELINE) target/release
 
-cost-bench: pages ## Measure CPU time at low rates and idle memory: make cost-bench BASELINE=../old/target/release
-	cargo build --release --locked --bins --example reservations -p frontdesk-node -p frontdesk-loadtest -p frontdesk-presence
-	python3 -B loadtest/cost_bench.py $(ARGS) $(BASELINE) target/release
-
-webhook-bench: pages ## Measure the webhooks per second to a receiver that answers in 50 ms.
+microbench: pages ## Measure single parts with criterion: make microbench ARGS="--bench search"
 	cargo build --release --locked -p frontdesk-node
-	cargo run --release --locked -p frontdesk-tests --example webhook_rate -- $(ARGS)
+	cargo bench --locked -p frontdesk-microbench $(ARGS)
 
 click-bench: pages ## Time clicks in the browser with 10,000 open chats: make click-bench ARGS="--chats 500"
 	tests/browser/click-bench/run.sh $(ARGS)
-
-search-bench: ## Time searches in 1,000,000 conversations: make search-bench ARGS="--conversations 50000 --database sqlite"
-	cargo run --release --locked -p frontdesk-store --features conformance --example search_bench -- $(ARGS)
 
 rivals: rivals-needs pages $(RIVALS)/node_modules/.installed $(CENTRIFUGO) $(NATS_SERVER) ## Compare Frontdesk with Socket.IO, Centrifugo, NATS JetStream and a minimal relay.
 	cargo build --profile dist --locked -p frontdesk-node -p frontdesk-rivals

@@ -11,7 +11,7 @@ if [ "${1:-}" = --deny-warnings ]; then deny=yes && shift; fi
 output=$(mktemp)
 trap 'rm -f "$output"' EXIT
 export RUSTC_WORKSPACE_WRAPPER=clippy-driver
-cargo build --locked --workspace --bins --tests "$@" 2>&1 | tee "$output"
+cargo build --locked --bins --tests "$@" 2>&1 | tee "$output"
 if [ "$deny" ] && grep -q '^warning' "$output"; then
   echo "tests/build.sh: the warnings above must be fixed" >&2
   exit 1

@@ -1,12 +1,28 @@
 #!/usr/bin/env bash
-# Installs what the tests need and runs all tests. Each stage runs even if an earlier one failed.
-# Prints the time of each stage at the end, and "N passed, N failed" as the last line.
+# Installs what the named suites need and runs them, each even if an earlier one failed. Prints the
+# time of each at the end, and "N passed, N failed" as the last line. tests/README.md describes them.
+#   tests/run.sh [SUITE…]     without a name, the suites of `make test`; `all` adds the slow ones
 set -uo pipefail
 cd "$(dirname "$0")/.."
+
+usual_suites=(unit server simulation cluster pages chart python browser)
+slow_suites=(faults mail-servers partitions full-disk attacks api recipes examples benchmarks)
+case "$*" in
+  "") suites=("${usual_suites[@]}") ;;
+  all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
+  *) suites=("$@") ;;
+esac
+for suite in "${suites[@]}"; do
+  [[ " ${usual_suites[*]} ${slow_suites[*]} " == *" $suite "* ]] && continue
+  echo "unknown suite $suite; choose from: ${usual_suites[*]} ${slow_suites[*]}" >&2
+  exit 2
+done
 
 reports=$PWD/target/test-reports
 rm -rf "$reports"
 mkdir -p "$reports"
+# Debian puts pgbouncer and ip there.
+PATH=$PATH:/usr/sbin
 
 # Runs a command and records its times and its exit code for tests/summary.py.
 stage() { # name, command…
@@ -18,36 +34,78 @@ stage() { # name, command…
   return $code
 }
 
-rust() {
-  # As in tests/build.sh, so that nothing is compiled again.
-  RUSTC_WORKSPACE_WRAPPER=clippy-driver target/tools/cargo/bin/cargo-nextest nextest run \
-    --config-file tests/nextest.toml --test-threads $(($(nproc) + 1)) --locked --workspace --bins --tests
+# The Rust tests of each suite, as filters of nextest.
+declare -A filters=(
+  [simulation]='binary(sim) | binary(linearizability)'
+  [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|unreliable_surroundings)::/)'
+  [mail-servers]='binary(single_server) & test(/::(over_imap|portal|to_staff|to_visitors)::/)'
+  [partitions]='binary(cluster) & test(/^network_partitions::/)'
+  [full-disk]='binary(bad_input) & test(/^full_disk::/)'
+  [attacks]='binary(attack)'
+  [unit]='not package(frontdesk-tests)'
+)
+join_filters() { for name in "$@"; do printf '(%s) | ' "${filters[$name]}"; done && echo 'none()'; }
+# These two take what is left, so that no test belongs to no suite.
+filters[cluster]="binary(cluster) - ($(join_filters "${!filters[@]}"))"
+filters[server]="not ($(join_filters "${!filters[@]}"))"
+
+# As in tests/build.sh, so that nothing is compiled again.
+export RUSTC_WORKSPACE_WRAPPER=clippy-driver
+
+nextest() { # report, arguments…
+  local code=0
+  target/tools/cargo/bin/cargo-nextest nextest run --config-file tests/nextest.toml \
+    --test-threads $(($(nproc) + 1)) --locked --bins --tests "${@:2}" || code=$?
+  mv "$reports/default/junit.xml" "$1"
+  return $code
 }
 
-# Both packages of the npm workspace are tested in one run.
-pages() {
-  node_modules/.bin/vitest run --reporter=default --reporter=junit --outputFile="$reports/pages.xml" \
-    proto/clients/typescript/src services/web/src
-}
-
-chart() { tests/chart/run.sh -q --junitxml="$reports/chart.xml"; }
-
-python() { tests/python/run.sh -q --junitxml="$reports/python.xml"; }
-
-browser() (
+browser() ( # report, files…
+  local report=$1
+  shift
   cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test --test-concurrency=1 \
     --test-timeout=600000 --test-reporter=spec --test-reporter-destination=stdout \
-    --test-reporter=junit --test-reporter-destination="$reports/browser.xml" ./*.test.mjs
+    --test-reporter=junit --test-reporter-destination="$report" "$@"
 )
 
-stage setup tests/setup.sh &
+run_suite() {
+  local report=$reports/$1.xml
+  case $1 in
+    pages)
+      node_modules/.bin/vitest run --reporter=default --reporter=junit --outputFile="$report" \
+        proto/clients/typescript/src services/web/src
+      ;;
+    chart | api) "tests/$1/run.sh" --junitxml="$report" ;;
+    python) tests/python/run.sh --junitxml="$report" -k 'not http_example' ;;
+    examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
+    browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
+    recipes) browser "$report" framework-recipes.mjs wordpress-recipe.mjs ;;
+    benchmarks)
+      cargo test --locked --workspace --bench journal --bench matching --bench reservations \
+        --bench search --bench transports && nextest "$report" --workspace -E 'package(frontdesk-rivals)'
+      ;;
+    rust) nextest "$report" -E "$(join_filters "${rust_suites[@]}")" ;;
+    *) nextest "$report" -E "${filters[$1]}" ;;
+  esac
+}
+
+# The usual Rust suites share one stage, so that simulations use the CPU while clusters wait.
+rust_suites=() stages=()
+for suite in "${suites[@]}"; do
+  if [[ ${filters[$suite]:-} && " ${usual_suites[*]} " == *" $suite "* ]]; then
+    rust_suites+=("$suite")
+  else
+    stages+=("$suite")
+  fi
+done
+[ ${#rust_suites[@]} -eq 0 ] || stages=(rust "${stages[@]}")
+
+stage setup tests/setup.sh "${suites[@]}" &
 stage build tests/build.sh
 built=$?
 if wait $! && [ $built -eq 0 ]; then
-  stage rust rust
-  stage pages pages
-  stage chart chart
-  stage python python
-  stage browser browser
+  for name in "${stages[@]}"; do stage "$name" run_suite "$name"; done
 fi
+skipped=$(printf '%s\n' "${usual_suites[@]}" "${slow_suites[@]}" | grep -vxF "${suites[@]/#/-e}")
+[ -z "$skipped" ] || printf '\nskipped suites: %s\n' "${skipped//$'\n'/ }"
 python3 tests/summary.py "$reports"

@@ -1,23 +1,33 @@
 #!/usr/bin/env bash
-# Installs everything that the tests need and that is missing.
+# Installs what these suites of tests/run.sh need, if it is missing.
+#   tests/setup.sh SUITE…
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# Debian puts pgbouncer there.
-PATH=$PATH:/usr/sbin
-needs=(chromium=chromium faketime=faketime redis-server=redis-server pgbouncer=pgbouncer python3=python3 pip3=python3-pip)
-needs+=(go=golang-go javac=default-jdk-headless)
-# Debian does not put PostgreSQL's server programs on the PATH.
-compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || needs+=(postgres=postgresql)
-# The handbook has an example in PHP.
-needs+=(php=php-cli)
+postgres='/usr/lib/postgresql/*/bin/postgres=postgresql'
+needs=(python3=python3)
+for suite in "$@"; do
+  case $suite in
+    unit | cluster | faults | attacks | benchmarks)
+      needs+=("$postgres" redis-server=redis-server /usr/sbin/pgbouncer=pgbouncer faketime=faketime)
+      ;;
+    partitions) needs+=("$postgres" redis-server=redis-server ip=iproute2) ;;
+    # The handbook has an example in PHP.
+    server) needs+=(faketime=faketime php=php-cli) ;;
+    browser) needs+=(chromium=chromium) ;;
+    mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
+    examples) needs+=(go=golang-go javac=default-jdk-headless) ;;
+    recipes)
+      needs+=(chromium=chromium php=php-cli '/usr/lib/php/*/mysqli.so=php-mysql')
+      needs+=(mariadb-install-db=mariadb-server /usr/share/wordpress=wordpress)
+      needs+=(/var/lib/wordpress/wp-content/themes/twentytwentythree=wordpress-theme-twentytwentythree)
+      ;;
+  esac
+done
 tests/need.sh "${needs[@]}"
-tests/need-mail-server.sh
 
-tests/install.sh cargo chart corpus python s3
+tests/install.sh cargo corpus s3
 tests/python/build.sh
-# Go compiles its standard library at the first use. Here, that overlaps with the Rust build.
-go build -o /dev/null proto/clients/go/chat.go
 cd tests/browser
 if ! cmp -s package-lock.json node_modules/.installed; then
   npm ci --no-audit --no-fund

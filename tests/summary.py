@@ -18,7 +18,7 @@ def read_test_cases(report):
 
 def main(folder):
     all_cases, passed, failed = [], 0, 0
-    print(f"\n{'stage':10}{'started':>9}{'took':>9}{'passed':>8}{'failed':>8}")
+    print(f"\n{'stage':14}{'started':>9}{'took':>9}{'passed':>8}{'failed':>8}")
     for line in (folder / "stages").read_text().splitlines():
         stage, started, ended, exit_code = line.split()
         cases = list(read_test_cases(folder / f"{stage}.xml"))
@@ -26,7 +26,7 @@ def main(folder):
         stage_passed = len(cases) - stage_failed
         # A stage that fails without a failed test counts as one failure.
         stage_failed = stage_failed or int(exit_code != "0")
-        print(f"{stage:10}{started:>7} s{int(ended) - int(started):>7} s{stage_passed:>8}{stage_failed:>8}")
+        print(f"{stage:14}{started:>7} s{int(ended) - int(started):>7} s{stage_passed:>8}{stage_failed:>8}")
         all_cases += cases
         passed, failed = passed + stage_passed, failed + stage_failed
     print("\nslowest tests")

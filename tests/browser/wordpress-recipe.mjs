@@ -1,5 +1,5 @@
 // Runs the WordPress recipe from its README on Debian's WordPress, with PHP's web server and a
-// MariaDB of its own. `make recipes` installs them and starts this file.
+// MariaDB of its own. The suite `recipes` installs them and starts this file.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";

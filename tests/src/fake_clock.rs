@@ -30,7 +30,7 @@ impl FakeClock {
     pub fn env_variables(&self) -> Vec<(String, String)> {
         let mut faketime = Command::new("faketime");
         let output = faketime.args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output();
-        let library = output.expect("cannot run faketime; run tests/setup.sh").stdout;
+        let library = output.expect("cannot run faketime; `make test` installs it").stdout;
         let variables = [
             ("LD_PRELOAD", String::from_utf8_lossy(&library).trim().to_owned()),
             ("FAKETIME_TIMESTAMP_FILE", self.error_file().display().to_string()),

@@ -50,7 +50,7 @@ fn change_owner(owner: &str, folder: &Path) {
     let changed = Command::new("chown").arg("-R").arg(owner).arg(folder).status();
     assert!(
         changed.is_ok_and(|status| status.success()),
-        "the mail server needs root and the packages of tests/setup.sh"
+        "the mail server needs root; run `make test SUITES=mail-servers` as root"
     );
 }
 
@@ -99,7 +99,7 @@ impl MailServer {
     async fn start_daemon(&self, command: &mut Command, port: u16) -> Daemon {
         let child =
             command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        let daemon = Daemon(child.expect("cannot start the mail server; run tests/setup.sh"));
+        let daemon = Daemon(child.expect("cannot start the mail server; is it installed?"));
         let address = (self.ip, port);
         let connect = || async move { TcpStream::connect(address).await.ok() };
         wait_until(format!("{command:?} listens"), connect).await;

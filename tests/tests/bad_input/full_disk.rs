@@ -1,8 +1,7 @@
 //! Tests a full disk: the server acknowledges nothing that it cannot store, and continues by itself
 //! when there is free space.
 //!
-//! The disk is a small tmpfs, which needs the permission to mount one. Without it, the test prints
-//! a message and passes.
+//! The disk is a small tmpfs, which only root can mount.
 
 use crate::wait_retry_delay;
 use frontdesk_client::Transport;
@@ -34,18 +33,13 @@ struct SmallDisk {
 }
 
 impl SmallDisk {
-    fn mount() -> Result<Self, String> {
-        let folder = tempfile::tempdir().map_err(|e| e.to_string())?;
-        let mount_output = Command::new("mount")
-            .args(["-t", "tmpfs", "-o", DISK_SIZE_OPTION, "tmpfs"])
-            .arg(folder.path())
-            .output()
-            .map_err(|e| e.to_string())?;
-        if mount_output.status.success() {
-            Ok(Self { folder })
-        } else {
-            Err(String::from_utf8_lossy(&mount_output.stderr).trim().to_owned())
-        }
+    fn mount() -> Self {
+        let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+        let mut mount = Command::new("mount");
+        mount.args(["-t", "tmpfs", "-o", DISK_SIZE_OPTION, "tmpfs"]).arg(folder.path());
+        let status = mount.status().expect("cannot run mount");
+        assert!(status.success(), "cannot mount a small disk; run this test as root");
+        Self { folder }
     }
 
     fn path(&self) -> &Path {
@@ -90,13 +84,7 @@ fn is_unavailable(error: &Error) -> bool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn full_disk_refuses_messages_until_space_is_free() {
-    let disk = match SmallDisk::mount() {
-        Ok(disk) => disk,
-        Err(reason) => {
-            println!("skipped: a small disk cannot be mounted here: {reason}");
-            return;
-        }
-    };
+    let disk = SmallDisk::mount();
     let options = ServerOptions::default()
         .with_data_folder(&disk.path().join("data"))
         .expect_log_event("journal.commit_failed");
@@ -145,13 +133,7 @@ async fn full_disk_refuses_messages_until_space_is_free() {
 /// The backup is written to the disk with the data, which has space for only a part of it.
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_backup_on_full_disk_leaves_no_files() {
-    let disk = match SmallDisk::mount() {
-        Ok(disk) => disk,
-        Err(reason) => {
-            println!("skipped: a small disk cannot be mounted here: {reason}");
-            return;
-        }
-    };
+    let disk = SmallDisk::mount();
     let data = disk.path().join("data");
     // While the copy fills the disk, messages may be refused.
     let options =
@@ -221,13 +203,7 @@ async fn start_voters(disks: &[SmallDisk]) -> Vec<Arc<PresenceService>> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn leader_with_full_disk_steps_aside_until_space_is_free() {
-    let disks: Vec<SmallDisk> = match (0..3).map(|_| SmallDisk::mount()).collect() {
-        Ok(disks) => disks,
-        Err(reason) => {
-            println!("skipped: a small disk cannot be mounted here: {reason}");
-            return;
-        }
-    };
+    let disks: Vec<SmallDisk> = (0..3).map(|_| SmallDisk::mount()).collect();
     let voters = start_voters(&disks).await;
     let groups: Vec<_> = voters.iter().map(|voter| voter.presence_group()).collect();
     let find_leader = || groups.iter().position(|group| *group.subscribe_leadership().borrow());

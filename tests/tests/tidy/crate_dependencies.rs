@@ -49,6 +49,9 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
         "rivals" => vec!["client", "loadtest", "proto"],
+        "microbench" => {
+            [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence", "tests"]].concat()
+        }
         "fuzz" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "loadtest"]].concat(),
         "tests" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "fuzz", "loadtest", "web"]]
             .concat(),

@@ -1,24 +1,22 @@
 //! Measures how fast rounds of matching are: 10,000 conversations wait in 20 queues for 2,000
 //! agents with skills. There are three cases: a few agents become free at a time, all agents sign
 //! in at once, and no free agent is suitable for a waiting conversation.
-//!
-//! `cargo run --profile dist -p frontdesk-core --example matching`
 
+use criterion::{Criterion, criterion_group, criterion_main};
 use frontdesk_core::conversation::{ContactStatus, QueueArrival, QueuedReason};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq};
 use frontdesk_core::matching::skills::{
     SkillLevel, SkillRequirementStep, SkillRequirements, Skills,
 };
 use frontdesk_core::matching::{
-    AgentCandidate, LanguageRequirement, MatchOutcome, MatchRequest, MatchingRules,
-    SelectionPolicy, run_limited_matching_round,
+    AgentCandidate, LanguageRequirement, MatchRequest, MatchingRules, SelectionPolicy,
+    run_limited_matching_round,
 };
 use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
 use frontdesk_core::queue::WaitingConversation;
 use frontdesk_core::site::language::Language;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 use uuid::Uuid;
 
 const QUEUES: usize = 20;
@@ -29,101 +27,29 @@ const CAPACITY: u32 = 4;
 const FREED_SLOTS: usize = 32;
 /// Maximum assignments of one round, the same as in routing.
 const MAX_ASSIGNMENTS: usize = 256;
-/// How long each case is measured.
-const MEASURED_TIME: Duration = Duration::from_secs(5);
 const NOW: Timestamp = Timestamp::from_millis(100_000_000);
 
-fn main() {
-    println!("{WAITING} waiting in {QUEUES} queues, {AGENTS} agents");
-    MatchingBenchmark::few_agents_become_free().measure_rounds("few become free");
-    MatchingBenchmark::all_agents_sign_in().measure_rounds("all sign in");
-    MatchingBenchmark::no_free_agent_suits().measure_rounds("none is suitable");
-}
-
-struct MatchingBenchmark {
-    requests: Vec<MatchRequest>,
-    agents: Vec<AgentCandidate>,
-    next_request: usize,
-    /// Slots that are freed before each round.
-    freed_slots: usize,
-}
-
-impl MatchingBenchmark {
-    fn new(used_slots: u32, freed_slots: usize) -> Self {
-        let requests = (0..WAITING).map(build_request).collect();
-        let agents = (0..AGENTS).map(|n| build_candidate(n, used_slots)).collect();
-        Self { requests, agents, next_request: WAITING, freed_slots }
-    }
-
-    fn few_agents_become_free() -> Self {
-        Self::new(CAPACITY, FREED_SLOTS)
-    }
-
-    fn all_agents_sign_in() -> Self {
-        Self::new(0, 0)
-    }
-
-    /// A tenth of the agents is free, but only for a queue in which nobody waits.
-    fn no_free_agent_suits() -> Self {
-        let mut case = Self::new(CAPACITY, 0);
-        for candidate in case.agents.iter_mut().step_by(10) {
+fn measure_rounds(criterion: &mut Criterion) {
+    let requests: Vec<_> = (0..WAITING).map(build_request).collect();
+    let mut measure = |case: &str, build: &dyn Fn(usize) -> AgentCandidate| {
+        let agents: Vec<_> = (0..AGENTS).map(build).collect();
+        criterion.bench_function(&format!("matching/{case}"), |bencher| {
+            bencher.iter(|| run_limited_matching_round(&requests, &agents, NOW, MAX_ASSIGNMENTS));
+        });
+    };
+    measure("few agents become free", &|n| {
+        build_candidate(n, CAPACITY - u32::from(n * 61 % AGENTS < FREED_SLOTS))
+    });
+    measure("all agents sign in", &|n| build_candidate(n, 0));
+    // A tenth of the agents is free, but only for a queue in which nobody waits.
+    measure("no free agent suits", &|n| {
+        let mut candidate = build_candidate(n, CAPACITY);
+        if n.is_multiple_of(10) {
             let agent = Arc::make_mut(&mut candidate.agent);
-            agent.used_slots = 0;
-            agent.profile.queues = vec![queue_id(QUEUES)];
+            (agent.used_slots, agent.profile.queues) = (0, vec![queue_id(QUEUES)]);
         }
-        case
-    }
-
-    fn measure_rounds(mut self, label: &str) {
-        let (mut rounds, mut assigned) = (Vec::new(), 0);
-        let started = Instant::now();
-        while started.elapsed() < MEASURED_TIME {
-            self.free_some_slots();
-            let round = Instant::now();
-            let decision =
-                run_limited_matching_round(&self.requests, &self.agents, NOW, MAX_ASSIGNMENTS);
-            rounds.push(round.elapsed());
-            assigned += decision.assignments.len();
-            if self.apply_assignments(&decision) == 0 && assigned > 0 && self.freed_slots == 0 {
-                // All agents have been assigned, so the case starts again.
-                self = Self::all_agents_sign_in();
-            }
-        }
-        rounds.sort_unstable();
-        let busy: Duration = rounds.iter().sum();
-        let at = |share: f64| rounds[(rounds.len() as f64 * share) as usize].as_secs_f64() * 1e3;
-        println!(
-            "{label:>14}: {:>9.0} assignments/s of matching, {:>6} rounds, p50 {:.2} ms, p99 {:.2} ms",
-            assigned as f64 / busy.as_secs_f64(),
-            rounds.len(),
-            at(0.5),
-            at(0.99),
-        );
-    }
-
-    fn free_some_slots(&mut self) {
-        for n in 0..self.freed_slots {
-            let index = (self.next_request.wrapping_mul(31) + n * 61) % AGENTS;
-            let agent = Arc::make_mut(&mut self.agents[index].agent);
-            agent.used_slots = agent.used_slots.saturating_sub(1);
-        }
-    }
-
-    /// Removes assigned conversations and adds as many new ones while agents become free.
-    fn apply_assignments(&mut self, decision: &MatchOutcome) -> usize {
-        for assignment in &decision.assignments {
-            let n = assignment.agent.as_uuid().as_u128() as usize - 1;
-            Arc::make_mut(&mut self.agents[n].agent).used_slots += assignment.weight;
-        }
-        let assigned: std::collections::HashSet<_> =
-            decision.assignments.iter().map(|assignment| assignment.conversation).collect();
-        self.requests.retain(|request| !assigned.contains(&request.entry.conversation));
-        for _ in assigned.iter().filter(|_| self.freed_slots > 0) {
-            self.requests.push(build_request(self.next_request));
-            self.next_request += 1;
-        }
-        assigned.len()
-    }
+        candidate
+    });
 }
 
 fn queue_id(n: usize) -> QueueId {
@@ -231,3 +157,6 @@ fn build_candidate(n: usize, used_slots: u32) -> AgentCandidate {
     };
     AgentCandidate::new(Arc::new(view))
 }
+
+criterion_group!(benches, measure_rounds);
+criterion_main!(benches);

@@ -1,11 +1,12 @@
-//! Measures how many reservations per second three voters can agree on, and how long one takes.
+//! Measures how many reservations per second three voters can agree on. Each is released again.
 //!
 //! The voters run in this process, connected by gRPC over the loopback interface. Each syncs its
-//! log to disk. Prints one line for each number of concurrent callers.
+//! log to disk. The time is that of one reservation and its release, as each caller sees it.
 
 #![allow(clippy::disallowed_methods, reason = "tasks of a measurement need no names")]
 
-use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId};
+use criterion::{Criterion, Throughput, criterion_group, criterion_main};
+use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId};
 use frontdesk_core::presence::{
     AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, PresenceReply, RequestId,
     build_node_id,
@@ -13,9 +14,11 @@ use frontdesk_core::presence::{
 use frontdesk_core::time::Millis;
 use frontdesk_presence::{GroupSettings, GrpcTransport, PresenceGroup, VoterAddress, VoterDisk};
 use frontdesk_rpc::{ChannelPool, LocalRoles, SystemClock};
+use futures::future::join_all;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
+use tokio::runtime::Runtime;
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 use uuid::Uuid;
@@ -26,32 +29,22 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const VOTER_COUNT: u64 = 3;
 const AGENT_COUNT: u128 = 500;
-const MEASURED_TIME: Duration = Duration::from_secs(10);
 
-#[tokio::main]
-async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let folder = tempfile::tempdir()?;
-    let groups = start_voters(folder.path()).await?;
-    let node = build_node_id("bench", 1)?;
-    create_online_agents(&groups[0], &node).await?;
-    println!("callers  reservations/s  p50 ms  p99 ms");
-    for callers in [1, 16, 32, 64, 256] {
-        let mut durations = measure_reservation_times(&groups, callers).await;
-        durations.sort_unstable();
-        let percentile_ms = |share: f64| {
-            durations[((durations.len() - 1) as f64 * share) as usize].as_secs_f64() * 1e3
-        };
-        let reservations_per_second = durations.len() as f64 / MEASURED_TIME.as_secs_f64();
-        println!(
-            "{callers:>7}  {reservations_per_second:>14.0}  {:>6.2}  {:>6.2}",
-            percentile_ms(0.5),
-            percentile_ms(0.99)
-        );
+fn measure_reservations(criterion: &mut Criterion) {
+    let runtime = Runtime::new().expect("cannot start the runtime");
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let voters = runtime.block_on(start_voters(folder.path())).expect("cannot start the voters");
+    runtime.block_on(create_online_agents(&voters[0])).expect("cannot create the agents");
+    let mut group = criterion.benchmark_group("reservations");
+    for callers in [1, 16, 64, 256] {
+        group.sample_size(10).throughput(Throughput::Elements(callers as u64));
+        group.bench_function(format!("{callers} callers"), |bencher| {
+            bencher.to_async(&runtime).iter_custom(|rounds| run_callers(&voters, callers, rounds));
+        });
     }
-    for group in groups {
-        group.shutdown().await;
+    for voter in voters {
+        runtime.block_on(voter.shutdown());
     }
-    Ok(())
 }
 
 /// Starts three voters and waits for a leader.
@@ -98,10 +91,8 @@ fn new_request_id() -> RequestId {
 }
 
 /// Creates agents that are online and have free capacity.
-async fn create_online_agents(
-    group: &PresenceGroup,
-    node: &NodeId,
-) -> Result<(), Box<dyn std::error::Error>> {
+async fn create_online_agents(group: &PresenceGroup) -> Result<(), Box<dyn std::error::Error>> {
+    let node = build_node_id("bench", 1)?;
     let join = PresenceAction::JoinNode {
         node: node.clone(),
         role: NodeRole::Gateway,
@@ -127,31 +118,22 @@ async fn create_online_agents(
     Ok(())
 }
 
-/// Runs concurrent callers that reserve and release capacity through all voters in turn. Returns
-/// the duration of each reservation.
-async fn measure_reservation_times(groups: &[PresenceGroup], callers: u128) -> Vec<Duration> {
-    let started = Instant::now();
-    let tasks: Vec<_> = (0..callers)
-        .map(|n| {
-            let group = groups[n as usize % groups.len()].clone();
-            tokio::spawn(async move {
-                let mut durations = Vec::new();
-                while started.elapsed() < MEASURED_TIME {
-                    durations.extend(time_reserve_and_release(&group, n).await);
-                }
-                durations
-            })
+/// The callers use all voters in turn.
+async fn run_callers(voters: &[PresenceGroup], callers: usize, rounds: u64) -> Duration {
+    let started_at = Instant::now();
+    let tasks = voters.iter().cloned().cycle().zip(0..callers as u128).map(|(voter, agent)| {
+        tokio::spawn(async move {
+            for _ in 0..rounds {
+                reserve_and_release(&voter, agent).await;
+            }
         })
-        .collect();
-    let mut all = Vec::new();
-    for task in tasks {
-        all.extend(task.await.unwrap_or_default());
-    }
-    all
+    });
+    join_all(tasks).await.into_iter().for_each(|task| task.expect("a caller failed"));
+    started_at.elapsed()
 }
 
-async fn time_reserve_and_release(group: &PresenceGroup, n: u128) -> Option<Duration> {
-    let key = agent_key(n % AGENT_COUNT).ok()?;
+async fn reserve_and_release(group: &PresenceGroup, agent: u128) {
+    let key = agent_key(agent).expect("a valid key");
     let conversation = ConversationId::from_uuid(Uuid::now_v7());
     let expires_at = frontdesk_rpc::Clock::now(&SystemClock) + Millis::from_mins(1);
     let reserve = PresenceAction::Reserve {
@@ -161,15 +143,16 @@ async fn time_reserve_and_release(group: &PresenceGroup, n: u128) -> Option<Dura
         expires_at,
         queue_limit: None,
     };
-    let started = Instant::now();
-    let reply = group.propose_action(new_request_id(), reserve).await.ok()?;
-    let duration = started.elapsed();
+    let reply = group.propose_action(new_request_id(), reserve).await.expect("cannot reserve");
+    assert!(!matches!(reply, PresenceReply::Refused(_)), "{reply:?}");
     let release = PresenceAction::Release {
         key,
         conversation,
         wrap_up: Millis::ZERO,
         away_after_missed: None,
     };
-    group.propose_action(new_request_id(), release).await.ok()?;
-    (!matches!(reply, PresenceReply::Refused(_))).then_some(duration)
+    group.propose_action(new_request_id(), release).await.expect("cannot release");
 }
+
+criterion_group!(benches, measure_reservations);
+criterion_main!(benches);

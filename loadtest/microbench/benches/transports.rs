@@ -1,10 +1,11 @@
-//! Compares the server's CPU time for a message over WebSockets and over `POST /v1/frames`.
+//! Compares the server's CPU time for a message over WebSockets and over `POST /v1/frames`, and
+//! with traces.
 //!
-//! `transport_cost [RUNS [ROUNDS]]` (3, 50): 100 conversations have two readers each. In a round,
-//! each conversation sends one batch of messages with 128 bytes, and both readers receive them. All
-//! transports use JSON, and take turns on a server. `FRONTDESK_TEST_BINARY` names an optimised
-//! program; `make bench` sets it.
+//! 100 conversations have two readers each. In a round, each conversation sends one batch of
+//! messages with 128 bytes, and both readers receive them. All transports use JSON. The reported
+//! time is the server's CPU time for a round.
 
+use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use frontdesk_client::Transport;
 use frontdesk_loadtest::resource_usage::process_tree_cpu_time;
 use frontdesk_proto::v1::client_frame::Request;
@@ -13,7 +14,9 @@ use frontdesk_proto::v1::{ClientFrame, Cursor};
 use frontdesk_tests::frames_client::{FramesClient, FramesReader};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message};
+use frontdesk_tests::trace_collector::TraceCollector;
 use futures::future::join_all;
+use tokio::runtime::Runtime;
 
 const CONVERSATION_COUNT: usize = 100;
 const BATCH_SIZES: [u32; 2] = [1, 4];
@@ -121,50 +124,43 @@ async fn read_up_to(
     }
 }
 
-/// Microseconds of the server's CPU time for each message.
-async fn measure(
-    server: &TestServer,
-    transport: MeasuredTransport,
-    batch_size: u32,
-    rounds: u32,
-) -> f64 {
-    let starting = (0..CONVERSATION_COUNT).map(|_| MeasuredConversation::start(server, transport));
-    let mut conversations = join_all(starting).await;
-    let cpu_time = || process_tree_cpu_time(server.process().process_id()).expect("no CPU time");
-    let before = cpu_time();
-    for _ in 0..rounds {
-        join_all(conversations.iter_mut().map(|c| c.send_and_receive_batch(batch_size))).await;
+fn measure_transports(criterion: &mut Criterion) {
+    use MeasuredTransport::{HttpPoll, HttpStream, WebSocket};
+    let runtime = Runtime::new().expect("cannot start the runtime");
+    let mut group = criterion.benchmark_group("transports");
+    let collector = runtime.block_on(async { TraceCollector::start() });
+    let untraced = [WebSocket, HttpStream, HttpPoll].map(|transport| (transport, None));
+    let traced = [0.01, 1.0].map(|ratio| (WebSocket, Some(ratio)));
+    for (transport, trace_ratio) in untraced.into_iter().chain(traced) {
+        // A new server, because waiting visitors are asked for their address after minutes.
+        let mut options = ServerOptions::default().with_setting("log.level", "error");
+        for (name, value) in trace_ratio.into_iter().flat_map(|r| collector.trace_settings(r)) {
+            options = options.with_setting(&name, value);
+        }
+        let traces = trace_ratio.map(|r| format!(", trace ratio {r}")).unwrap_or_default();
+        let server = runtime.block_on(options.start_server());
+        let cpu_time =
+            || process_tree_cpu_time(server.process().process_id()).expect("no CPU time");
+        let starting =
+            (0..CONVERSATION_COUNT).map(|_| MeasuredConversation::start(&server, transport));
+        let mut conversations = runtime.block_on(join_all(starting));
+        for size in BATCH_SIZES {
+            let messages = u64::from(size) * CONVERSATION_COUNT as u64;
+            group.sample_size(10).throughput(Throughput::Elements(messages));
+            group.bench_function(format!("{transport:?}{traces}, batches of {size}"), |bencher| {
+                bencher.iter_custom(|rounds| {
+                    let before = cpu_time();
+                    for _ in 0..rounds {
+                        let batches =
+                            conversations.iter_mut().map(|c| c.send_and_receive_batch(size));
+                        runtime.block_on(join_all(batches));
+                    }
+                    cpu_time() - before
+                });
+            });
+        }
     }
-    let messages = f64::from(rounds * batch_size) * CONVERSATION_COUNT as f64;
-    (cpu_time() - before).as_secs_f64() * 1e6 / messages
 }
 
-#[tokio::main]
-async fn main() {
-    use MeasuredTransport::{HttpPoll, HttpStream, WebSocket};
-    let arguments: Vec<u32> = std::env::args().skip(1).map_while(|a| a.parse().ok()).collect();
-    let (runs, rounds) =
-        (arguments.first().copied().unwrap_or(3), arguments.get(1).copied().unwrap_or(50));
-    println!("server CPU per message, median of {runs} runs (multiple of WebSocket)");
-    for batch_size in BATCH_SIZES {
-        let mut costs = [WebSocket, HttpStream, HttpPoll].map(|transport| (transport, Vec::new()));
-        for _ in 0..runs {
-            // A new server, because waiting visitors are asked for their address after minutes.
-            let options = ServerOptions::default().with_setting("log.level", "error");
-            let server = options.start_server().await;
-            for (transport, values) in &mut costs {
-                values.push(measure(&server, *transport, batch_size, rounds).await);
-            }
-        }
-        let [websocket, stream, poll] = costs.map(|(_, mut values)| {
-            values.sort_by(f64::total_cmp);
-            values[values.len() / 2]
-        });
-        println!(
-            "  batches of {batch_size}: WebSocket {websocket:.0} µs, HTTP with streams {stream:.0} µs \
-             ({:.1}), HTTP with polls {poll:.0} µs ({:.1})",
-            stream / websocket,
-            poll / websocket
-        );
-    }
-}
+criterion_group!(benches, measure_transports);
+criterion_main!(benches);

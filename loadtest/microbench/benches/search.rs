@@ -1,9 +1,10 @@
 //! Measures searches in an index of generated conversations.
 //!
-//! `search_bench [--conversations N] [--database sqlite|postgres]` fills a temporary index without
-//! a journal. Then it prints how long the index takes to find a page for each kind of search. The
-//! words have a Zipf distribution, and the conversations are spread over two years.
+//! Fills a temporary index without a journal, then finds a page for each kind of search. The words
+//! have a Zipf distribution, and the conversations are spread over two years. The variable
+//! `CONVERSATIONS` sets their number; the default is 100,000.
 
+use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::search::{
@@ -16,7 +17,8 @@ use frontdesk_store::search_index::SearchIndexStore;
 use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
 use rand::random_range;
 use std::error::Error;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::runtime::Runtime;
 use uuid::Uuid;
 
 type BenchResult<T = ()> = Result<T, Box<dyn Error>>;
@@ -30,7 +32,6 @@ const FIRST_START_MILLIS: u64 = 1_700_000_000_000;
 const DAY_MILLIS: u64 = 86_400_000;
 const PERIOD_MILLIS: u64 = 730 * DAY_MILLIS;
 const ENTRIES_PER_WRITE: u64 = 5_000;
-const SEARCHES_PER_KIND: usize = 100;
 /// A page of the console, and one more match that shows whether it is the last.
 const PAGE_LIMIT: u32 = 26;
 
@@ -80,14 +81,12 @@ fn generate_entry(site: &SiteId, queue: &QueueId, number: u64, count: u64) -> In
 }
 
 async fn fill_index(store: &dyn SearchIndexStore, site: &SiteId, count: u64) -> BenchResult {
-    let (queue, mut term_count): (QueueId, usize) = ("general".parse()?, 0);
+    let queue: QueueId = "general".parse()?;
     for first in (0..count).step_by(ENTRIES_PER_WRITE as usize) {
         let numbers = first..count.min(first + ENTRIES_PER_WRITE);
         let entries: Vec<_> = numbers.map(|n| generate_entry(site, &queue, n, count)).collect();
-        term_count += entries.iter().map(|entry| entry.terms.len()).sum::<usize>();
         store.put_index_entries(site, entries).await?;
     }
-    println!("{count} conversations with {term_count} terms");
     Ok(())
 }
 
@@ -134,38 +133,24 @@ fn random_query(site: &SiteId, kind: &str, count: u64) -> IndexQuery {
     IndexQuery::from_filter(site, &filter).readable_by(&agent).after_page(after)
 }
 
-async fn measure_searches(store: &dyn SearchIndexStore, site: &SiteId, count: u64) -> BenchResult {
-    println!("{:<18}{:>9}{:>9}{:>9}{:>7}", "search", "p50 ms", "p95 ms", "max ms", "hits");
-    for kind in SEARCH_KINDS {
-        let (mut durations, mut hits) = (Vec::<Duration>::new(), 0);
-        for _ in 0..SEARCHES_PER_KIND {
-            let query = random_query(site, kind, count);
-            let started = Instant::now();
-            hits += store.find_index_matches(&query, PAGE_LIMIT).await?.len();
-            durations.push(started.elapsed());
-        }
-        durations.sort();
-        let [p50, p95, max] = [50, 95, 100]
-            .map(|percent| durations[SEARCHES_PER_KIND * percent / 100 - 1].as_secs_f64() * 1e3);
-        println!("{kind:<18}{p50:>9.1}{p95:>9.1}{max:>9.1}{:>7}", hits / SEARCHES_PER_KIND);
-    }
-    Ok(())
-}
-
-async fn run_on_sqlite(site: &SiteId, count: u64) -> BenchResult {
-    let folder = tempfile::tempdir()?;
-    let store = SqliteDesk::open(&DataFolder::lock(folder.path())?)?;
+async fn fill_sqlite(
+    folder: &std::path::Path,
+    site: &SiteId,
+    count: u64,
+) -> BenchResult<SqliteDesk> {
+    let store = SqliteDesk::open(&DataFolder::lock(folder)?)?;
     // Larger first segments save merges while the index is filled.
-    rusqlite::Connection::open(folder.path().join("search.db"))?
+    rusqlite::Connection::open(folder.join("search.db"))?
         .execute("INSERT INTO postings (postings, rank) VALUES ('hashsize', 67108864)", [])?;
-    let started = Instant::now();
     fill_index(&store, site, count).await?;
-    println!("SQLite was filled in {:.0?}", started.elapsed());
-    measure_searches(&store, site, count).await
+    Ok(store)
 }
 
-async fn run_on_postgres(site: &SiteId, count: u64) -> BenchResult {
-    let server = TestPostgresServer::start()?;
+async fn fill_postgres(
+    server: &TestPostgresServer,
+    site: &SiteId,
+    count: u64,
+) -> BenchResult<PostgresDesk> {
     let url = server.database_url("postgres");
     // The server listens a moment before it accepts connections.
     let (client, connection) = loop {
@@ -182,34 +167,41 @@ async fn run_on_postgres(site: &SiteId, count: u64) -> BenchResult {
     let create_index: String = client.query_one(select_index, &[]).await?.get(0);
     let prepare = "DROP INDEX search_entries_by_terms; ALTER TABLE search_entries SET UNLOGGED";
     client.batch_execute(prepare).await?;
-    let started = Instant::now();
     fill_index(&store, site, count).await?;
     client.batch_execute(&format!("SET maintenance_work_mem = '1GB'; {create_index}")).await?;
     client.batch_execute("VACUUM ANALYZE search_entries").await?;
-    println!("PostgreSQL was filled in {:.0?}", started.elapsed());
     connection_task.abort();
-    measure_searches(&store, site, count).await
+    Ok(store)
 }
 
-#[tokio::main]
-async fn main() -> BenchResult {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let (mut count, mut database) = (1_000_000_u64, None);
-    for flag in arguments.chunks(2) {
-        match flag {
-            [name, value] if name == "--conversations" => count = value.parse()?,
-            [name, value] if name == "--database" && (value == "sqlite" || value == "postgres") => {
-                database = Some(value.as_str());
-            }
-            _ => return Err("flags: --conversations N, --database sqlite|postgres".into()),
+fn measure_searches(criterion: &mut Criterion) {
+    let runtime = Runtime::new().expect("cannot start the runtime");
+    let count =
+        std::env::var("CONVERSATIONS").map_or(100_000, |text| text.parse().expect("a number"));
+    let site: SiteId = "shop".parse().expect("a valid id");
+    let mut measure = |database: &str, store: &dyn SearchIndexStore| {
+        for kind in SEARCH_KINDS {
+            criterion.bench_function(&format!("search/{database}/{kind}"), |bencher| {
+                let search = |query| {
+                    runtime
+                        .block_on(store.find_index_matches(&query, PAGE_LIMIT))
+                        .expect("the search failed")
+                };
+                bencher.iter_batched(
+                    || random_query(&site, kind, count),
+                    search,
+                    BatchSize::SmallInput,
+                );
+            });
         }
-    }
-    let site: SiteId = "shop".parse()?;
-    if database != Some("postgres") {
-        run_on_sqlite(&site, count).await?;
-    }
-    if database != Some("sqlite") {
-        run_on_postgres(&site, count).await?;
-    }
-    Ok(())
+    };
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let sqlite = runtime.block_on(fill_sqlite(folder.path(), &site, count));
+    measure("sqlite", &sqlite.expect("cannot fill SQLite"));
+    let server = TestPostgresServer::start().expect("cannot start PostgreSQL");
+    let postgres = runtime.block_on(fill_postgres(&server, &site, count));
+    measure("postgres", &postgres.expect("cannot fill PostgreSQL"));
 }
+
+criterion_group!(benches, measure_searches);
+criterion_main!(benches);

@@ -1,0 +1,192 @@
+"""Runs scenarios of the harness against new servers, and prints a table with a column for each build.
+
+A build is a folder such as target/release, with the program `frontdesk`. The builds take turns, so
+that a busy moment of the machine does not favour one. The load generator comes from the last build.
+"""
+
+import argparse
+import json
+import os
+import re
+import statistics
+import subprocess
+import tempfile
+import threading
+import time
+from contextlib import contextmanager
+from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+SCENARIOS = Path(__file__).parent / "scenarios"
+ONE_PROCESS = ("dev", "--listen", "127.0.0.1:0")
+CLUSTER = ("cluster", "up", "--base-port", "0")
+# The server returns freed memory every 5 s.
+IDLE_SECONDS = 8
+WEBHOOK_ANSWER_SECONDS = 0.05
+EXIT_FAILED, EXIT_INVALID = 2, 5
+# The most that a site may have. No message contains their words.
+KEYWORD_RULES = [
+    {"name": f"rule-{n}", "on": "message", "when": {"text": [f"refund{n}", f"my invoice{n}"]}, "do": [{"tag": "found"}]}
+    for n in range(256)
+]
+
+
+@dataclass
+class Server:
+    binary: Path
+    pid: int
+    folder: Path
+    announcement: dict
+
+    def targets(self):
+        return self.announcement.get("gateways") or [self.announcement["listen"]]
+
+    def ctl(self, *arguments):
+        supervisor = next(account for account in self.announcement["agents"] if account["role"] == "supervisor")
+        command = [self.binary, "ctl", "--target", self.targets()[0], "--email", supervisor["email"], *arguments]
+        environment = os.environ | {"FRONTDESK_PASSWORD": supervisor["password"]}
+        subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True)
+
+    def apply(self, document):
+        (self.folder / "site.yaml").write_text(json.dumps(document))
+        self.ctl("apply", "-f", self.folder / "site.yaml")
+
+
+def raised_limits(binary):
+    """The limits are raised and not lifted, so that the results include the time to count."""
+    settings = subprocess.check_output([binary, "config"], text=True)
+    names = re.findall(r"^(\w+) =", settings.split("[gateway.limits]")[1].split("\n\n")[0], re.MULTILINE)
+    return {f"FRONTDESK_GATEWAY__LIMITS__{name.upper()}": str(10**12) for name in names}
+
+
+@contextmanager
+def running_server(build, command, extra_agents=10):
+    binary = build / "frontdesk"
+    environment = os.environ | raised_limits(binary) | {"FRONTDESK_LOG__LEVEL": "error"}
+    with tempfile.TemporaryDirectory() as folder:
+        # As root, PostgreSQL runs as another user, who must be able to enter.
+        os.chmod(folder, 0o711)
+        arguments = ["--data", f"{folder}/data", "--output", "json", "--extra-agents", str(extra_agents)]
+        with subprocess.Popen([binary, *command, *arguments], stdout=subprocess.PIPE, env=environment) as process:
+            try:
+                announcement = process.stdout.readline()
+                if not Path(folder, "accounts.json").write_bytes(announcement):
+                    raise SystemExit(f"{binary} did not start")
+                yield Server(binary, process.pid, Path(folder), json.loads(announcement))
+            finally:
+                process.terminate()
+
+
+def run_scenario(server, generator, scenario):
+    """Returns the figures of one run, by name."""
+    result = server.folder / "result.json"
+    options = [f"--accounts={server.folder}/accounts.json", f"--server-pid={server.pid}", f"--json={result}"]
+    options += [f"--target={target}" for target in server.targets()]
+    environment = os.environ | {"LOADTEST_SIGNAL": f"{server.binary} cluster signal --data {server.folder}/data"}
+    command = [generator, "run", SCENARIOS / f"{scenario}.toml", *options]
+    finished = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    if finished.returncode not in (0, EXIT_FAILED, EXIT_INVALID):
+        raise SystemExit(f"{scenario} did not pass with {server.binary}:\n{finished.stdout}{finished.stderr}")
+    report = json.loads(result.read_text())
+    for reason in report["reasons"]:
+        print(f"  {report['verdict']}: {reason['text']}")
+    if scenario in ("idle-connections", "live-conversations"):
+        return {"memory per connection, KiB": (report["server"]["bytes_per_connection"] or 0) / 1024}
+    period, acknowledgement = report["measured_period"], report["latencies"]["ack"]
+    return {
+        "CPU per message, µs": report["server"]["cpu_us_per_message"],
+        "delivered messages/s": report["counters"]["delivered"] / (period["to_s"] - period["from_s"]),
+        "acknowledgement p50, ms": acknowledgement["p50_us"] / 1000,
+        "acknowledgement p99, ms": acknowledgement["p99_us"] / 1000,
+    }
+
+
+def measure_scenario(command, scenario, document=None):
+    def measure(build, generator):
+        with running_server(build, command) as server:
+            if document:
+                server.apply(document)
+            return run_scenario(server, generator, scenario)
+
+    return measure
+
+
+def measure_idle_memory(build, _generator):
+    with running_server(build, ONE_PROCESS, extra_agents=0) as server:
+        time.sleep(IDLE_SECONDS)
+        status = Path(f"/proc/{server.pid}/status").read_text()
+    mib = {name: int(kib) / 1024 for name, kib in re.findall(r"^(\w+):\s+(\d+) kB", status, re.MULTILINE)}
+    return {"resident memory, MiB": mib["VmRSS"], "the same without code, MiB": mib["RssAnon"]}
+
+
+def measure_webhook(build, generator):
+    arrivals = []
+
+    class Receiver(BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def do_POST(self):
+            self.rfile.read(int(self.headers["content-length"]))
+            arrivals.append(time.monotonic())
+            time.sleep(WEBHOOK_ANSWER_SECONDS)
+            self.send_response_only(204)
+            self.end_headers()
+
+    # The server opens its connections all at once.
+    ThreadingHTTPServer.request_queue_size = 1024
+    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as receiver, running_server(build, ONE_PROCESS) as server:
+        threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        url = f"http://127.0.0.1:{receiver.server_port}"
+        server.apply({"webhooks": [{"name": "bench", "url": url, "events": ["message"]}]})
+        server.ctl("webhooks", "create-secret", "bench")
+        figures = run_scenario(server, generator, "steady-1k")
+        receiver.shutdown()
+    return figures | {"webhooks/s": len(arrivals) / (arrivals[-1] - arrivals[0])}
+
+
+MEASUREMENTS = {
+    "saturate": measure_scenario(ONE_PROCESS, "saturate"),
+    "saturate-with-rules": measure_scenario(ONE_PROCESS, "saturate", {"rules": KEYWORD_RULES}),
+    "open-5k": measure_scenario(ONE_PROCESS, "open-5k"),
+    "steady-1k": measure_scenario(ONE_PROCESS, "steady-1k"),
+    "steady-1k-with-webhook": measure_webhook,
+    "quiet-desk": measure_scenario(ONE_PROCESS, "quiet-desk"),
+    "idle": measure_idle_memory,
+    "idle-connections": measure_scenario(ONE_PROCESS, "idle-connections"),
+    "live-conversations": measure_scenario(ONE_PROCESS, "live-conversations"),
+    **{f"cluster-{n}-owners": measure_scenario((*CLUSTER, "--sessions", str(n)), "saturate") for n in (1, 2, 4)},
+    "cluster-many-chats": measure_scenario(CLUSTER, "many-chats"),
+    "cluster-hand-off": measure_scenario(CLUSTER, "hand-off"),
+}
+
+
+def format_values(values):
+    digits = 0 if max(values) >= 100 else 1 if max(values) >= 10 else 2
+    median = f"{statistics.median(values):,.{digits}f}"
+    return f"{median} ({min(values):,.{digits}f}–{max(values):,.{digits}f})" if len(values) > 1 else median
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("builds", nargs="+", type=Path, metavar="BUILD")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--only", action="append", choices=MEASUREMENTS, help="may be repeated")
+    arguments = parser.parse_args()
+    generator = arguments.builds[-1] / "frontdesk-loadtest"
+    table = {}
+    for round_number in range(1, arguments.rounds + 1):
+        for name in arguments.only or MEASUREMENTS:
+            for build in arguments.builds:
+                print(f"round {round_number}: {name} with {build}", flush=True)
+                for figure, value in MEASUREMENTS[name](build, generator).items():
+                    print(f"  {figure}: {format_values([value])}", flush=True)
+                    table.setdefault(f"{name}: {figure}", {}).setdefault(build, []).append(value)
+    print("\n| measured |", " | ".join(map(str, arguments.builds)), "|")
+    print("|---" * (len(arguments.builds) + 1) + "|")
+    for row, cells in table.items():
+        print(f"| {row} |", " | ".join(map(format_values, cells.values())), "|")
+
+
+if __name__ == "__main__":
+    main()
