@@ -2,17 +2,20 @@
 
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CourierSettings {
-    /// Seconds between two checks for events of which no notice has arrived, 1–3,600. Search and
-    /// mail see the plain messages of a live chat within this time.
+    /// Seconds between two checks for new events, 1–3,600. Search and mail see the messages of an
+    /// open chat within this time. Webhooks do not wait for the check, nor do answers to a visitor
+    /// who has left contact details or written by mail.
     pub check_secs: u64,
-    /// The address at which people reach the gateway, for links in mails.
+    /// The address at which people reach the gateway, for links in mails. A cluster with an SMTP
+    /// server needs it.
     pub public_url: String,
     /// `smtps://USER:PASSWORD@HOST` or `smtp://USER:PASSWORD@HOST?tls=required`. Empty: no server.
     pub smtp_url: String,

@@ -1,9 +1,10 @@
 //! The settings of the desk.
 
 use frontdesk_core::time::Millis;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct DeskSettings {
     /// Maximum number of passwords that are checked at the same time, at least 1. Each uses a core
@@ -14,7 +15,9 @@ pub struct DeskSettings {
     pub max_waiting_sign_ins: usize,
     /// How long sites and accounts are cached, in milliseconds. Changes by other processes are seen
     /// after this time at the latest.
+    #[schemars(with = "u64")]
     pub cache_for_ms: Millis,
+    /// The cost of a password hash (argon2id), for new passwords.
     pub password_cost: PasswordCost,
 }
 
@@ -30,7 +33,7 @@ impl Default for DeskSettings {
 }
 
 /// The cost of argon2id for new passwords. Stored hashes keep their cost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PasswordCost {
     /// In KiB, at least 8.

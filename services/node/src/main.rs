@@ -18,6 +18,7 @@ mod local_cluster;
 mod open_file_limit;
 mod operator_identity;
 mod private_folder;
+mod reference;
 mod secrets;
 mod settings;
 mod sign_in;
@@ -38,7 +39,7 @@ fn main() -> ExitCode {
         FrontdeskCommand::Ctl(_)
             | FrontdeskCommand::Config(_)
             | FrontdeskCommand::Doctor(_)
-            | FrontdeskCommand::Metrics
+            | FrontdeskCommand::Docs { .. }
     ) {
         closed_output::exit_quietly_when_output_is_closed();
     }
@@ -109,8 +110,8 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             }
             result => result_to_exit_code("ctl", result),
         },
-        FrontdeskCommand::Metrics => {
-            print!("{}", frontdesk_telemetry::metric_catalog::render_metrics_documentation());
+        FrontdeskCommand::Docs { page } => {
+            print!("{}", reference::render_page(page));
             ExitCode::SUCCESS
         }
         FrontdeskCommand::Doctor(args) => {

@@ -8,28 +8,41 @@ use figment::Figment;
 use figment::error::{Actual, Kind};
 use figment::providers::{Env, Format as _, Serialized, Toml};
 use frontdesk_telemetry::{LogSettings, TelemetrySettings};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// Variables that start with `FRONTDESK_` but are not settings.
 const IGNORED_VARIABLES: [&str; 3] = ["config", "password", "test_binary"];
 
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct FrontdeskSettings {
-    /// The folder for all persistent data.
+    /// The folder for data. In a cluster, only `presence` processes need one.
     pub(crate) data: PathBuf,
+    /// What the process logs, and in which format.
     pub(crate) log: LogSettings,
+    /// Debug pages and traces.
     pub(crate) telemetry: TelemetrySettings,
+    /// How the processes of a cluster find and trust each other.
     pub(crate) cluster: ClusterSettingsSection,
+    /// The database of a cluster.
     pub(crate) postgres: frontdesk_store::postgres::PostgresSettings,
+    /// The message broker of a cluster.
     pub(crate) redis: frontdesk_bus::RedisSettings,
+    /// Where a cluster keeps uploaded files.
     pub(crate) attachments: frontdesk_store::attachments::AttachmentsSettings,
+    /// The connections of browsers and apps.
     pub(crate) gateway: frontdesk_gateway::GatewaySettings,
+    /// Conversations and their messages. The defaults suit most installations.
     pub(crate) sessions: frontdesk_sessions::SessionsSettings,
+    /// The queues of waiting visitors.
     pub(crate) queueing: frontdesk_queueing::QueueingSettings,
+    /// Offers to agents.
     pub(crate) routing: frontdesk_routing::RoutingSettings,
+    /// Sites, accounts and passwords.
     pub(crate) desk: frontdesk_desk::DeskSettings,
+    /// Mail, webhooks and search.
     pub(crate) courier: frontdesk_courier::CourierSettings,
 }
 

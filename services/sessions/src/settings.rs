@@ -1,10 +1,11 @@
 //! Settings of the sessions role.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SessionsSettings {
     /// Commands that may wait for one shard. At about 400 bytes each, 1,024 commands for each of
@@ -22,7 +23,7 @@ pub struct SessionsSettings {
     /// Attempts to append the events of a command, if the journal refuses them.
     pub append_attempts: u8,
     /// Whether gateways get the latest sequence numbers of a conversation again, about a second
-    /// after its last events. Needed when the bus may lose deliveries.
+    /// after its last events. They then notice a lost delivery soon. Always on in a cluster.
     pub announce_event_numbers: bool,
 }
 

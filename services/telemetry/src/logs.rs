@@ -4,6 +4,7 @@
 //! Never logs events of libraries below `info`: they may contain messages and names.
 
 use parking_lot::{Mutex, MutexGuard};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::io::IsTerminal as _;
 use std::sync::Arc;
@@ -20,20 +21,23 @@ const OWN_TARGET_PREFIX: &str = "frontdesk";
 /// The longest time for which the log level can be changed: one day.
 const MAX_LEVEL_CHANGE_DURATION: Duration = Duration::from_secs(24 * 3_600);
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LogFormat {
+    /// For people.
     #[default]
     Text,
     /// One JSON object per line.
     Json,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct LogSettings {
-    /// Directives such as `info` or `warn,frontdesk_gateway=debug`.
+    /// The lowest level to log: `error`, `warn`, `info`, `debug` or `trace`. With
+    /// `warn,frontdesk_gateway=debug`, the gateway logs at `debug` and all other parts at `warn`.
     pub level: String,
+    /// The form of a line.
     pub format: LogFormat,
 }
 

@@ -4,7 +4,6 @@
 mod crate_dependencies;
 mod document_links;
 mod gateway_rooms;
-mod limits_table;
 mod log_event_names;
 mod metric_catalog;
 mod repository_layout;

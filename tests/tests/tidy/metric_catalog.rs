@@ -1,6 +1,6 @@
 //! Checks that the catalog contains exactly the metrics that the code records.
 
-use crate::{assert_no_violations, read_files_with_endings, read_repository_file};
+use crate::{assert_no_violations, read_files_with_endings};
 use frontdesk_telemetry::metric_catalog::{self, MetricKind};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -87,15 +87,4 @@ fn catalog_contains_exactly_the_recorded_metrics() {
         frontdesk_names.filter(|name| !metric_uses.iter().any(|found| found.metric_name == **name));
     violations.extend(unrecorded_names.map(|name| format!("no code records {name}")));
     assert_no_violations("differences between the metric catalog and the code", violations);
-}
-
-#[test]
-fn metrics_page_matches_the_catalog() {
-    let page =
-        read_repository_file("services/telemetry/METRICS.md").expect("cannot read METRICS.md");
-    let is_stale = page.text != metric_catalog::render_metrics_documentation();
-    assert!(
-        !is_stale,
-        "METRICS.md is outdated; run: frontdesk metrics > services/telemetry/METRICS.md"
-    );
 }

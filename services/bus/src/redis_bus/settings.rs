@@ -5,6 +5,7 @@ use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use redis::{
     ClientTlsConfig, ConnectionAddr, ProtocolVersion, RedisConnectionInfo, TlsCertificates,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::IpAddr;
@@ -19,7 +20,7 @@ const FIRST_RECONNECT_PAUSE: Duration = Duration::from_millis(50);
 const MAX_PREFIX_BYTES: usize = 64;
 
 /// Settings of the bus over Redis 7 or later. `Debug` hides the passwords.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RedisSettings {
     /// The server's name or IP address. Ignored with `sentinels` or `cluster`.
@@ -35,10 +36,13 @@ pub struct RedisSettings {
     pub cluster: Vec<String>,
     /// The user to log in as. Without it, the default user.
     pub username: Option<String>,
+    /// Special characters need no encoding.
     pub password: Option<String>,
     /// A file with the password, used instead of `password`. It is read for each connection.
     pub password_file: Option<PathBuf>,
+    /// The user to log in as at the sentinels.
     pub sentinel_username: Option<String>,
+    /// The password of the sentinels.
     pub sentinel_password: Option<String>,
     /// A file with the password of the sentinels, used instead of `sentinel_password`.
     pub sentinel_password_file: Option<PathBuf>,

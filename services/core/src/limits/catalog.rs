@@ -1,66 +1,87 @@
 //! Lists every limit with its default. A limit's name is also its setting and its metric label.
 
 use super::LimitScope::{self, Conversation, Network, Person, Process, Site};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Something that clients use, and that is limited.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// Something that clients use, and that is limited. `frontdesk docs limits` prints these comments.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
 pub enum Resource {
+    /// New TCP connections. Refusal: closed at once.
     NewSockets,
-    /// TCP connections that carry HTTP or gRPC. A WebSocket counts only as a connection.
+    /// TCP connections for HTTP and gRPC, without WebSockets. Refusal: closed at once.
     Sockets,
+    /// Unfinished TLS handshakes. Refusal: closed at once.
     TlsHandshakes,
-    /// All HTTP requests and gRPC calls, counted before the caller is known.
+    /// All HTTP requests and gRPC calls, pages included, counted before the caller is known.
     HttpRequests,
-    /// Those whose answer has not been sent completely.
+    /// HTTP requests and gRPC calls whose answer has not been sent completely.
     OpenHttpRequests,
-    /// Memory for batches and request bodies that have arrived only in part.
+    /// Memory for batches and request bodies that have arrived only in part. Refusal: 4100, or 429
+    /// for a network and 503 for the process.
     IncomingBytes,
-    /// Time in which the gateway works for sockets and connections, in microseconds.
+    /// Time in which the gateway works for sockets, connections and requests. The client waits.
+    /// Refusal if it would wait over 2 s: 4101, 429, or closed at once.
     BusyTime,
+    /// New chat connections. Refusal: 4101.
     NewConnections,
-    /// Chat connections and streams, counted before anybody has signed in on them.
+    /// Chat connections and streams, counted before the Hello. Refusal: 4100.
     Connections,
-    /// The same connections, counted when the person is known.
+    /// Chat connections and streams, counted after the Hello. Refusal: 4100.
     SignedInConnections,
+    /// Requests in a chat connection, and calls with a token. Refusal: 429, but 503 for the process
+    /// and 4101 for a Hello.
     Requests,
+    /// Tokens for new visitors. Renewals do not count. Tokens with a proof of work do not count for
+    /// the site.
     VisitorTokens,
     /// Reports that an invitation was shown or clicked, or led to a chat.
     InvitationCounts,
     /// Requests for a transcript or for a new password by mail.
     MailRequests,
+    /// Started and reopened chats.
     ChatStarts,
-    /// The same starts over a longer time. A chat that waits takes an agent's time later.
+    /// Started and reopened chats over a longer time, because a waiting chat takes an agent's time
+    /// later.
     HourlyChatStarts,
-    /// Bytes that messages add to the journal.
+    /// Messages, notes and other stored texts, with 128 bytes more for each.
     MessageBytes,
-    /// The same bytes over a short time, so that nobody writes the budget of an hour at once.
+    /// Stored texts over a short time, so that nobody writes the budget of an hour at once.
     MessageBurstBytes,
-    /// Bytes of stored events that are read for a client: to catch up, as history or as a transcript.
+    /// Stored events that a client reads: missed events, history and transcripts. The client waits
+    /// and is not refused.
     HistoryBytes,
+    /// Attempts to sign in.
     SignInAttempts,
+    /// Passwords that are being checked. Refusal: 429, but 503 for the process.
     PasswordChecks,
-    /// A sign-in with an OpenID provider has three steps.
+    /// Steps of sign-ins with OpenID; a sign-in has three. Refusal: 429, or the message `busy`.
     ProviderSignInSteps,
 
+    /// Running uploads. Refusal: 429, but 503 for the process.
     Uploads,
+    /// Uploaded files.
     UploadBytes,
-    /// Files, transcripts and exports that are being sent.
+    /// Running downloads of files, transcripts and exports. Refusal: 429, but 503 for the process.
     Downloads,
+    /// Downloaded files.
     DownloadBytes,
 
     /// Mails that are being posted to `/v1/mail`. Each is kept in memory.
     MailUploads,
+    /// Mails that are posted to `/v1/mail`.
     MailUploadBytes,
-    /// Conversations that mails start, counted by the courier, like the next two.
+    /// Conversations that mails start. A sender's further mails are refused. A site's further mails
+    /// get 429, or wait in the IMAP mailbox.
     DailyMailStarts,
+    /// Mails that continue a conversation. Further mails are refused.
     MailReplies,
-    /// Events that tell the staff about a refused mail.
+    /// Notices that tell the staff about a refused mail. Further notices are left out.
     MailRefusalNotices,
 
-    /// Statistics, searches and exports.
+    /// Running statistics, trials and counts of rules, audit pages, searches, exports and erasures.
     ExpensiveQueries,
     /// Changes of one's own name or picture. A new name adds a version to the site's history.
     ProfileChanges,

@@ -10,13 +10,14 @@ pub use oidc::{OidcSettings, SiteAccessGrant, StaffRole};
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::tls::TlsFiles;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct GatewaySettings {
     /// The listening address for HTTP/1.1, HTTP/2, gRPC and WebSocket.
@@ -28,7 +29,9 @@ pub struct GatewaySettings {
     /// Proxies in front of the gateway. Only from these addresses is the client address in
     /// `X-Forwarded-For` trusted.
     pub trusted_proxies: Vec<NetworkRange>,
-    /// The budgets of a person, a conversation, a network, a site and this process.
+    /// The budgets of a person, a conversation, a network, a site and this process. `frontdesk docs
+    /// limits` lists them.
+    #[schemars(with = "std::collections::BTreeMap<String, u64>")]
     pub limits: LimitSettings,
     /// Clients at these addresses draw on no budget. Meant for load generators.
     pub unlimited_networks: Vec<NetworkRange>,
@@ -39,9 +42,9 @@ pub struct GatewaySettings {
     /// rotated without a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token_keys_file: Option<PathBuf>,
-    /// Lifetime of a visitor's token.
+    /// Lifetime of a visitor's token. A connected client renews it.
     pub visitor_token_seconds: u64,
-    /// Lifetime of an agent's token.
+    /// Lifetime of an agent's token. A connected client renews it.
     pub agent_token_hours: u64,
     /// Greatest age of an agent's or supervisor's session. Then they must sign in again.
     pub agent_session_hours: u64,
@@ -49,17 +52,17 @@ pub struct GatewaySettings {
     pub ping_interval_seconds: u64,
     /// The time limit for the Hello of a new connection.
     pub hello_timeout_seconds: u64,
-    /// Maximum size of an uploaded file.
+    /// The largest size of an uploaded file.
     pub attachment_max_bytes: usize,
     /// Planned stop: how long `/readyz` reports "not ready" before clients are asked to reconnect,
-    /// so that load balancers notice.
+    /// so that load balancers notice. The gateway already refuses new clients meanwhile.
     pub drain_notice_seconds: u64,
     /// Planned stop: clients per second that are asked to reconnect elsewhere.
     pub drain_clients_per_second: u32,
     /// Planned stop: each client waits a random time up to this before it reconnects.
     pub drain_jitter_ms: u64,
     /// Planned stop: clients that are still connected after this time are disconnected, with a code
-    /// that lets them resume.
+    /// that lets them resume. Set a longer time for more than 4,000 clients.
     pub drain_deadline_seconds: u64,
     /// How long a stop waits for connections to end before it closes them.
     pub stop_grace_seconds: u64,
@@ -72,7 +75,7 @@ pub struct GatewaySettings {
     pub loopback_origins: bool,
     /// Publishes the gRPC schema, including `AdminService`, for tools such as grpcurl.
     pub grpc_reflection: bool,
-    /// The demo shop. Absent when it is off.
+    /// Turns on the demo shop at `/demo/`. `frontdesk dev` always has one.
     pub demo: Option<DemoSettings>,
     /// Opens `/mailbox/`. Only `frontdesk dev` sets it, and only without an SMTP server.
     #[serde(skip)]
@@ -119,7 +122,7 @@ impl GatewaySettings {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DemoSettings {
     /// The public key of the site for the demo's widget.
@@ -127,11 +130,12 @@ pub struct DemoSettings {
 }
 
 /// A token key. `Debug` hides the secret part.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TokenKey {
     /// The name of the key in each token's header. Must be unique.
     pub kid: String,
+    /// How the key signs.
     #[serde(default)]
     pub algorithm: TokenAlgorithm,
     /// Standard Base64. For `hs256`: at least 32 bytes. For `eddsa`: the PKCS#8 DER of the private
@@ -142,7 +146,7 @@ pub struct TokenKey {
     pub public_key: String,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum TokenAlgorithm {
     #[default]

@@ -2,16 +2,18 @@
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::PathBuf;
 
 /// An OpenID provider for agents and supervisors. `Debug` hides the secret.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OidcSettings {
     /// The provider's issuer URL, exactly as the provider states it:
-    /// `https://login.example/realms/shop`.
+    /// `https://login.example/realms/shop`. It must use HTTPS, unless the provider runs on the same
+    /// machine.
     pub issuer: String,
     /// The client id of Frontdesk at the provider.
     pub client_id: String,
@@ -28,6 +30,7 @@ pub struct OidcSettings {
     /// The provider's name on the sign-in button.
     #[serde(default = "OidcSettings::default_label")]
     pub label: String,
+    /// What Frontdesk asks the provider for.
     #[serde(default = "OidcSettings::default_scopes")]
     pub scopes: Vec<String>,
     /// The claim with the email address. `email_verified` must be true, whatever this claim is
@@ -54,9 +57,11 @@ pub struct OidcSettings {
 }
 
 /// A rule that admits people to a site.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SiteAccessGrant {
+    /// The site to which the rule admits people.
+    #[schemars(with = "String")]
     pub site: SiteId,
     /// The role, applied at each sign-in. When absent, an account keeps its role, and a new account
     /// is an agent.
@@ -70,7 +75,7 @@ pub struct SiteAccessGrant {
     pub values: Vec<String>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum StaffRole {
     /// Answers chats.

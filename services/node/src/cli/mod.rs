@@ -70,8 +70,19 @@ pub(crate) enum FrontdeskCommand {
     Ctl(CtlArgs),
     /// Check the settings, services and processes of a cluster, and say how to repair them.
     Doctor(DoctorArgs),
-    /// Print a table of all metrics.
+    /// Print a reference page of the handbook, as Markdown.
+    Docs {
+        /// The page to print.
+        page: ReferencePage,
+    },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ReferencePage {
+    ServerSettings,
+    Limits,
     Metrics,
+    Commands,
 }
 
 /// Settings from the command line. They override `FRONTDESK_…` variables, which override the file.

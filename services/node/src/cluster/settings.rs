@@ -1,35 +1,39 @@
 //! The `[cluster]` settings. All processes can share one file; flags select the process.
 
 use frontdesk_rpc::tls::TlsFiles;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 /// A founder of the presence group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct VoterSettings {
     /// Below 1,000. An id must never be reused for another voter.
     pub(crate) id: u64,
+    /// The name with which the `presence` process starts.
     pub(crate) name: String,
     /// `host:port` of its internal listener.
     pub(crate) address: String,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct ClusterSettingsSection {
-    /// Unique in the cluster: `[a-z0-9-]`, at most 51 bytes.
+    /// Unique in the cluster: `[a-z0-9-]`, at most 51 bytes. `--name` overrides it.
     pub(crate) name: String,
-    /// The address of the internal listener.
+    /// The address for the other processes. `--internal-listen` overrides it.
     pub(crate) listen: SocketAddr,
-    /// `host:port` that other processes use, if it differs from `listen`.
+    /// `host:port` that other processes use, if it differs from `listen`. `--advertise` overrides
+    /// it.
     pub(crate) advertise: String,
-    /// Plain HTTP for `/livez`, `/readyz` and `/metrics`. Without it a process of a cluster has no
-    /// health listener, and `frontdesk dev` uses a free loopback port.
+    /// Plain HTTP for `/livez`, `/readyz`, `/metrics` and the debug pages. `--health-listen`
+    /// overrides it. Without it, a process of a cluster serves none of them, and `frontdesk dev`
+    /// uses a free loopback port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) health_listen: Option<SocketAddr>,
-    /// The founders of the presence group: 1, 3 or 5.
+    /// The `presence` processes of the first start: 1, 3 or 5. Do not change them later.
     pub(crate) voters: Vec<VoterSettings>,
     /// How long a stop waits for other processes to take over this one's shards.
     pub(crate) drain_seconds: u64,

@@ -20,6 +20,7 @@ pub use outbound::outbound_client_config;
 pub use reload::{TlsIdentity, TlsReloadTask};
 pub use stream::ServerStream;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -28,15 +29,15 @@ use std::path::PathBuf;
 pub const INTERNAL_NAME: &str = "frontdesk.internal";
 
 /// The certificate files of a process, in PEM format.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TlsFiles {
     /// This process's certificate chain, its own certificate first.
     pub cert: PathBuf,
     /// The private key of the first certificate.
     pub key: PathBuf,
-    /// Authorities that must have signed the certificates of the other side. `None` for connections
-    /// from clients.
+    /// Authorities that must have signed the certificates of the other processes. Leave it out in
+    /// `gateway.tls`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
 }

@@ -17,6 +17,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::stream::BoxStream;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Why a file could not be stored or read.
@@ -39,7 +40,7 @@ pub struct AttachmentBody {
 }
 
 /// The `[attachments]` section of the settings.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AttachmentsSettings {
     /// Makes a cluster keep files in an object store. Without it, files are in the database.

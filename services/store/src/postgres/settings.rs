@@ -2,6 +2,7 @@
 
 use super::connection_target::{self, ConnectionTarget};
 use super::error::PostgresOpenError;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::PathBuf;
@@ -16,7 +17,7 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
 const KEEP_ALIVE_PROBES: u32 = 3;
 
 /// The `Debug` output hides the URL, which contains a password.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PostgresSettings {
     /// `postgresql://user:password@host:port/database?sslmode=verify-full`. Several hosts are
@@ -33,12 +34,14 @@ pub struct PostgresSettings {
     /// The key of the client certificate, as a PEM file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_key: Option<PathBuf>,
-    /// Connections for appends. The shards are spread over them.
+    /// Connections of each `sessions` process that store messages. Each commits separately, which
+    /// costs CPU time. Raise this only if the network delay to the database is high.
     pub append_connections: u8,
-    /// The minimum time between two commits on one of these connections. Appends that arrive
-    /// meanwhile share a commit. An append after a longer pause does not wait.
+    /// The minimum time between two commits on a connection that stores messages, 0–255. Messages
+    /// that arrive meanwhile share a commit, and a message after a longer pause does not wait. A
+    /// higher value saves CPU time and delays acknowledgements.
     pub commit_interval_ms: u8,
-    /// Connections for everything else.
+    /// Connections of each `sessions`, `gateway`, `desk` and `courier` process for everything else.
     pub other_connections: u8,
     /// How long an attempt to connect may take.
     pub connect_timeout_seconds: u64,

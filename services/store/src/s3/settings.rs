@@ -2,13 +2,14 @@
 
 use http::Uri;
 use http::uri::{Authority, Scheme};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
 /// The `Debug` output hides the secret key.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct S3Settings {
     /// `https://host:port` of the store. Without it, AWS's endpoint of the region is used.

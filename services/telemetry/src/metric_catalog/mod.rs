@@ -1,6 +1,6 @@
 //! The catalog of all Frontdesk metrics: name, kind, labels with all their values, and help text.
-//! The `HELP` and `TYPE` lines, the histogram buckets, METRICS.md and the checks of dashboards and
-//! alerts are made from this list.
+//! The `HELP` and `TYPE` lines, the histogram buckets, the reference page and the checks of
+//! dashboards and alerts are made from this list.
 //!
 //! A name is `frontdesk_<part>_<what>[_<unit>]`; counters end in `_total`. Units are seconds, bytes
 //! and ratios. A metric without a unit counts things. No label may have a value that is not listed
@@ -11,8 +11,6 @@ mod courier_metrics;
 mod infrastructure_metrics;
 mod labels;
 mod ownership_metrics;
-
-use std::fmt::Write as _;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MetricKind {
@@ -144,19 +142,6 @@ pub const METRIC_NAME_PARTS: [&str; 19] = [
     "traces",
 ];
 
-/// The text of METRICS.md above the table.
-const METRICS_DOCUMENTATION_HEADER: &str = "# Metrics
-
-Each process serves the metrics of its roles at `/metrics`, in the text format of Prometheus.
-Names are `frontdesk_<part>_<what>[_<unit>]`; counters end in `_total`. Labels have only the
-values listed here. A histogram has the series `_bucket`, `_sum` and `_count`.
-
-`frontdesk metrics` prints this page, and a test compares the two.
-
-| name | kind | unit | labels | meaning |
-|---|---|---|---|---|
-";
-
 /// All metrics, sorted by name. The standard `process_*` metrics come last.
 pub fn all_metrics() -> Vec<Metric> {
     let lists = [
@@ -182,21 +167,6 @@ pub fn find_metric_of_series(series: &str) -> Option<Metric> {
     find_by_name(series)
         .filter(|metric| metric.kind != MetricKind::Histogram)
         .or_else(find_histogram)
-}
-
-pub fn render_metrics_documentation() -> String {
-    let mut page = METRICS_DOCUMENTATION_HEADER.to_owned();
-    for metric in all_metrics() {
-        let format_label = |format_label: &MetricLabel| {
-            format!("`{}`: {}", format_label.name, format_label.values.join(", "))
-        };
-        let labels: Vec<String> = metric.labels.iter().map(format_label).collect();
-        let (name, kind, unit) = (metric.name, metric.kind.as_str(), metric.unit().as_str());
-        let (labels, help) = (labels.join("; "), metric.help);
-        // Writing to a String cannot fail.
-        let _ = writeln!(page, "| `{name}` | {kind} | {unit} | {labels} | {help} |");
-    }
-    page
 }
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
 //! Settings of traces.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The `[telemetry.traces]` section.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TraceSettings {
     /// The address of an OTLP collector (gRPC), such as `http://127.0.0.1:4317`. When it is empty,

@@ -1,0 +1,102 @@
+//! The reference pages of the handbook, as Markdown. They are made from the declarations in the
+//! code, so nobody keeps them by hand.
+
+mod schema_tables;
+
+use crate::cli::{FrontdeskCli, ReferencePage};
+use crate::settings::FrontdeskSettings;
+use frontdesk_core::limits::{Counting, LIMITS, Limit, Resource};
+use frontdesk_telemetry::metric_catalog::{self, Metric, MetricLabel};
+use schema_tables::{SchemaTables, description, table};
+use schemars::schema_for;
+
+const MIB: u64 = 1024 * 1024;
+
+pub(crate) fn render_page(page: ReferencePage) -> String {
+    match page {
+        ReferencePage::ServerSettings => {
+            let schema = schema_for!(FrontdeskSettings).to_value();
+            format!("# Settings of the server\n\n{}", SchemaTables::render_document(&schema))
+        }
+        ReferencePage::Limits => limits_page(),
+        ReferencePage::Metrics => metrics_page(),
+        ReferencePage::Commands => {
+            let options = clap_markdown::MarkdownOptions::new().title("Commands".to_owned());
+            clap_markdown::help_markdown_custom::<FrontdeskCli>(&options.show_footer(false))
+        }
+    }
+}
+
+fn limits_page() -> String {
+    let resources = schema_for!(Resource).to_value();
+    let row = |limit: &Limit| {
+        let format_amount = |amount: u64| {
+            let in_mib = limit.name.contains("bytes") && amount.is_multiple_of(MIB);
+            if in_mib { format!("{} MiB", amount / MIB) } else { amount.to_string() }
+        };
+        let burst = match limit.resource.counting() {
+            Counting::Held => String::new(),
+            Counting::Rate(rate) => format_amount(limit.amount * u64::from(rate.burst_periods)),
+        };
+        let mut variants = resources["oneOf"].as_array().into_iter().flatten();
+        let variant = variants.find(|variant| variant["const"] == format!("{:?}", limit.resource));
+        let meaning = variant.map(description).unwrap_or_default();
+        [format!("`{}`", limit.name), format_amount(limit.amount), burst, meaning]
+    };
+    format!(
+        "# Limits\n\n\
+         Change a limit in `[gateway.limits]`, with sizes in bytes. A limit with a burst is an\n\
+         average. The others count what is in use at the same time. A client over a limit gets\n\
+         status 429, unless the table names another refusal.\n\n{}",
+        table(["limit", "default", "burst", "meaning"], LIMITS.iter().map(row))
+    )
+}
+
+fn metrics_page() -> String {
+    let row = |metric: Metric| {
+        let describe =
+            |label: &MetricLabel| format!("`{}`: {}", label.name, label.values.join(", "));
+        let labels = metric.labels.iter().map(describe).collect::<Vec<_>>().join("; ");
+        let name = format!("`{}`", metric.name);
+        [&name, metric.kind.as_str(), metric.unit().as_str(), &labels, metric.help]
+            .map(str::to_owned)
+    };
+    let rows = metric_catalog::all_metrics().into_iter().map(row);
+    format!(
+        "# Metrics\n\n\
+         Each process serves the metrics of its roles at `/metrics`, in the format of Prometheus.\n\
+         Labels have only the values listed here. A histogram has the series `_bucket`, `_sum` and\n\
+         `_count`.\n\n{}",
+        table(["name", "kind", "unit", "labels", "meaning"], rows)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::ValueEnum as _;
+
+    #[test]
+    fn every_row_has_a_meaning() {
+        for page in ReferencePage::value_variants() {
+            let text = render_page(*page);
+            let bare_rows: Vec<_> = text.lines().filter(|line| line.ends_with("|  |")).collect();
+            assert!(bare_rows.is_empty(), "{page:?} lacks doc comments:\n{}", bare_rows.join("\n"));
+        }
+    }
+
+    #[test]
+    fn pages_show_the_declarations() {
+        for (page, line) in [
+            (ReferencePage::ServerSettings, "| `port` | integer | `6379` | The server's port."),
+            (
+                ReferencePage::Limits,
+                "| `person_history_bytes_per_second` | 1 MiB | 10 MiB | Stored",
+            ),
+            (ReferencePage::Metrics, "| `frontdesk_refused_total` | counter |"),
+            (ReferencePage::Commands, "## `frontdesk ctl raft status`"),
+        ] {
+            assert!(render_page(page).contains(line), "{page:?} lacks {line}");
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Turns a JSON Schema into Markdown: one section with a table for each object or choice.
+
+use serde_json::Value;
+
+const FIELD_COLUMNS: [&str; 4] = ["name", "type", "default", "meaning"];
+
+/// Collects the sections to which the described types link.
+pub(super) struct SchemaTables<'a> {
+    /// The document in which references are resolved.
+    root: &'a Value,
+    /// A type has one section. Its title is the path at which the type first occurs.
+    sections: Vec<(String, &'a Value)>,
+}
+
+impl<'a> SchemaTables<'a> {
+    /// The table of the root's fields, followed by the sections of all types in it.
+    pub(super) fn render_document(root: &'a Value) -> String {
+        let mut tables = Self { root, sections: Vec::new() };
+        let fields = table(FIELD_COLUMNS, tables.field_rows(root, ""));
+        fields + &tables.render_sections()
+    }
+
+    fn render_sections(mut self) -> String {
+        let (mut text, mut index) = (String::new(), 0);
+        // A section's rows may add further sections.
+        while let Some((title, schema)) = self.sections.get(index).cloned() {
+            let fields = table(FIELD_COLUMNS, self.field_rows(schema, &title));
+            text.extend(["\n## `", &title, "`\n\n", &fields]);
+            index += 1;
+        }
+        text
+    }
+
+    /// One row for each field of an object, or for each alternative of a choice.
+    fn field_rows(&mut self, schema: &'a Value, path: &str) -> Vec<[String; 4]> {
+        let mut rows = Vec::new();
+        for (name, field) in schema["properties"].as_object().into_iter().flatten() {
+            let kind = self.describe_type(field, format!("{path}.{name}").trim_start_matches('.'));
+            let is_required = list(&schema["required"]).iter().any(|required| required == name);
+            let default = if is_required { "required".to_owned() } else { default_value(field) };
+            let mut meanings = [field, self.resolve(field)].into_iter().map(description);
+            let meaning = meanings.find(|meaning| !meaning.is_empty()).unwrap_or_default();
+            rows.push([format!("`{name}`"), kind, default, meaning]);
+        }
+        for alternative in alternatives(schema) {
+            let mut own_rows = self.field_rows(alternative, path);
+            if own_rows.is_empty() {
+                let value = self.describe_type(alternative, path);
+                own_rows.push([value, String::new(), String::new(), String::new()]);
+            }
+            if let [[_, _, default, meaning]] = own_rows.as_mut_slice() {
+                default.clear();
+                *meaning = description(alternative) + meaning;
+            }
+            rows.extend(own_rows);
+        }
+        rows
+    }
+
+    /// A few words for a simple type, or a link to the type's section.
+    fn describe_type(&mut self, schema: &'a Value, path: &str) -> String {
+        let schema = self.resolve(schema);
+        let is_explained = |alternative: &Value| alternative.get("description").is_some();
+        if schema.get("properties").is_some() || alternatives(schema).any(is_explained) {
+            return self.link_to_section(schema, path);
+        }
+        let mut words: Vec<String> =
+            alternatives(schema).map(|alternative| self.describe_type(alternative, path)).collect();
+        words.extend(list(&schema["enum"]).iter().chain(schema.get("const")).map(code));
+        if let Some(item) = schema.get("items") {
+            words.push(format!("list of {}", self.describe_type(item, &format!("{path}[]"))));
+        } else if let Some(value) = schema.get("additionalProperties").filter(|v| v.is_object()) {
+            words.push(format!("map of {}", self.describe_type(value, &format!("{path}.*"))));
+        } else if words.is_empty() {
+            let names = list(&schema["type"]).iter().filter_map(Value::as_str);
+            words.extend(names.filter(|name| *name != "null").map(str::to_owned));
+        }
+        words.join(" or ")
+    }
+
+    fn link_to_section(&mut self, schema: &'a Value, path: &str) -> String {
+        let known = self.sections.iter().find(|(_, known)| std::ptr::eq(*known, schema));
+        let title = known.map(|(title, _)| title.clone()).unwrap_or_else(|| {
+            self.sections.push((path.to_owned(), schema));
+            path.to_owned()
+        });
+        let anchor = title.to_lowercase().replace(|c: char| !c.is_alphanumeric() && c != '_', "");
+        format!("[`{title}`](#{anchor})")
+    }
+
+    fn resolve(&self, schema: &'a Value) -> &'a Value {
+        let pointer = schema["$ref"].as_str().and_then(|reference| reference.strip_prefix('#'));
+        pointer.and_then(|pointer| self.root.pointer(pointer)).unwrap_or(schema)
+    }
+}
+
+/// The elements of an array. Any other value except `null` is a list of one.
+fn list(value: &Value) -> &[Value] {
+    match value {
+        Value::Array(elements) => elements,
+        Value::Null => &[],
+        single => std::slice::from_ref(single),
+    }
+}
+
+fn alternatives(schema: &Value) -> impl Iterator<Item = &Value> {
+    let all = list(&schema["oneOf"]).iter().chain(list(&schema["anyOf"]));
+    all.filter(|alternative| alternative["type"] != "null")
+}
+
+/// Empty if there is none, or if it is an object, whose fields show their own defaults.
+fn default_value(field: &Value) -> String {
+    let default = &field["default"];
+    let is_empty = list(default).is_empty() || default == "" || default.is_object();
+    if is_empty { String::new() } else { code(default) }
+}
+
+fn code(value: &Value) -> String {
+    value.as_str().map_or_else(|| format!("`{value}`"), |text| format!("`{text}`"))
+}
+
+pub(super) fn description(schema: &Value) -> String {
+    schema["description"].as_str().unwrap_or_default().to_owned()
+}
+
+pub(super) fn table<const N: usize>(
+    columns: [&str; N],
+    rows: impl IntoIterator<Item = [String; N]>,
+) -> String {
+    let format_row = |row: [String; N]| {
+        format!("| {} |\n", row.map(|cell| cell.replace('\n', " ").replace('|', "\\|")).join(" | "))
+    };
+    let rows: String = rows.into_iter().map(format_row).collect();
+    format!("| {} |\n{}|\n{rows}", columns.join(" | "), "|---".repeat(N))
+}
