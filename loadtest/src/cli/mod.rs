@@ -171,7 +171,10 @@ impl LoadtestCli {
             LoadtestCommand::Baseline(args) => create_baseline(&args),
             LoadtestCommand::Compare(args) => print_baseline_comparison(&args),
             LoadtestCommand::Schema => {
-                print_to_stdout(results::RESULT_JSON_SCHEMA)?;
+                print_to_stdout(&format!(
+                    "{:#}\n",
+                    schemars::schema_for!(results::RunResult).as_value()
+                ))?;
                 Ok(ExitCode::SUCCESS)
             }
             LoadtestCommand::Worker { coordinator } => {

@@ -5,6 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hdrhistogram::Histogram;
 use hdrhistogram::serialization::{Deserializer as HistogramReader, Serializer as _, V2Serializer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The first bytes of a histogram (HdrHistogram V2, not compressed).
@@ -27,7 +28,7 @@ pub enum HistogramError {
 }
 
 /// All times are in microseconds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LatencyDistribution {
     pub count: u64,
     pub min_us: u64,

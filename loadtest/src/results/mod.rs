@@ -16,7 +16,6 @@ mod metric_unit;
 mod run_result;
 #[cfg(test)]
 mod sample_results;
-mod schema;
 mod svg;
 mod text_report;
 mod text_table;
@@ -48,6 +47,5 @@ pub use run_result::{
     ResultTimeSeries, RunPurpose, RunResult, RunVerdict, ScenarioInfo, ServerResourceUsage,
     ThresholdResult, VerdictReason, ViolationDetails,
 };
-pub use schema::RESULT_JSON_SCHEMA;
 pub use text_report::text_summary;
 pub use thresholds::{ComparisonOperator, Threshold, ThresholdError};

@@ -1,6 +1,7 @@
 //! The data model of a run's result, which is written as JSON and read again.
 
 use crate::results::LatencyDistribution;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +9,7 @@ use std::fmt;
 /// Identifies the JSON format. It changes when older readers would misunderstand the new one.
 pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
 
-/// The result of a run.
+/// The result of a run. Ignore unknown fields, because later versions may add some.
 ///
 /// Times are seconds since the start of the run unless their name says otherwise. `counters` and
 /// `latencies` contain only the measured period (see [`MeasuredPeriod`]):
@@ -35,7 +36,7 @@ pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
 /// | `assignment` | planned arrival of a visitor → an agent has the conversation |
 /// | `connect` | start of the connection → the server's welcome |
 /// | `supervisor_receipt` | planned time of a message → its arrival at a watching supervisor |
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RunResult {
     pub schema: String,
     /// Version of this program.
@@ -75,7 +76,7 @@ pub struct RunResult {
     pub thresholds: Vec<ThresholdResult>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScenarioInfo {
     pub name: String,
     /// One sentence; may be empty.
@@ -90,7 +91,7 @@ pub struct ScenarioInfo {
     pub purpose: RunPurpose,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum RunPurpose {
     /// Measure performance. An overloaded generator or machine makes the run invalid.
@@ -102,7 +103,7 @@ pub enum RunPurpose {
 }
 
 /// Decides when new work begins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum LoadModel {
     /// A schedule that is fixed before the run.
@@ -112,7 +113,7 @@ pub enum LoadModel {
 }
 
 /// The machine of the generator. Results of different machines cannot be compared.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MachineInfo {
     pub cpu: String,
     pub cores: u32,
@@ -123,7 +124,9 @@ pub struct MachineInfo {
 }
 
 /// The outcome of a run, from the best to the worst.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "lowercase")]
 pub enum RunVerdict {
     /// No problem was found.
@@ -164,7 +167,7 @@ impl fmt::Display for RunVerdict {
 }
 
 /// One problem of a run.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct VerdictReason {
     /// The verdict that this problem causes.
     pub verdict: RunVerdict,
@@ -172,13 +175,13 @@ pub struct VerdictReason {
 }
 
 /// The part of a run that is measured: after the warm-up and before the end.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct MeasuredPeriod {
     pub from_s: f64,
     pub to_s: f64,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PhaseKind {
     /// The load changes from one level to another.
@@ -195,7 +198,7 @@ pub enum PhaseKind {
     Churn,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct PhaseResult {
     pub name: String,
     pub kind: PhaseKind,
@@ -215,7 +218,7 @@ pub struct PhaseResult {
 /// messages that were planned for that second as `NAME_p50_ms`, `NAME_p99_ms` and `NAME_max_ms`;
 /// `connections`, `conversations` and `waiting` (not yet assigned) at its end; `server_cores_used`,
 /// `server_mib`, `generator_cores_used` and `stolen_cpu_share` (0–1).
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ResultTimeSeries {
     /// End of each interval.
     pub at_s: Vec<f64>,
@@ -224,7 +227,7 @@ pub struct ResultTimeSeries {
 }
 
 /// A fault that the scenario caused on purpose.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FaultResult {
     pub name: String,
     pub command: String,
@@ -241,7 +244,9 @@ pub struct FaultResult {
 }
 
 /// The kinds of promises that the server can break.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum AuditViolation {
     /// An acknowledged message was not received or not stored.
@@ -268,7 +273,7 @@ pub enum AuditViolation {
 }
 
 /// One violation with its ids.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ViolationDetails {
     pub violation: AuditViolation,
     /// Id of the conversation, or of the agent when an agent has too many conversations.
@@ -283,7 +288,7 @@ pub struct ViolationDetails {
     pub detail: String,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 pub struct AuditResult {
     /// Number of violations of each kind; kinds without any are absent.
     pub violations: BTreeMap<AuditViolation, u64>,
@@ -297,7 +302,7 @@ pub struct AuditResult {
 }
 
 /// Measurements of the generator itself.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct GeneratorStatistics {
     /// How late its timers fired.
     pub timer_lag: LatencyDistribution,
@@ -309,7 +314,7 @@ pub struct GeneratorStatistics {
     pub stolen_cpu_share: f64,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ServerResourceUsage {
     /// Source of the values: `process` (the kernel) or `metrics` (the server's metrics pages).
     pub source: String,
@@ -327,14 +332,14 @@ pub struct ServerResourceUsage {
 }
 
 /// Connections and memory at the same time.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ConnectionMemoryPoint {
     pub connections: u64,
     /// Resident bytes of all server processes.
     pub resident_bytes: u64,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ThresholdResult {
     /// As written in the scenario: `receipt.p99 < 50ms`.
     pub threshold: String,
