@@ -1,49 +1,28 @@
-// Fails when the scripts of a page are larger than their limit.
+// Fails when the widget would slow down the web sites that embed it. The limits follow from the
+// visitor's network, not from today's sizes: make the code smaller instead of raising one. The
+// staff's pages have no limit, because they load once a day and from the cache.
 
-import { readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";
 
-/** By file or folder. The limit of a folder applies to the sum of its scripts. */
-const MAX_GZIPPED_BYTES = {
-  "widget/loader.js": 10_000,
-  "widget/app.js": 60_000,
-  "widget/invitations.js": 5_000,
-  "console/assets/": 80 * 1024,
-  "supervisor/assets/": 80 * 1024,
-  "admin/assets/": 100 * 1024,
-};
+/** TCP sends ten segments of 1,460 bytes before it waits for the first acknowledgement. */
+const FIRST_FLIGHT_BYTES = 14_600;
+/** What a slow mobile network of 1.6 Mbit/s carries in a second. */
+const MOBILE_BYTES_PER_SECOND = 200_000;
 
-/** A page downloads only one of its translations, so they do not count. */
-const TRANSLATION = /^(de|es|fr|zh)-/;
+const LIMITS = [
+  // Every page view loads these, so together they must arrive within one round trip.
+  { scripts: ["loader.js", "invitations.js"], maxGzippedBytes: FIRST_FLIGHT_BYTES },
+  // A visitor who has clicked the launcher waits for this, and notices more than 0.3 s.
+  { scripts: ["app.js"], maxGzippedBytes: 0.3 * MOBILE_BYTES_PER_SECOND },
+];
 
-const dist = new URL("../dist/", import.meta.url);
-
-async function listScripts(path) {
-  if (!path.endsWith("/")) return [path];
-  const names = await readdir(new URL(path, dist));
-  return names
-    .filter((name) => name.endsWith(".js") && !TRANSLATION.test(name))
-    .map((name) => path + name);
-}
-
-async function measureGzippedSize(path) {
-  const bytes = await readFile(new URL(path, dist));
-  return gzipSync(bytes, { level: 9 }).length;
-}
-
-let tooLarge = false;
-for (const [path, limit] of Object.entries(MAX_GZIPPED_BYTES)) {
+for (const { scripts, maxGzippedBytes } of LIMITS) {
   let size = 0;
-  try {
-    for (const script of await listScripts(path)) size += await measureGzippedSize(script);
-  } catch {
-    console.error(`dist/${path} is missing: run \`npm run build\` first`);
-    process.exit(1);
+  for (const script of scripts) {
+    const code = await readFile(new URL(`../dist/widget/${script}`, import.meta.url));
+    size += gzipSync(code, { level: 9 }).length;
   }
-  console.log(`${path}: ${size} bytes gzipped, at most ${limit}`);
-  tooLarge ||= size > limit;
-}
-if (tooLarge) {
-  console.error("at least one script is larger than its limit");
-  process.exit(1);
+  console.log(`${scripts.join(" + ")}: ${size} bytes gzipped, at most ${maxGzippedBytes}`);
+  if (size > maxGzippedBytes) process.exitCode = 1;
 }

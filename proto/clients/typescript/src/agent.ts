@@ -6,21 +6,23 @@ import type { ConnectionOptions, ConnectionState } from "./connection/connection
 import { OutboxStore } from "./connection/outbox-store.js";
 import { ConversationSet } from "./conversation-set.js";
 import type { Refused } from "./errors.js";
+import type {
+  AgentState,
+  AgentStatus,
+  BoardPush,
+  FieldDefinition,
+  NamedPriority,
+  OfferPush,
+  Participant,
+  ServerFrame,
+  TicketList,
+  TicketView,
+  Welcome,
+} from "./generated/schema.js";
 import { normalizeBaseUrl, requestStaffToken } from "./http/http-api.js";
 import { Observable } from "./observable.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
-import type { TicketView } from "./tickets.js";
 import type { ClientRequest } from "./wire/client-requests.js";
-import type { Participant } from "./wire/event-decoders.js";
-import type { AgentStatus, OfferPush, ServerFrame, Welcome } from "./wire/frame-decoders.js";
-import {
-  type AgentState,
-  type BoardPush,
-  decodeServerBatch,
-  type FieldDefinition,
-  type NamedPriority,
-  type TicketList,
-} from "./wire/staff-decoders.js";
 
 /** A bot's API key, or the password of a person. */
 export type AgentLogin = { key: string } | { site: string; email: string; password: string };
@@ -68,7 +70,6 @@ export class Agent extends Observable {
     const tokenSource = createTokenSource(baseUrl, options);
     this.#set = new ConversationSet(
       { ...options, baseUrl, tokenSource, outboxStore, followNewConversations: true },
-      decodeServerBatch,
       { kind: "PARTICIPANT_KIND_AGENT" },
       {
         onConnectionState: (state, error) => {

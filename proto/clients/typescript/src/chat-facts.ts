@@ -1,8 +1,12 @@
 // Derives the state of a chat from the server's summaries and from the events. Pure.
 
 import type { ChatState } from "./chat-types.js";
-import type { ConversationEvent, ParkedEvent } from "./wire/event-decoders.js";
-import type { ConversationPhase, ConversationState } from "./wire/frame-decoders.js";
+import type {
+  ConversationEvent,
+  ConversationPhase,
+  ConversationState,
+  Parked,
+} from "./generated/schema.js";
 
 /** A change of the members of `ChatState` that are not computed from others. */
 export type ChatFacts = Partial<Omit<ChatState, "events" | "unread" | "loaded">>;
@@ -13,7 +17,7 @@ const PHASES: Partial<Record<ConversationPhase, ChatState["phase"]>> = {
   CONVERSATION_PHASE_CLOSED: "closed",
 };
 
-function parkedFacts({ owner, wakesOn }: ParkedEvent): ChatFacts {
+function parkedFacts({ owner, wakesOn }: Parked): ChatFacts {
   const customerState = wakesOn === "WAKES_ON_REPLY" ? "your-turn" : "in-progress";
   return { phase: "parked", customerState, agent: owner, queuePosition: undefined };
 }

@@ -6,12 +6,12 @@ import type {
   Ask,
   Attachment,
   ClosedReason,
-  ContactDetails,
-  ContactRequest,
+  ContactProvided,
+  ContactRequested,
   ConversationEvent,
   Participant,
-} from "./wire/event-decoders.js";
-import type { QueuePosition } from "./wire/frame-decoders.js";
+  QueuePosition,
+} from "./generated/schema.js";
 
 /** A message as a page shows it. An own message appears before the server has stored it. */
 export interface Message {
@@ -75,9 +75,9 @@ export interface ChatState {
   /** The visitor is choosing among quick replies. The chat is `waiting`, but in no queue yet. */
   readonly inQuickReplies?: boolean | undefined;
   /** Set while the visitor is asked for contact details. */
-  readonly contactRequest?: ContactRequest | undefined;
+  readonly contactRequest?: ContactRequested | undefined;
   /** The contact details that the server has stored. */
-  readonly contact?: ContactDetails | undefined;
+  readonly contact?: ContactProvided | undefined;
   /** The stored rating, 1 to 5. Reopening the chat removes it. */
   readonly rating?: number | undefined;
   /** Set while the chat is closed. */

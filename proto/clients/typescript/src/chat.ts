@@ -2,8 +2,8 @@
 
 import type { Delivery } from "./chat-types.js";
 import { Conversation } from "./conversation.js";
+import type { ContactProvided } from "./generated/schema.js";
 import { createRandomId } from "./ids.js";
-import type { ContactDetails } from "./wire/event-decoders.js";
 
 /** A visitor's chat. `Frontdesk.start` creates one. */
 export class Chat extends Conversation {
@@ -37,7 +37,7 @@ export class Chat extends Conversation {
   }
 
   /** Leaves an e-mail address or a telephone number, and optionally a question. */
-  provideContact(contact: ContactDetails): Delivery {
+  provideContact(contact: ContactProvided): Delivery {
     return this.deliver({ provideContact: { ...contact, conversationId: this.id } });
   }
 }

@@ -1,17 +1,16 @@
 // The conversations of one client. It passes on to each what the server sends about it.
 
-import { BaseChatClient } from "./connection/chat-client.js";
+import { ChatClient } from "./connection/chat-client.js";
 import type { ChatClientHandlers, ChatClientOptions } from "./connection/chat-client-types.js";
 import { isMessageRequest } from "./connection/outbox.js";
 import { retryDelayMs } from "./connection/reconnect-policy.js";
 import type { Conversation, ConversationHost } from "./conversation.js";
 import { createCancellation, Refused } from "./errors.js";
+import type { Participant, ServerFrame } from "./generated/schema.js";
 import { FileTransfer } from "./http/file-transfer.js";
 import { Observable } from "./observable.js";
 import { sleep } from "./times.js";
 import type { ClientRequest } from "./wire/client-requests.js";
-import type { Participant } from "./wire/event-decoders.js";
-import type { BatchDecoder, ServerFrame } from "./wire/frame-decoders.js";
 
 const MAX_REQUEST_ATTEMPTS = 5;
 
@@ -20,7 +19,7 @@ export class ConversationSet<T extends Conversation>
   implements ConversationHost
 {
   readonly chats = new Map<string, T>();
-  readonly client: BaseChatClient;
+  readonly client: ChatClient;
   readonly files: FileTransfer;
   me: Participant;
   #stopError: Refused | undefined;
@@ -28,7 +27,6 @@ export class ConversationSet<T extends Conversation>
   /** The owner's handlers run after the conversation has been updated. */
   constructor(
     options: Omit<ChatClientOptions, "handlers">,
-    decodeBatch: BatchDecoder,
     me: Participant,
     owner: Partial<ChatClientHandlers> &
       Pick<ChatClientHandlers, "onConnectionState" | "onWelcome" | "onConversationAccessLost"> & {
@@ -75,7 +73,7 @@ export class ConversationSet<T extends Conversation>
         else owner.onRequestRefused?.(entry, error);
       },
     };
-    this.client = new BaseChatClient({ ...options, handlers }, decodeBatch);
+    this.client = new ChatClient({ ...options, handlers });
   }
 
   /** Waits for a connection and sends a request. Repeats it if that may help. */

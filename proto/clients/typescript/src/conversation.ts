@@ -15,21 +15,26 @@ import type {
   Message,
   UploadOptions,
 } from "./chat-types.js";
-import type { BaseChatClient } from "./connection/chat-client.js";
+import type { ChatClient } from "./connection/chat-client.js";
 import type { OutboxEntry, OutboxRequest } from "./connection/outbox.js";
 import { createCancellation } from "./errors.js";
+import type {
+  Attachment,
+  ConversationEvent,
+  ConversationState,
+  Participant,
+  ServerFrame,
+} from "./generated/schema.js";
 import type { FileTransfer } from "./http/file-transfer.js";
 import { createRandomId } from "./ids.js";
 import { isSamePerson, isVisitor, listMessages } from "./messages.js";
 import { Observable } from "./observable.js";
 import { restartTimer, type Timer } from "./times.js";
 import type { ClientRequest } from "./wire/client-requests.js";
-import type { Attachment, ConversationEvent, Participant } from "./wire/event-decoders.js";
-import type { ConversationState, ServerFrame } from "./wire/frame-decoders.js";
 
 /** The services that all conversations of a client share. */
 export interface ConversationHost {
-  readonly client: BaseChatClient;
+  readonly client: ChatClient;
   readonly files: FileTransfer;
   readonly me: Participant;
   request(request: ClientRequest): Promise<ServerFrame>;

@@ -5,6 +5,7 @@
  * @module @frontdesk/client/decode
  */
 
+export { decodeServerBatch, decodeToken } from "./generated/decoders.js";
 export {
   type Decoded,
   type Decoder,
@@ -18,5 +19,3 @@ export {
   mapDecoder,
   messageDecoder,
 } from "./wire/decoder.js";
-export { decodeToken } from "./wire/frame-decoders.js";
-export { decodeServerBatch } from "./wire/staff-decoders.js";

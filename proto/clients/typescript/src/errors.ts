@@ -1,14 +1,13 @@
 // The errors that a request can fail with.
 
-import type { ErrorCodeJson } from "./generated/schema.js";
+import type { ErrorCode, ServerError } from "./generated/schema.js";
 import { parseDurationMs } from "./times.js";
-import type { ServerError } from "./wire/frame-decoders.js";
 
 /** A request was not carried out. `message` is in English and meant for developers. */
 export class Refused extends Error {
   override name = "Refused";
   /** The kind of the error, such as `ERROR_CODE_NOT_FOUND`. */
-  readonly code: ErrorCodeJson;
+  readonly code: ErrorCode | "ERROR_CODE_UNSPECIFIED";
   /** A stable word with more detail, such as `identity_expired`. It may be empty. */
   readonly reason: string;
   /** Whether the same request may succeed later. */

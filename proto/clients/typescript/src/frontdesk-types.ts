@@ -3,9 +3,8 @@
 import type { Chat } from "./chat.js";
 import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
 import type { Refused } from "./errors.js";
+import type { ConsentText, Customer, Participant, Welcome } from "./generated/schema.js";
 import type { StorageChoice } from "./storage.js";
-import type { Customer, Participant } from "./wire/event-decoders.js";
-import type { ConsentText, Welcome } from "./wire/frame-decoders.js";
 
 /**
  * The customer who is signed in to the shop: a JWT from the shop's back end, or a function that

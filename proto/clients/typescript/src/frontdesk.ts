@@ -1,7 +1,7 @@
 // A visitor's client: the person, the current chat, and their sharing with other tabs.
 
 import type { Chat } from "./chat.js";
-import type { BaseChatClient } from "./connection/chat-client.js";
+import type { ChatClient } from "./connection/chat-client.js";
 import { OUTBOX_KEY, OutboxStore } from "./connection/outbox-store.js";
 import { ConversationSet } from "./conversation-set.js";
 import { CurrentChat } from "./current-chat.js";
@@ -14,6 +14,7 @@ import type {
   StartOptions,
   Warning,
 } from "./frontdesk-types.js";
+import type { ConversationState, Welcome } from "./generated/schema.js";
 import { normalizeBaseUrl } from "./http/http-api.js";
 import { createRandomId, createUuidV7 } from "./ids.js";
 import { Observable } from "./observable.js";
@@ -27,7 +28,6 @@ import {
   type TabMessage,
   VISITOR_KEY,
 } from "./visitor-storage.js";
-import { type ConversationState, decodeVisitorBatch, type Welcome } from "./wire/frame-decoders.js";
 
 const DEFAULT_MAX_TEXT_BYTES = 32 * 1024;
 const MAX_VISITOR_NAME_LENGTH = 80;
@@ -38,7 +38,7 @@ export class Frontdesk extends Observable {
   readonly #store: JsonStore;
   readonly #session: VisitorSession;
   readonly #set: ConversationSet<Chat>;
-  readonly #client: BaseChatClient;
+  readonly #client: ChatClient;
   readonly #current: CurrentChat;
   readonly #tabs: BroadcastChannel | undefined;
   /** All tabs follow a logout, but they share the person and the chat only with `local` storage. */
@@ -84,7 +84,6 @@ export class Frontdesk extends Observable {
         tokenSource: this.#session,
         outboxStore: new OutboxStore(this.#store),
       },
-      decodeVisitorBatch,
       { kind: "PARTICIPANT_KIND_VISITOR" },
       {
         onConnectionState: (_state, error) => {

@@ -11,39 +11,38 @@ export type { Conversation } from "./conversation.js";
 export { HttpError, Refused } from "./errors.js";
 export { Frontdesk } from "./frontdesk.js";
 export type * from "./frontdesk-types.js";
-export { type OpenedConversationLink, openConversationLink } from "./http/http-api.js";
-export type { KeyValueStorage, StorageChoice } from "./storage.js";
-export { parseDurationMs, parseTimestampMs } from "./times.js";
-export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";
 export type {
   AlarmKind,
-  AlarmRaisedEvent,
+  AlarmRaised as AlarmRaisedEvent,
   Answer,
   Ask,
   Attachment,
   Choice,
   ClosedReason,
   Consent,
-  ContactDetails,
-  ContactRequest,
-  ConversationEvent,
-  Customer,
-  MailOrigin,
-  OfferOutcome,
-  ParkedEvent,
-  Participant,
-  QuestionKind,
-  QueuedEvent,
-  QueuedReason,
-  ReleasedEvent,
-  TransferredEvent,
-  UnservedReason,
-} from "./wire/event-decoders.js";
-export type {
   ConsentText,
+  ContactProvided as ContactDetails,
+  ContactRequested as ContactRequest,
+  ConversationEvent,
   ConversationPhase,
   ConversationState,
+  Customer,
   ErrorCode,
+  MailOrigin,
+  OfferOutcome,
+  OpenConversationLinkResponse,
+  Parked as ParkedEvent,
+  Participant,
+  QuestionKind,
+  Queued as QueuedEvent,
+  QueuedReason,
   QueuePosition,
+  Released as ReleasedEvent,
+  Transferred as TransferredEvent,
+  UnservedReason,
   Welcome,
-} from "./wire/frame-decoders.js";
+} from "./generated/schema.js";
+export { openConversationLink } from "./http/http-api.js";
+export type { KeyValueStorage, StorageChoice } from "./storage.js";
+export { parseDurationMs, parseTimestampMs } from "./times.js";
+export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";

@@ -2,7 +2,7 @@
 
 import type { Message } from "./chat-types.js";
 import type { OutboxEntry } from "./connection/outbox.js";
-import type { Answer, Attachment, ConversationEvent, Participant } from "./wire/event-decoders.js";
+import type { Answer, Attachment, ConversationEvent, Participant } from "./generated/schema.js";
 
 export function isVisitor(participant: Participant | undefined): boolean {
   return participant?.kind === "PARTICIPANT_KIND_VISITOR";

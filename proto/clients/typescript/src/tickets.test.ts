@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { factsOfSummary, summaryFactsOfEvent } from "./chat-facts.js";
+import type { ConversationEvent } from "./generated/schema.js";
 import { findMissingFields, findPriority } from "./tickets.js";
-import type { ConversationEvent } from "./wire/event-decoders.js";
 
 it("names the priority that the minutes have reached", () => {
   const priorities = [

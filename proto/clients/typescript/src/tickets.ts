@@ -1,10 +1,6 @@
 // Reads a conversation's priority and fields with the site's definitions from `Welcome`. Pure.
 
-import type { TicketViewJson } from "./generated/schema.js";
-import type { EnumName } from "./wire/decoder.js";
-import type { FieldDefinition, NamedPriority } from "./wire/staff-decoders.js";
-
-export type TicketView = EnumName<TicketViewJson>;
+import type { FieldDefinition, NamedPriority } from "./generated/schema.js";
 
 /** How long a chat is parked. A message of the visitor always wakes it. */
 export interface ParkOptions {

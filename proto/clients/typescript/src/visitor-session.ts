@@ -6,12 +6,13 @@
 import type { TokenSource } from "./connection/chat-client-types.js";
 import { HttpError } from "./errors.js";
 import type { Identity } from "./frontdesk-types.js";
+import { decodeToken } from "./generated/decoders.js";
+import type { Token } from "./generated/schema.js";
 import { openConversationLink, requestVisitorToken } from "./http/http-api.js";
 import type { JsonStore } from "./storage.js";
 import { parseTimestampMs, type Timer } from "./times.js";
 import { VISITOR_KEY } from "./visitor-storage.js";
 import { type Decoded, decodeString, messageDecoder } from "./wire/decoder.js";
-import { decodeToken, type Token } from "./wire/frame-decoders.js";
 
 export const decodeVisitor = messageDecoder({
   /** The claim `sub` of the page's JWT; absent for an anonymous visitor. */

@@ -4,9 +4,9 @@
  * @module @frontdesk/client/webhooks
  */
 
-import type { WebhookPayloadJson } from "./generated/schema.js";
+import type { WebhookPayload } from "./generated/schema.js";
 
-export type { WebhookPayloadJson } from "./generated/schema.js";
+export type { WebhookPayload } from "./generated/schema.js";
 
 /** The headers of a Fetch API request, or those of Node.js, whose names are in lower case. */
 export type WebhookHeaders = Headers | Readonly<Record<string, string | string[] | undefined>>;
@@ -27,7 +27,7 @@ export async function verifyWebhook(
   secret: string,
   headers: WebhookHeaders,
   body: string,
-): Promise<WebhookPayloadJson | undefined> {
+): Promise<WebhookPayload | undefined> {
   if (!secret?.startsWith("whsec_")) throw new TypeError("a webhook's secret begins with whsec_");
   const keyBytes = decodeBase64(secret.slice("whsec_".length));
   const algorithm = { name: "HMAC", hash: "SHA-256" };

@@ -1,7 +1,11 @@
 // The page that the link in a mail opens. It shows the widget's own app as a full page. The link's
 // secret follows the `#`, so it reaches no log of a proxy.
 
-import { HttpError, type OpenedConversationLink, openConversationLink } from "@frontdesk/client";
+import {
+  HttpError,
+  type OpenConversationLinkResponse,
+  openConversationLink,
+} from "@frontdesk/client";
 import { AppFiles } from "../widget/loader/app-files";
 import { choosePageLanguage } from "../widget/loader/page-language";
 import { WidgetController } from "../widget/loader/widget-controller";
@@ -21,7 +25,7 @@ class PortalController extends WidgetController {
   override close(): void {}
 }
 
-function showConversation(secret: string, link: OpenedConversationLink): void {
+function showConversation(secret: string, link: OpenConversationLinkResponse): void {
   const { conversationId, siteKey, siteTitle = "", language } = link;
   document.title = siteTitle || document.title;
   document.documentElement.lang = language || navigator.language;

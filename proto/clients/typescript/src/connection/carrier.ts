@@ -1,7 +1,11 @@
 // A carrier moves the encoded frames of one connection. This file has the one for WebSocket.
 
+import type { ServerFrame } from "../generated/schema.js";
 import type { ClientFrame } from "../wire/client-requests.js";
-import type { ServerFrame } from "../wire/frame-decoders.js";
+
+/** The board of a large site has several megabytes. All other batches are much smaller. */
+export const MAX_BATCH_LENGTH = 16 * 1024 * 1024;
+
 import type { ConnectionOptions, Transport } from "./connection-types.js";
 import { LOST_CLOSE_CODE } from "./reconnect-policy.js";
 

@@ -1,8 +1,12 @@
 // The types that a user of `ChatClient` provides and receives. This file contains no code.
 
 import type { Refused } from "../errors.js";
-import type { ConversationEvent } from "../wire/event-decoders.js";
-import type { ConversationState, ServerFrame, Welcome } from "../wire/frame-decoders.js";
+import type {
+  ConversationEvent,
+  ConversationState,
+  ServerFrame,
+  Welcome,
+} from "../generated/schema.js";
 import type { ConnectionOptions, ConnectionState } from "./connection-types.js";
 import type { OutboxEntry } from "./outbox.js";
 import type { OutboxStore } from "./outbox-store.js";

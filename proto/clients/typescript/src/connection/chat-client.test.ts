@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { HttpError } from "../errors.js";
+import type { EventPush, Welcome } from "../generated/schema.js";
 import { JsonStore } from "../storage.js";
 import { acceptClient, FakeChatServer, runPendingPromises } from "../testing/fake-chat-server.js";
-import type { EventPush, Welcome } from "../wire/frame-decoders.js";
+import { ChatClient } from "./chat-client.js";
 import type { TokenSource } from "./chat-client-types.js";
 import type { ConnectionState } from "./connection-types.js";
 import type { OutboxRequest } from "./outbox.js";
 import { OutboxStore } from "./outbox-store.js";
-import { ChatClient } from "./staff-chat-client.js";
 
 const EVENT_TIME = "2026-01-01T00:00:00Z";
 

@@ -4,11 +4,10 @@
 // outgoing messages.
 
 import { ConnectionLostError, HttpError, Refused } from "../errors.js";
+import type { ConversationEvent, Participant, ServerFrame, Welcome } from "../generated/schema.js";
 import { isSamePerson } from "../messages.js";
 import { parseDurationMs, parseTimestampMs, restartTimer, type Timer } from "../times.js";
 import type { ClientRequest, EventCursor } from "../wire/client-requests.js";
-import type { ConversationEvent, Participant } from "../wire/event-decoders.js";
-import type { BatchDecoder, ServerFrame, Welcome } from "../wire/frame-decoders.js";
 import type { ChatClientOptions } from "./chat-client-types.js";
 import type { Connection } from "./connection.js";
 import type { ConnectionState, ConnectionStopReason } from "./connection-types.js";
@@ -30,7 +29,7 @@ const MAX_REFUSED_TOKENS = 3;
 const HTTP_FORBIDDEN = 403;
 
 /** Connects, resumes, heals gaps and sends the outbox, for visitors and for the staff. */
-export class BaseChatClient {
+export class ChatClient {
   readonly outbox: Outbox;
   /** Chooses the conversations whose events the handlers receive. */
   readonly follower: ConversationFollower;
@@ -54,7 +53,7 @@ export class BaseChatClient {
   #clockSkewMs = 0;
   #me: Participant | undefined;
 
-  constructor(options: ChatClientOptions, decodeBatch: BatchDecoder) {
+  constructor(options: ChatClientOptions) {
     const { handlers } = options;
     const random = options.random ?? Math.random;
     const sendRequest = (request: ClientRequest) => this.sendRequest(request);
@@ -76,7 +75,6 @@ export class BaseChatClient {
       onRefused: handlers.onRequestRefused,
     });
     this.#dialer = new Dialer(options.baseUrl, options, {
-      decodeBatch,
       getCursors: () => this.follower.resumableCursors(),
       onWelcome: (connection, welcome, cursors) =>
         this.#handleWelcome(connection, welcome, cursors),

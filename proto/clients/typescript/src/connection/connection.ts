@@ -4,21 +4,17 @@
 // It never reconnects and does not handle conversations; `chat-client.ts` does.
 
 import { ConnectionLostError, Refused } from "../errors.js";
+import { decodeServerBatch } from "../generated/decoders.js";
+import type { ServerFrame, Welcome } from "../generated/schema.js";
 import { parseDurationMs, restartTimer, type Timer } from "../times.js";
 import type { ClientFrame, ClientRequest, EventCursor } from "../wire/client-requests.js";
 import { decodeJson } from "../wire/decoder.js";
-import {
-  type BatchDecoder,
-  MAX_BATCH_LENGTH,
-  type ServerFrame,
-  type Welcome,
-} from "../wire/frame-decoders.js";
 import type { Carrier, CarrierHost, OpenCarrier } from "./carrier.js";
+import { MAX_BATCH_LENGTH } from "./carrier.js";
 import type { Transport } from "./connection-types.js";
 import { LOST_CLOSE_CODE } from "./reconnect-policy.js";
 
 export interface ConnectionHandlers {
-  decodeBatch: BatchDecoder;
   getCursors(): EventCursor[];
   /** Over HTTP, each new stream or poll brings a further Welcome. */
   onWelcome(connection: Connection, welcome: Welcome, cursors: EventCursor[]): void;
@@ -148,7 +144,7 @@ export class Connection {
   }
 
   #receiveBatch(text: string, isListening: boolean): void {
-    const batch = decodeJson(text, this.#handlers.decodeBatch, MAX_BATCH_LENGTH);
+    const batch = decodeJson(text, decodeServerBatch, MAX_BATCH_LENGTH);
     if (!batch) this.#end(LOST_CLOSE_CODE);
     for (const frame of batch?.frames ?? []) if (!this.#ended) this.#handleFrame(frame);
     if (isListening && this.#welcome && !this.#ended) this.#restartSilenceTimer();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { EventPush } from "../wire/frame-decoders.js";
+import type { EventPush } from "../generated/schema.js";
 import { ConversationCursor } from "./conversation-cursor.js";
 
 const eventPush = (seq: number, previousSeq: number): EventPush => ({

@@ -1,8 +1,8 @@
 // Tracks which events of a conversation were received, and decides what to do with each new one.
 // Pure.
 
+import type { EventPush } from "../generated/schema.js";
 import type { EventCursor } from "../wire/client-requests.js";
-import type { EventPush } from "../wire/frame-decoders.js";
 
 export type CursorAdvanceResult = "apply" | "duplicate" | "gap";
 

@@ -2,16 +2,16 @@
 // on each event once and in order.
 
 import { Refused } from "../errors.js";
-import { clampTimerMs } from "../times.js";
-import type { ClientRequest, EventCursor } from "../wire/client-requests.js";
-import type { ConversationEvent } from "../wire/event-decoders.js";
 import type {
+  ConversationEvent,
   ConversationState,
   EventPush,
   ServerError,
   ServerFrame,
   Welcome,
-} from "../wire/frame-decoders.js";
+} from "../generated/schema.js";
+import { clampTimerMs } from "../times.js";
+import type { ClientRequest, EventCursor } from "../wire/client-requests.js";
 import { ConversationCursor } from "./conversation-cursor.js";
 import { retryDelayMs } from "./reconnect-policy.js";
 

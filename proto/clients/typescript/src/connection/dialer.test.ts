@@ -1,13 +1,13 @@
 // Tests the choice of the transport, and the connection over HTTP.
 
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { ServerFrame } from "../generated/schema.js";
 import { JsonStore } from "../storage.js";
 import { acceptClient, FakeChatServer } from "../testing/fake-chat-server.js";
 import type { ClientFrame } from "../wire/client-requests.js";
-import type { ServerFrame } from "../wire/frame-decoders.js";
+import { ChatClient } from "./chat-client.js";
 import type { ConnectionOptions } from "./connection-types.js";
 import { OutboxStore } from "./outbox-store.js";
-import { ChatClient } from "./staff-chat-client.js";
 
 /** One call of `POST /v1/frames`, whose answer the test writes. */
 class FakeExchange {

@@ -4,8 +4,7 @@
 // stream, or polls if a proxy holds the stream back. Short requests send, one at a time.
 
 import { sleep } from "../times.js";
-import { MAX_BATCH_LENGTH } from "../wire/frame-decoders.js";
-import { type Carrier, type CarrierHost, encodeBatch } from "./carrier.js";
+import { type Carrier, type CarrierHost, encodeBatch, MAX_BATCH_LENGTH } from "./carrier.js";
 import { LOST_CLOSE_CODE, OVERLOAD_CLOSE_CODE } from "./reconnect-policy.js";
 
 /** A stream that is silent for this long at its start is held back by a proxy. */

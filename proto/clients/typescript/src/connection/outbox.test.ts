@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ConnectionLostError, Refused } from "../errors.js";
+import type { ErrorCode, ServerFrame } from "../generated/schema.js";
 import type { ClientRequest } from "../wire/client-requests.js";
-import type { ErrorCode, ServerFrame } from "../wire/frame-decoders.js";
 import { Outbox, type StoredOutboxEntry } from "./outbox.js";
 
 class MemoryStore {

@@ -5,9 +5,9 @@
 // This module does not use the network itself; it calls `sendRequest`.
 
 import { createCancellation, HttpError, Refused } from "../errors.js";
+import type { ServerFrame } from "../generated/schema.js";
 import { restartTimer, type Timer } from "../times.js";
 import type { ClientRequest, ClientRequestsByKind, ExactlyOneOf } from "../wire/client-requests.js";
-import type { ServerFrame } from "../wire/frame-decoders.js";
 import type { OutboxStore } from "./outbox-store.js";
 
 /** Requests that must reach the server, in the order in which they were made. */

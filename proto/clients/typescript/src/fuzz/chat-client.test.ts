@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { ChatClient } from "../connection/chat-client.js";
 import { OutboxStore } from "../connection/outbox-store.js";
-import { ChatClient } from "../connection/staff-chat-client.js";
 import { ConnectionLostError, Refused } from "../errors.js";
 import type { ConversationEvent, EventPush, ServerFrame } from "../staff.js";
 import { JsonStore } from "../storage.js";

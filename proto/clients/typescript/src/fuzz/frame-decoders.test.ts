@@ -2,6 +2,9 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { MAX_BATCH_LENGTH } from "../connection/carrier.js";
+import { decodeServerBatch, decodeToken } from "../generated/decoders.js";
+import type { ServerFrame } from "../generated/schema.js";
 import { loadCorpus, toExamples } from "../testing/corpus.js";
 import {
   anyDamagedValue,
@@ -12,29 +15,12 @@ import {
 } from "../testing/hostile-values.js";
 import { anySchemaMessage } from "../testing/schema-values.js";
 import { decodeJson, decodeString, mapDecoder } from "../wire/decoder.js";
-import {
-  decodeToken,
-  decodeVisitorBatch,
-  MAX_BATCH_LENGTH,
-  type ServerFrame,
-} from "../wire/frame-decoders.js";
-import { decodeServerBatch } from "../wire/staff-decoders.js";
 
 const anyBatch = anySchemaMessage("ServerBatch");
 const decodeBatchText = (text: string) => decodeJson(text, decodeServerBatch, MAX_BATCH_LENGTH);
 const corpusTexts = [...loadCorpus("recorded-frames"), ...loadCorpus("hostile-frames")].map((one) =>
   JSON.stringify(one),
 );
-
-describe("decodeVisitorBatch", () => {
-  it("decodes all recorded public events completely", () => {
-    const frames = loadCorpus("recorded-frames")
-      .flatMap((batch) => decodeServerBatch(batch)?.frames ?? [])
-      .filter((frame) => frame.event?.event.audience === "AUDIENCE_PUBLIC");
-    expect(frames.length).toBeGreaterThan(10);
-    expect(decodeVisitorBatch({ frames })).toEqual({ frames });
-  });
-});
 
 describe("decodeServerBatch", () => {
   it("decodes all members of a valid batch", () => {

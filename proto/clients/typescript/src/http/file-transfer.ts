@@ -3,8 +3,9 @@
 import type { UploadOptions } from "../chat-types.js";
 import type { TokenSource } from "../connection/chat-client-types.js";
 import { createCancellation, type HttpError } from "../errors.js";
+import { decodeAttachment } from "../generated/decoders.js";
+import type { Attachment } from "../generated/schema.js";
 import { restartTimer, type Timer } from "../times.js";
-import { type Attachment, decodeAttachment } from "../wire/event-decoders.js";
 import { createHttpError, decodeBody, fetchAndRead, withRetries } from "./http-api.js";
 import { TransferQueue } from "./transfer-queue.js";
 

@@ -1,22 +1,20 @@
 // HTTP calls besides the live connection, and the calls that issue tokens.
 
 import { HttpError } from "../errors.js";
-import type { IssueVisitorTokenRequestJson, SignInRequestJson } from "../generated/schema.js";
-import { sleep } from "../times.js";
 import {
-  type Decoded,
-  type Decoder,
-  decodeId,
-  decodeJson,
-  decodeString,
-  messageDecoder,
-} from "../wire/decoder.js";
-import {
-  decodeChallenge,
+  decodeOpenConversationLinkResponse,
   decodeServerError,
   decodeToken,
-  type Token,
-} from "../wire/frame-decoders.js";
+  decodeVisitorChallenge,
+} from "../generated/decoders.js";
+import type {
+  IssueVisitorTokenRequest,
+  OpenConversationLinkResponse,
+  SignInRequest,
+  Token,
+} from "../generated/schema.js";
+import { sleep } from "../times.js";
+import { type Decoder, decodeJson } from "../wire/decoder.js";
 import { solveChallenge } from "./proof-of-work.js";
 
 /** In characters. Answers contain only tokens and file descriptions. */
@@ -114,14 +112,18 @@ function postJson<T>(url: string, body: unknown, decoder: Decoder<T>): Promise<T
 /** Gets a visitor's token. It solves a proof of work if the site requires one. */
 export async function requestVisitorToken(
   baseUrl: string,
-  request: IssueVisitorTokenRequestJson,
+  request: IssueVisitorTokenRequest,
 ): Promise<Token> {
   const url = `${baseUrl}/v1/visitor/`;
   try {
     return await postJson(`${url}token`, request, decodeToken);
   } catch (error) {
     if ((error as HttpError).status !== HTTP_CONFLICT) throw error;
-    const task = await postJson(`${url}challenge`, { siteKey: request.siteKey }, decodeChallenge);
+    const task = await postJson(
+      `${url}challenge`,
+      { siteKey: request.siteKey },
+      decodeVisitorChallenge,
+    );
     const nonce = await solveChallenge(task.seed, task.difficultyBits ?? 0);
     const proof = { challenge: task.challenge, nonce };
     return postJson(`${url}token`, { ...request, proof }, decodeToken).catch((last: HttpError) => {
@@ -132,24 +134,9 @@ export async function requestVisitorToken(
 }
 
 /** Signs in with a password or an API key. Rejects with `HttpError`. */
-export function requestStaffToken(baseUrl: string, request: SignInRequestJson): Promise<Token> {
+export function requestStaffToken(baseUrl: string, request: SignInRequest): Promise<Token> {
   return postJson(`${baseUrl}/v1/agent/sign-in`, request, decodeToken);
 }
-
-const decodeOpenedLink = messageDecoder(
-  {
-    token: decodeToken,
-    conversationId: decodeId,
-    siteKey: decodeString,
-    siteTitle: decodeString,
-    language: decodeString,
-  },
-  "token",
-  "conversationId",
-  "siteKey",
-);
-/** The conversation of a mail's link, its site, and a token that opens only this conversation. */
-export type OpenedConversationLink = Decoded<typeof decodeOpenedLink>;
 
 /**
  * Looks up the link in a mail by its part after `#`. Rejects with `HttpError`: the status is 404 if
@@ -158,6 +145,10 @@ export type OpenedConversationLink = Decoded<typeof decodeOpenedLink>;
 export function openConversationLink(
   url: string | URL,
   secret: string,
-): Promise<OpenedConversationLink> {
-  return postJson(`${normalizeBaseUrl(url)}/v1/conversation-link`, { secret }, decodeOpenedLink);
+): Promise<OpenConversationLinkResponse> {
+  return postJson(
+    `${normalizeBaseUrl(url)}/v1/conversation-link`,
+    { secret },
+    decodeOpenConversationLinkResponse,
+  );
 }

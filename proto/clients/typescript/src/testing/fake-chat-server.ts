@@ -1,7 +1,7 @@
 // For tests: a WebSocket whose server side is controlled by the test.
 
+import type { ServerFrame, Welcome } from "../generated/schema.js";
 import type { ClientFrame } from "../wire/client-requests.js";
-import type { ServerFrame, Welcome } from "../wire/frame-decoders.js";
 
 type WebSocketEventHandler = ((event: never) => void) | null;
 

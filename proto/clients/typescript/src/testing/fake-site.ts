@@ -3,8 +3,7 @@
 import { vi } from "vitest";
 import { Frontdesk } from "../frontdesk.js";
 import type { FrontdeskOptions, Warning } from "../frontdesk-types.js";
-import type { ConversationEvent } from "../wire/event-decoders.js";
-import type { Welcome } from "../wire/frame-decoders.js";
+import type { ConversationEvent, Welcome } from "../generated/schema.js";
 import { acceptClient, FakeChatServer, runPendingPromises } from "./fake-chat-server.js";
 
 export const TOKEN_LIFETIME_MS = 3_600_000;

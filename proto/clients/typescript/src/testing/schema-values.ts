@@ -1,19 +1,18 @@
 // For tests: generates messages of `proto/frontdesk/v1` in the JSON that a server writes, without
 // absent or default values.
 
-import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import {
+  createFileRegistry,
+  type DescField,
+  type DescMessage,
+  fromJsonString,
+  ScalarType,
+} from "@bufbuild/protobuf";
+import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import fc from "fast-check";
-import { file_frontdesk_v1_auth } from "../generated/frontdesk/v1/auth_pb.js";
-import { file_frontdesk_v1_chat } from "../generated/frontdesk/v1/chat_pb.js";
-import { file_frontdesk_v1_event } from "../generated/frontdesk/v1/event_pb.js";
-import { file_frontdesk_v1_mail } from "../generated/frontdesk/v1/mail_pb.js";
+import descriptors from "../generated/descriptors.json?raw";
 
-const messages = [
-  file_frontdesk_v1_auth,
-  file_frontdesk_v1_chat,
-  file_frontdesk_v1_event,
-  file_frontdesk_v1_mail,
-].flatMap((file) => file.messages);
+const registry = createFileRegistry(fromJsonString(FileDescriptorSetSchema, descriptors));
 
 /** A message has no meaning without these members, so a server always writes them. */
 const REQUIRED_MEMBERS = new Set([
@@ -46,7 +45,7 @@ export function anySchemaMessage(
   type: string,
   alwaysPresent: readonly string[] = [],
 ): fc.Arbitrary<Record<string, unknown>> {
-  const messageType = messages.find((message) => message.name === type);
+  const messageType = registry.getMessage(`frontdesk.v1.${type}`);
   if (!messageType) throw new Error(`the schema has no message ${type}`);
   return messageValues(messageType, alwaysPresent, 0);
 }

@@ -1,12 +1,12 @@
 // Types of the `chat.proto` requests that the client sends. This file contains no code.
 
-import type { ClientFrameJson, CursorJson, TransferConversationJson } from "../generated/schema.js";
+import type * as schema from "../generated/schema.js";
 
-export type EventCursor = CursorJson & { conversationId: string; seq: number };
+export type EventCursor = schema.Cursor & { conversationId: string; seq: number };
 
 /** All members are optional in the schema. The client always sends these if the request has them. */
 type AlwaysSentMember = "conversationId" | "clientMsgId" | "offerId";
-type RequestMessages = Required<Omit<ClientFrameJson, "id">>;
+type RequestMessages = Required<Omit<schema.ClientFrame, "id">>;
 
 /** All kinds of requests with their messages. */
 export type ClientRequestsByKind = {
@@ -27,5 +27,5 @@ export type ClientFrame = { id?: number } & ClientRequest;
 
 /** The target of a transfer. */
 export type TransferTarget = ExactlyOneOf<
-  Required<Pick<TransferConversationJson, "queue" | "agentId" | "skill">>
+  Required<Pick<schema.TransferConversation, "queue" | "agentId" | "skill">>
 >;

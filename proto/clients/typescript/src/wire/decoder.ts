@@ -8,12 +8,6 @@ export type Decoder<T> = (value: unknown) => T | undefined;
 /** The type that a decoder returns. */
 export type Decoded<D extends Decoder<unknown>> = NonNullable<ReturnType<D>>;
 
-/**
- * A decoder for each member of a message. `Json` is the type generated from the schema, so that a
- * changed member causes a type error here.
- */
-export type MemberDecoders<Json> = { readonly [K in keyof Json]-?: Decoder<NonNullable<Json[K]>> };
-
 type AnyMemberDecoders = Readonly<Record<string, Decoder<unknown>>>;
 
 type DecodedMessage<M extends AnyMemberDecoders, RequiredName extends keyof M> = Simplify<
@@ -55,18 +49,22 @@ export const decodeId: Decoder<string> = (value) =>
 export const decodeTimestamp: Decoder<string> = (value) =>
   typeof value === "string" && !Number.isNaN(Date.parse(value)) ? value : undefined;
 
-/** The names of an enumeration. Servers omit the unspecified value, like every default. */
-export type EnumName<E extends string> = Exclude<E, `${string}_UNSPECIFIED`>;
-
 /**
  * A value of the enumeration `E`, or a name or number that only a newer server knows. Code that
  * maps values to texts needs a text for unknown ones.
  */
-export function decodeEnumName<E extends string>(value: unknown): EnumName<E> | undefined {
+export function decodeEnumName<E extends string>(value: unknown): E | undefined {
   const name = typeof value === "number" ? String(value) : value;
-  return typeof name === "string" && /^[A-Z\d_]{1,64}$/.test(name)
-    ? (name as EnumName<E>)
-    : undefined;
+  return typeof name === "string" && /^[A-Z\d_]{1,64}$/.test(name) ? (name as E) : undefined;
+}
+
+/** Any JSON object, with its members unchecked. */
+export const decodeObject: Decoder<Record<string, unknown>> = (value) =>
+  isJsonObject(value) ? value : undefined;
+
+/** An empty text and zero count as absent. */
+export function nonDefaultDecoder<T>(decoder: Decoder<T>): Decoder<T> {
+  return (value) => decoder(value) || undefined;
 }
 
 /** Leaves out elements that cannot be decoded. */

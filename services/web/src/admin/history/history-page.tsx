@@ -1,6 +1,6 @@
 // The versions of the document: who changed what, and the way back to an earlier version.
 
-import type { ConfigurationVersionJson } from "@frontdesk/client/admin";
+import type { ConfigurationVersion } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
 import { ChevronDownIcon } from "../../ui/icons";
@@ -57,7 +57,7 @@ export function HistoryPage() {
 }
 
 interface VersionEntryProps {
-  entry: ConfigurationVersionJson;
+  entry: ConfigurationVersion;
   isOldest: boolean;
   opensAtFirst: boolean;
 }

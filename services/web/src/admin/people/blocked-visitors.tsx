@@ -1,6 +1,6 @@
 // Lists the blocked visitors and lifts their blocks.
 
-import type { VisitorBlockJson } from "@frontdesk/client/admin";
+import type { VisitorBlock } from "@frontdesk/client/admin";
 import { useAdmin } from "../admin-store";
 import { Card, LoadFailure } from "../kit";
 import { useAdminCall } from "../use-admin-call";
@@ -25,7 +25,7 @@ export function BlockedVisitors() {
   );
 }
 
-function BlockRow({ block, reload }: { block: VisitorBlockJson; reload(): void }) {
+function BlockRow({ block, reload }: { block: VisitorBlock; reload(): void }) {
   const admin = useAdmin();
   const name = block.visitor?.name || t("unnamedVisitor");
   const lift = async () => {

@@ -1,7 +1,7 @@
 // The page People: the team, and the blocked visitors.
 
 import "./people.css";
-import type { PasswordLinkJson } from "@frontdesk/client/admin";
+import type { PasswordLink } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
 import { InviteIcon } from "../../ui/icons";
@@ -48,7 +48,7 @@ export function PeoplePage({ rest: email }: { rest: string }) {
 
 interface TeamListProps {
   people: readonly DocumentAgent[];
-  invitations: ReadonlyMap<string | undefined, PasswordLinkJson>;
+  invitations: ReadonlyMap<string | undefined, PasswordLink>;
 }
 
 function TeamList({ people, invitations }: TeamListProps) {
@@ -104,7 +104,7 @@ function TeamList({ people, invitations }: TeamListProps) {
   );
 }
 
-function AccessBadge(props: { person: DocumentAgent; invitation: PasswordLinkJson | undefined }) {
+function AccessBadge(props: { person: DocumentAgent; invitation: PasswordLink | undefined }) {
   const { person, invitation } = props;
   if (person.disabled) return <Badge tone="bad">{t("disabled")}</Badge>;
   if (!invitation) return null;

@@ -1,6 +1,6 @@
 // The figures of a report: where each is in a row of statistics, and how it is written.
 
-import type { StatisticsRowJson } from "@frontdesk/client/admin";
+import type { StatisticsRow } from "@frontdesk/client/admin";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { t } from "./texts";
 
@@ -10,7 +10,7 @@ export interface ReportFigure {
   title: string;
   unit: FigureUnit;
   /** `undefined` if nothing was measured. */
-  read(row: StatisticsRowJson): number | undefined;
+  read(row: StatisticsRow): number | undefined;
 }
 
 function countFigure(title: string, name: string): ReportFigure {
@@ -18,7 +18,7 @@ function countFigure(title: string, name: string): ReportFigure {
 }
 
 function durationFigure(title: string, name: string, part: "p50" | "mean"): ReportFigure {
-  const read = (row: StatisticsRowJson) => {
+  const read = (row: StatisticsRow) => {
     const duration = row.durations?.[name]?.[part];
     return duration === undefined ? undefined : Number.parseFloat(duration);
   };

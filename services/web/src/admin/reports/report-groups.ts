@@ -1,6 +1,6 @@
 // Turns a breakdown of the statistics into named groups, in the order in which the page shows them.
 
-import type { GetStatisticsResponseJson, StatisticsRowJson } from "@frontdesk/client/admin";
+import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/admin";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { FIGURES } from "./report-figures";
 import { listDays, type ReportPeriod } from "./report-period";
@@ -11,7 +11,7 @@ export type ReportDimension = (typeof DIMENSIONS)[number];
 
 export interface Report {
   period: ReportPeriod;
-  statistics: GetStatisticsResponseJson;
+  statistics: GetStatisticsResponse;
 }
 
 export interface ReportGroup {
@@ -20,7 +20,7 @@ export interface ReportGroup {
   shortLabel: string;
   /** A spreadsheet recognises days and hours in this form. */
   csvLabel: string;
-  row: StatisticsRowJson;
+  row: StatisticsRow;
 }
 
 const createDayFormat = (options: Intl.DateTimeFormatOptions) =>

@@ -1,6 +1,6 @@
 // The page Reports: the totals of a period, and its figures by day, hour, queue, agent or tag.
 
-import type { StatisticsRowJson } from "@frontdesk/client/admin";
+import type { StatisticsRow } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { createIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
@@ -76,7 +76,7 @@ function ReportsPage() {
   );
 }
 
-function ReportTotals({ totals }: { totals: StatisticsRowJson }) {
+function ReportTotals({ totals }: { totals: StatisticsRow }) {
   const notes = {
     chats: t("servedCount", { count: FIGURES.served.read(totals) ?? 0 }),
     firstAnswer: t("median"),

@@ -1,6 +1,6 @@
 // The counts of a greeting, and what they say about its variants.
 
-import type { InvitationResultJson, InvitationVariantResultJson } from "@frontdesk/client/admin";
+import type { InvitationResult, InvitationVariantResult } from "@frontdesk/client/admin";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { Card } from "../kit";
 import { t } from "./texts";
@@ -20,7 +20,7 @@ function variantName(variant = ""): string {
 }
 
 /** The counts of the visitors who saw a text. */
-export function describeTotals(result: InvitationResultJson | undefined): string | undefined {
+export function describeTotals(result: InvitationResult | undefined): string | undefined {
   const greeted = result?.variants?.filter(({ variant }) => variant !== CONTROL_GROUP);
   if (!greeted) return undefined;
   const sum = (step: "shown" | "clicked" | "started") =>
@@ -28,7 +28,7 @@ export function describeTotals(result: InvitationResultJson | undefined): string
   return t("totals", { shown: sum("shown"), clicked: sum("clicked"), started: sum("started") });
 }
 
-export function describeVerdicts({ variants = [] }: InvitationResultJson): string[] {
+export function describeVerdicts({ variants = [] }: InvitationResult): string[] {
   const verdicts = variants.flatMap(({ variant, betterThan = [] }) =>
     betterThan.map((other) =>
       t("better", { better: variantName(variant), worse: variantName(other) }),
@@ -38,7 +38,7 @@ export function describeVerdicts({ variants = [] }: InvitationResultJson): strin
   return [variants.length > 1 ? t("tooEarly") : t("nothingToCompare")];
 }
 
-export function GreetingResults({ result }: { result: InvitationResultJson }) {
+export function GreetingResults({ result }: { result: InvitationResult }) {
   const variants = result.variants ?? [];
   const scale = Math.max(0.01, ...variants.map(({ chatRate }) => Number(chatRate?.high ?? 0)));
   return (
@@ -57,7 +57,7 @@ export function GreetingResults({ result }: { result: InvitationResultJson }) {
   );
 }
 
-function VariantRow({ counts, scale }: { counts: InvitationVariantResultJson; scale: number }) {
+function VariantRow({ counts, scale }: { counts: InvitationVariantResult; scale: number }) {
   const { variant, shown = 0, clicked = 0, started = 0, chatRate } = counts;
   const [low = 0, rate = 0, high = 0] = [chatRate?.low, chatRate?.rate, chatRate?.high].map(
     (share) => Number(share ?? 0),

@@ -1,6 +1,6 @@
 // The invitations that the widget shows by itself: their list, and the form of one.
 
-import type { InvitationResultJson } from "@frontdesk/client/admin";
+import type { InvitationResult } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { Card, DurationField, EmptyState, FieldRow, NumberField, Page, SwitchField } from "../kit";
@@ -40,7 +40,7 @@ export function GreetingsPage({ rest }: { rest: string }) {
   return <GreetingForm key={rest} open={open} result={result} />;
 }
 
-function GreetingList({ results }: { results: InvitationResultJson[] }) {
+function GreetingList({ results }: { results: InvitationResult[] }) {
   const site = useRuleContext();
   const listed = useListedRules("greetings");
   const addToDraft = useAddToDraft();
@@ -83,7 +83,7 @@ function GreetingList({ results }: { results: InvitationResultJson[] }) {
   );
 }
 
-function GreetingForm(props: { open: OpenItem<Rule>; result: InvitationResultJson | undefined }) {
+function GreetingForm(props: { open: OpenItem<Rule>; result: InvitationResult | undefined }) {
   const { open, result } = props;
   const { item: rule, path } = open;
   const { document } = useAdmin();

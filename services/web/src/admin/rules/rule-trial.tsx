@@ -1,6 +1,6 @@
 // Shows how often the rules of the draft would have fired in the last 30 days.
 
-import type { TriedRuleJson, TryRulesResponseJson } from "@frontdesk/client/admin";
+import type { TriedRule, TryRulesResponse } from "@frontdesk/client/admin";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { useAdmin } from "../admin-store";
@@ -18,7 +18,7 @@ const timeFormat = new Intl.DateTimeFormat(PAGE_LANGUAGE, {
 
 export interface RuleTrial {
   /** Absent if the call failed. */
-  answer?: TryRulesResponseJson;
+  answer?: TryRulesResponse;
   /** False while the draft is newer than the answer. */
   isCurrent: boolean;
 }
@@ -26,7 +26,7 @@ export interface RuleTrial {
 export function useRuleTrial(isNeeded: boolean): RuleTrial {
   const admin = useAdmin();
   const { draft } = admin.document;
-  const [outcome, setOutcome] = useState<{ draft: unknown; answer?: TryRulesResponseJson }>();
+  const [outcome, setOutcome] = useState<{ draft: unknown; answer?: TryRulesResponse }>();
   // The server allows each person only two long queries at once.
   const previousTrial = useRef(Promise.resolve());
   const isFirst = outcome === undefined;
@@ -54,7 +54,7 @@ export function useRuleTrial(isNeeded: boolean): RuleTrial {
   };
 }
 
-function findTriedRule({ answer }: RuleTrial, rule: Rule): TriedRuleJson | undefined {
+function findTriedRule({ answer }: RuleTrial, rule: Rule): TriedRule | undefined {
   if (rule.disabled) return undefined;
   return answer?.rules?.find(({ name, isReplayable }) => name === rule.name && isReplayable);
 }

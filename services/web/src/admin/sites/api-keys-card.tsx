@@ -1,6 +1,6 @@
 // The keys with which bots and other programs sign in. Changes apply at once.
 
-import type { ApiKeyJson, ApiKeyScopeJson } from "@frontdesk/client/admin";
+import type { ApiKey, ApiKeyScope } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { Card, CheckboxGroup, ConfirmDialog, FormDialog, LoadFailure, TextField } from "../kit";
@@ -21,8 +21,8 @@ export function ApiKeysCard() {
   const list = useAdminCall("ListApiKeys", {});
   const [isCreating, setCreating] = useState(false);
   const [secret, setSecret] = useState<string>();
-  const [revoking, setRevoking] = useState<ApiKeyJson>();
-  const create = async (bot: string, scopes: ApiKeyScopeJson[]) => {
+  const [revoking, setRevoking] = useState<ApiKey>();
+  const create = async (bot: string, scopes: ApiKeyScope[]) => {
     const created = await admin.attempt(() => admin.call("CreateApiKey", { bot, scopes }));
     setSecret(created?.apiKey);
     list.reload();
@@ -78,7 +78,7 @@ export function ApiKeysCard() {
 }
 
 interface NewKeyDialogProps {
-  create(bot: string, scopes: ApiKeyScopeJson[]): Promise<boolean>;
+  create(bot: string, scopes: ApiKeyScope[]): Promise<boolean>;
   close(): void;
 }
 

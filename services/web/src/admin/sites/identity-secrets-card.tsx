@@ -1,6 +1,6 @@
 // The secrets with which a shop vouches for its signed-in customers. Changes apply at once.
 
-import type { IdentitySecretJson } from "@frontdesk/client/admin";
+import type { IdentitySecret } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { Badge, Card, ConfirmDialog, LoadFailure, SwitchField } from "../kit";
@@ -19,7 +19,7 @@ export function IdentitySecretsCard() {
   const [isCreating, setCreating] = useState(false);
   const [expiresOthers, setExpiresOthers] = useState(false);
   const [secret, setSecret] = useState<string>();
-  const [removing, setRemoving] = useState<IdentitySecretJson>();
+  const [removing, setRemoving] = useState<IdentitySecret>();
   const create = async () => {
     const request = expiresOthers ? { expireOthersIn: EXPIRE_OTHERS_IN } : {};
     setSecret((await admin.attempt(() => admin.call("CreateIdentitySecret", request)))?.secret);
@@ -79,7 +79,7 @@ export function IdentitySecretsCard() {
   );
 }
 
-function SecretRow({ entry, remove }: { entry: IdentitySecretJson; remove(): void }) {
+function SecretRow({ entry, remove }: { entry: IdentitySecret; remove(): void }) {
   const { createdAt, expiresAt, tokenKeyRemoved } = entry;
   return (
     <li>

@@ -1,7 +1,7 @@
 // The live test of the script tag: the web sites that have loaded the widget.
 
 import "./sites.css";
-import type { SeenOriginJson } from "@frontdesk/client/admin";
+import type { SeenOrigin } from "@frontdesk/client/admin";
 import { useEffect } from "preact/hooks";
 import { AlertIcon, CheckIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
@@ -22,7 +22,7 @@ export function useSetupStatus() {
   return status;
 }
 
-export function SeenSites({ origins = [] }: { origins: SeenOriginJson[] | undefined }) {
+export function SeenSites({ origins = [] }: { origins: SeenOrigin[] | undefined }) {
   return (
     <div class="seen-sites" aria-live="polite">
       {origins.length === 0 && (

@@ -1,6 +1,6 @@
 // Decides which of the first steps are done. Pure.
 
-import type { SetupStatusJson } from "@frontdesk/client/admin";
+import type { SetupStatus } from "@frontdesk/client/admin";
 import { getAtPath } from "../document/document-path";
 import type { SiteDocument } from "../document/site-document";
 
@@ -8,7 +8,7 @@ export const SETUP_STEPS = ["install", "hours", "people", "greeting", "chat"] as
 
 export type SetupStep = (typeof SETUP_STEPS)[number];
 
-export function findDoneSteps(document: SiteDocument, status: SetupStatusJson): SetupStep[] {
+export function findDoneSteps(document: SiteDocument, status: SetupStatus): SetupStep[] {
   const people = (document.agents ?? []).filter(({ bot, disabled }) => !bot && !disabled);
   const isSampleAccount = ({ email }: { email: string }) =>
     email.endsWith(`@${status.site}.example`);

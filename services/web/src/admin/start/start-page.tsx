@@ -1,7 +1,7 @@
 // The five steps from the first start to the first chat.
 
 import "./start.css";
-import type { SetupStatusJson } from "@frontdesk/client/admin";
+import type { SetupStatus } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { CheckIcon, ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
@@ -35,7 +35,7 @@ export function StartPage() {
   );
 }
 
-function Steps({ status }: { status: SetupStatusJson }) {
+function Steps({ status }: { status: SetupStatus }) {
   const done = findDoneSteps(useAdmin().document.saved, status);
   const total = SETUP_STEPS.length;
   const next = SETUP_STEPS.find((step) => !done.includes(step));
@@ -66,7 +66,7 @@ function Steps({ status }: { status: SetupStatusJson }) {
 
 interface StepProps {
   step: SetupStep;
-  status: SetupStatusJson;
+  status: SetupStatus;
   isDone: boolean;
   isNext: boolean;
 }

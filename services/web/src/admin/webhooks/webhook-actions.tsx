@@ -1,6 +1,6 @@
 // The actions on a saved webhook: test, retry, skip, replay and a new secret. They apply at once.
 
-import type { WebhookStatusJson } from "@frontdesk/client/admin";
+import type { WebhookStatus } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { CheckIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
@@ -18,7 +18,7 @@ interface DialogProps {
   close(): void;
 }
 
-export function WebhookActions({ status, reload }: { status: WebhookStatusJson; reload(): void }) {
+export function WebhookActions({ status, reload }: { status: WebhookStatus; reload(): void }) {
   const admin = useAdmin();
   const { name = "", state } = status;
   const [dialog, setDialog] = useState<OpenDialog>();

@@ -1,6 +1,6 @@
 // One webhook: how its deliveries are going, its actions, and its settings.
 
-import type { WebhookStatusJson } from "@frontdesk/client/admin";
+import type { WebhookStatus } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
@@ -23,7 +23,7 @@ interface WebhookCardProps {
   webhook: DocumentWebhook;
   index: number;
   /** Absent until the webhook is saved. */
-  status: WebhookStatusJson | undefined;
+  status: WebhookStatus | undefined;
   eventTypes: readonly string[];
   reload(): void;
 }
@@ -69,7 +69,7 @@ function describeEvents({ events, only_from_rules }: DocumentWebhook): string {
   return events?.map((type) => t.optional(`event.${type}`) ?? type).join(", ") ?? t("mode.all");
 }
 
-function DeliveryState({ status }: { status: WebhookStatusJson }) {
+function DeliveryState({ status }: { status: WebhookStatus }) {
   const { state, pending = 0, failing = 0, stuck = 0, previousSecretExpiresAt } = status;
   const isStuck = state === "WEBHOOK_STATE_STUCK";
   return (
