@@ -37,7 +37,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".frontdesk.v1.ServerFrame.frame.welcome")
         .boxed(".frontdesk.v1.Message.ask")
         .boxed(".frontdesk.v1.Message.answer")
-        .boxed(".frontdesk.v1.Message.mail")
+        .boxed(".frontdesk.v1.Message.origin")
+        .boxed(".frontdesk.v1.Message.delivery")
         .boxed(".frontdesk.v1.SendMessage.answer")
         .boxed(".frontdesk.v1.StartConversation.invitation")
         .compile_fds(descriptors)?;

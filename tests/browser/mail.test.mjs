@@ -1,5 +1,5 @@
 // A visitor writes at night and closes the browser. The agent answers, the visitor replies by mail,
-// and the agent sees one conversation. The staff gets its links by mail too.
+// and the agent sees a linked conversation. The staff gets its links by mail too.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -79,14 +79,16 @@ test("the agent's answer arrives as a mail", async () => {
   assert.deepEqual(await findAccessibilityProblems(reader.page, { iframes: false }), []);
 });
 
-test("the reply by mail continues the same conversation", async () => {
+test("the reply by mail continues in a linked conversation", async () => {
   await reader.page.getByLabel("Reply as emmy@customer.example").fill("It is order 4711.");
   await click(reader, "Reply");
   await reader.page.getByRole("status").getByText("has received your mail").waitFor();
   const log = agent.page.getByRole("log");
+  await log.getByText(/reply by mail is in the conversation \w{5}-\w{5}/).waitFor();
+  assert.equal(await log.getByText("It is order 4711.").count(), 0);
+  await acceptOffer(agent, "It is order 4711.");
   await log.getByText("It is order 4711.", { exact: true }).waitFor();
-  await log.getByText("My invoice is wrong").waitFor();
-  assert.equal(await agent.page.locator(".chat-row").count(), 1);
+  await log.getByText(/continues the conversation \w{5}-\w{5}/).waitFor();
   await sendAgentMessage(agent, "I have corrected it.");
   await openMail("I have corrected it.");
   await reader.page.getByRole("heading", { name: /^Re: Your conversation/ }).waitFor();

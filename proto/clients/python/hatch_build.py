@@ -13,7 +13,7 @@ from proto_schema_parser.parser import Parser
 SCHEMA_FILES = [
     "rules.proto",
     "tickets.proto",
-    "incoming_mail.proto",
+    "channels.proto",
     "mail.proto",
     "event.proto",
     "queue.proto",

@@ -11,7 +11,6 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
-use frontdesk_core::tickets::ConversationReference;
 
 /// The phase alone.
 pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase {
@@ -84,7 +83,7 @@ pub fn summary_to_conversation_state(
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,
-        reference: ConversationReference::of_conversation(summary.id).to_string(),
+        reference: summary.reference.to_string(),
         customer_state: tickets::customer_state_to_proto(summary.phase.customer_state()).into(),
         parked: summary.phase.parking().map(|parking| {
             tickets::parked_to_proto(parking.owner.as_ref(), parking.until, parking.wakes_on)

@@ -1,15 +1,15 @@
 //! Commands of clients and roles, in both directions.
 
+use super::activity::{activity_from_proto, activity_to_proto, audience_to_proto};
+use super::channels::{received_message_from_proto, received_message_to_proto};
 use super::customer::{
     customer_from_proto, customer_sign_in_from_proto, customer_sign_in_to_proto, customer_to_proto,
 };
 use super::envelope::{id_from_proto, id_to_proto, parse_utf8, utf8_to_bytes};
 use super::event::{
-    attachment_from_proto, attachment_to_proto, offer_outcome_from_proto, offer_outcome_to_proto,
-    parse_field, required_participant,
+    attachment_from_proto, attachment_to_proto, contact_from_proto, contact_to_proto,
+    offer_outcome_from_proto, offer_outcome_to_proto, parse_field, required_participant,
 };
-use super::mail::{mail_status_from_proto, mail_status_to_proto};
-use super::received_mail::{received_mail_from_proto, received_mail_to_proto};
 use super::rules::{
     accepted_invitation_from_proto, accepted_invitation_to_proto, answer_input_from_proto,
     answer_input_to_proto, rule_action_from_proto, rule_action_to_proto,
@@ -25,7 +25,7 @@ use crate::internal::{self, transfer_request, unserved_conversation};
 use crate::v1;
 use bytes::Bytes;
 use frontdesk_core::conversation::{
-    Command, ContactDetails, DueQueueAlarm, Offer, StartRequest, TransferTarget, UnservedAction,
+    Command, DueQueueAlarm, Offer, StartRequest, TransferTarget, UnservedAction,
 };
 use frontdesk_core::ids::{AgentId, ClientMsgId, OfferId, Seq};
 use frontdesk_core::principal::Participant;
@@ -46,8 +46,8 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
                 ..new_message_to_proto(client_msg_id, text)
             })
         }
-        Command::ReceiveMail(mail) => {
-            ProtoCommand::ReceiveMail(Box::new(received_mail_to_proto(mail)))
+        Command::ReceiveMessage(received) => {
+            ProtoCommand::ReceiveMessage(Box::new(received_message_to_proto(received)))
         }
         Command::Answer { client_msg_id, answer, previous_message } => {
             ProtoCommand::Answer(internal::NewAnswer {
@@ -150,15 +150,11 @@ pub(super) fn command_to_proto(command: &Command) -> ProtoCommand {
                 reason: reason.to_string(),
             })
         }
-        Command::RecordMailStatus(status) => {
-            ProtoCommand::RecordMailStatus(mail_status_to_proto(status))
-        }
-        Command::RequestTranscript { email } => ProtoCommand::RequestTranscript(email.to_string()),
-        Command::ProvideContact(contact) => ProtoCommand::ProvideContact(v1::ContactProvided {
-            email: contact.email.to_string(),
-            phone: contact.phone.to_string(),
-            text: contact.text.to_string(),
+        Command::RecordActivity(activity) => ProtoCommand::RecordActivity(internal::NewActivity {
+            activity: Some(activity_to_proto(activity)),
+            audience: audience_to_proto(activity.audience).into(),
         }),
+        Command::ProvideContact(contact) => ProtoCommand::ProvideContact(contact_to_proto(contact)),
         Command::HandleUnserved { queue, reason, action, opens_at } => {
             ProtoCommand::HandleUnserved(internal::UnservedConversation {
                 queue: queue.to_string(),
@@ -213,8 +209,8 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             let attachments = convert_list(message.attachments, attachment_from_proto)?;
             Command::Send { client_msg_id, text, attachments, previous_message }
         }
-        ProtoCommand::ReceiveMail(mail) => {
-            Command::ReceiveMail(Box::new(received_mail_from_proto(*mail)?))
+        ProtoCommand::ReceiveMessage(received) => {
+            Command::ReceiveMessage(Box::new(received_message_from_proto(*received)?))
         }
         ProtoCommand::Answer(new) => Command::Answer {
             client_msg_id: parse_field(&new.client_msg_id, "answer.client_msg_id")?,
@@ -310,17 +306,13 @@ pub(super) fn command_from_proto(command: ProtoCommand) -> Result<Command, Conve
             outcome: offer_outcome_from_proto(end.outcome())?,
             reason: end.reason.into(),
         },
-        ProtoCommand::RecordMailStatus(status) => {
-            Command::RecordMailStatus(mail_status_from_proto(&status)?)
+        ProtoCommand::RecordActivity(new) => Command::RecordActivity(activity_from_proto(
+            new.audience(),
+            new.activity.unwrap_or_default(),
+        )?),
+        ProtoCommand::ProvideContact(contact) => {
+            Command::ProvideContact(contact_from_proto(contact))
         }
-        ProtoCommand::RequestTranscript(email) => {
-            Command::RequestTranscript { email: email.into() }
-        }
-        ProtoCommand::ProvideContact(contact) => Command::ProvideContact(ContactDetails {
-            email: contact.email.into(),
-            phone: contact.phone.into(),
-            text: contact.text.into(),
-        }),
         ProtoCommand::HandleUnserved(unserved) => Command::HandleUnserved {
             reason: unserved_reason::unserved_reason_from_proto(unserved.reason())?,
             queue: parse_field(&unserved.queue, "unserved.queue")?,

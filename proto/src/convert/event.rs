@@ -1,11 +1,12 @@
 //! Events: what the journal holds.
 
+use super::activity::{activity_from_proto, activity_to_proto, audience_to_proto};
 use super::alarm;
+use super::channels::{origin_from_proto, origin_to_proto};
+use super::command::{string_map_from_proto, string_map_to_proto};
 use super::consent_and_erasure;
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::fast_encoding::encode_event_into;
-use super::mail::{mail_status_from_proto, mail_status_to_proto};
-use super::received_mail::{mail_origin_from_proto, mail_origin_to_proto};
 use super::rules;
 use super::skills_and_invitations::{
     released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
@@ -20,11 +21,11 @@ use crate::protobuf_time;
 use crate::v1::{self, event::Body as ProtoEventBody};
 use bytes::{Bytes, BytesMut};
 use frontdesk_core::conversation::{
-    Attachment, ClosedReason, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason,
-    WakeReason,
+    Attachment, ClosedReason, ContactDetails, Event, EventBody, MessageDelivery, OfferOutcome,
+    QueuedReason, WakeReason,
 };
 use frontdesk_core::ids::Seq;
-use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_core::principal::Participant;
 use prost::Message as _;
 use std::str::FromStr;
 
@@ -42,15 +43,11 @@ pub fn decode_event(bytes: &[u8], previous_public_seq: Seq) -> Result<Event, Con
 
 /// To the wire.
 pub fn event_to_proto(event: &Event) -> v1::Event {
-    let audience = match event.body.audience() {
-        Audience::Public => v1::Audience::Public,
-        Audience::Internal => v1::Audience::Internal,
-    };
     v1::Event {
         conversation_id: event.conversation.to_string(),
         seq: event.seq.get(),
         at: Some(timestamp_to_proto(event.at)),
-        audience: audience.into(),
+        audience: audience_to_proto(event.body.audience()).into(),
         by: Some(participant_to_proto(&event.by)),
         body: Some(event_body_to_proto(&event.body)),
     }
@@ -58,38 +55,48 @@ pub fn event_to_proto(event: &Event) -> v1::Event {
 
 /// From the wire.
 pub fn event_from_proto(event: v1::Event, previous_public_seq: Seq) -> Result<Event, ConvertError> {
+    let audience = event.audience();
+    let body = event.body.ok_or(ConvertError::InvalidField("event.body"))?;
     Ok(Event {
         conversation: parse_field(&event.conversation_id, "event.conversation_id")?,
         seq: Seq::new(event.seq),
         previous_public_seq,
         at: required_timestamp(event.at.as_ref(), "event.at")?,
         by: required_participant(event.by, "event.by")?,
-        body: event_body_from_proto(event.body.ok_or(ConvertError::InvalidField("event.body"))?)?,
+        body: event_body_from_proto(body, audience)?,
     })
 }
 
 fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
     match body {
-        EventBody::Started { site, attributes, page, language, channel, time_zone, consent } => {
-            ProtoEventBody::Started(v1::Started {
-                attributes: attributes
-                    .iter()
-                    .map(|(k, v)| (k.to_string(), v.to_string()))
-                    .collect(),
-                page: page.to_string(),
-                language: language.to_string(),
-                site: site.to_string(),
-                channel: channel.to_string(),
-                time_zone: time_zone.as_deref().unwrap_or_default().to_owned(),
-                consent: consent.as_ref().map(consent_and_erasure::consent_to_proto),
-            })
-        }
-        EventBody::Message { client_msg_id, text, attachments, question, mail } => {
+        EventBody::Started {
+            site,
+            reference,
+            attributes,
+            page,
+            language,
+            channel,
+            time_zone,
+            consent,
+        } => ProtoEventBody::Started(v1::Started {
+            attributes: string_map_to_proto(attributes),
+            page: page.to_string(),
+            language: language.to_string(),
+            site: site.to_string(),
+            reference: reference.to_string(),
+            channel: channel.to_string(),
+            time_zone: time_zone.as_deref().unwrap_or_default().to_owned(),
+            consent: consent.as_deref().map(consent_and_erasure::consent_to_proto),
+        }),
+        EventBody::Message { client_msg_id, text, attachments, question, origin, delivery } => {
             ProtoEventBody::Message(v1::Message {
                 client_msg_id: client_msg_id.as_str().to_owned(),
                 text: text.to_string(),
                 attachments: attachments.iter().map(attachment_to_proto).collect(),
-                mail: mail.as_deref().map(|mail| Box::new(mail_origin_to_proto(mail))),
+                origin: origin.as_deref().map(|origin| Box::new(origin_to_proto(origin))),
+                delivery: delivery
+                    .as_ref()
+                    .map(|d| Box::new(v1::MessageDelivery { channel: d.channel.to_string() })),
                 ..rules::question_part_to_proto(question.as_deref())
             })
         }
@@ -175,11 +182,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             })
         }
         EventBody::ContactProvided(contact) => {
-            ProtoEventBody::ContactProvided(v1::ContactProvided {
-                email: contact.email.to_string(),
-                phone: contact.phone.to_string(),
-                text: contact.text.to_string(),
-            })
+            ProtoEventBody::ContactProvided(contact_to_proto(contact))
         }
         EventBody::Whisper { client_msg_id, text } => ProtoEventBody::Whisper(v1::Whisper {
             client_msg_id: client_msg_id.as_str().to_owned(),
@@ -205,14 +208,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::AlarmRaised(raised) => {
             ProtoEventBody::AlarmRaised(alarm::raised_alarm_to_proto(raised))
         }
-        EventBody::MailStatusChanged(status) => {
-            ProtoEventBody::MailStatusChanged(mail_status_to_proto(status))
-        }
-        EventBody::TranscriptRequested { email } => {
-            ProtoEventBody::TranscriptRequested(v1::TranscriptRequested {
-                email: email.to_string(),
-            })
-        }
+        EventBody::Activity(activity) => ProtoEventBody::Activity(activity_to_proto(activity)),
         EventBody::CustomerIdentified(customer) => {
             ProtoEventBody::CustomerIdentified(v1::CustomerIdentified {
                 customer: Some(customer_to_proto(customer)),
@@ -229,20 +225,30 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
     }
 }
 
-fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError> {
+fn event_body_from_proto(
+    body: ProtoEventBody,
+    audience: v1::Audience,
+) -> Result<EventBody, ConvertError> {
     Ok(match body {
         ProtoEventBody::Started(b) => EventBody::Started {
             site: parse_field(&b.site, "started.site")?,
-            attributes: b.attributes.into_iter().map(|(k, v)| (k.into(), v.into())).collect(),
+            reference: parse_field(&b.reference, "started.reference")?,
+            attributes: string_map_from_proto(b.attributes),
             page: b.page.into(),
             language: b.language.into(),
             channel: b.channel.into(),
             time_zone: (!b.time_zone.is_empty()).then(|| b.time_zone.into()),
-            consent: b.consent.as_ref().map(consent_and_erasure::consent_from_proto).transpose()?,
+            consent: b
+                .consent
+                .as_ref()
+                .map(consent_and_erasure::consent_from_proto)
+                .transpose()?
+                .map(Box::new),
         },
         ProtoEventBody::Message(b) => EventBody::Message {
             question: rules::question_part_from_proto(&b)?,
-            mail: b.mail.as_deref().map(|mail| Box::new(mail_origin_from_proto(mail))),
+            origin: b.origin.map(|origin| Box::new(origin_from_proto(*origin))),
+            delivery: b.delivery.map(|d| MessageDelivery { channel: d.channel.into() }),
             client_msg_id: parse_field(&b.client_msg_id, "message.client_msg_id")?,
             text: b.text.into(),
             attachments: b
@@ -330,11 +336,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
                 .map(|at| required_timestamp(Some(at), "contact_requested.opens_at"))
                 .transpose()?,
         },
-        ProtoEventBody::ContactProvided(b) => EventBody::ContactProvided(ContactDetails {
-            email: b.email.into(),
-            phone: b.phone.into(),
-            text: b.text.into(),
-        }),
+        ProtoEventBody::ContactProvided(b) => EventBody::ContactProvided(contact_from_proto(b)),
         ProtoEventBody::Whisper(b) => EventBody::Whisper {
             client_msg_id: parse_field(&b.client_msg_id, "whisper.client_msg_id")?,
             text: b.text.into(),
@@ -357,12 +359,7 @@ fn event_body_from_proto(body: ProtoEventBody) -> Result<EventBody, ConvertError
         ProtoEventBody::AlarmRaised(b) => {
             EventBody::AlarmRaised(alarm::raised_alarm_from_proto(b)?)
         }
-        ProtoEventBody::MailStatusChanged(b) => {
-            EventBody::MailStatusChanged(mail_status_from_proto(&b)?)
-        }
-        ProtoEventBody::TranscriptRequested(b) => {
-            EventBody::TranscriptRequested { email: b.email.into() }
-        }
+        ProtoEventBody::Activity(b) => EventBody::Activity(activity_from_proto(audience, b)?),
         ProtoEventBody::CustomerIdentified(b) => {
             EventBody::CustomerIdentified(customer_from_proto(b.customer.unwrap_or_default()))
         }
@@ -436,6 +433,19 @@ pub(super) fn offer_outcome_from_proto(
         v1::OfferOutcome::Withdrawn => Ok(OfferOutcome::Withdrawn),
         v1::OfferOutcome::Unspecified => Err(ConvertError::InvalidField("offer_ended.outcome")),
     }
+}
+
+pub(super) fn contact_to_proto(contact: &ContactDetails) -> v1::ContactProvided {
+    let ContactDetails { email, phone, text } = contact;
+    v1::ContactProvided {
+        email: email.to_string(),
+        phone: phone.to_string(),
+        text: text.to_string(),
+    }
+}
+
+pub(super) fn contact_from_proto(c: v1::ContactProvided) -> ContactDetails {
+    ContactDetails { email: c.email.into(), phone: c.phone.into(), text: c.text.into() }
 }
 
 pub(super) fn attachment_to_proto(a: &Attachment) -> v1::Attachment {

@@ -1,9 +1,12 @@
 //! Events to the wire and back.
 
 use super::*;
-use frontdesk_core::conversation::{Consent, ErasedReason, ReleasedReason, UnservedReason};
+use frontdesk_core::conversation::{
+    Activity, Consent, ErasedReason, ReleasedReason, UnservedReason,
+};
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
 use frontdesk_core::matching::skills::{SkillLevel, Skills};
+use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 
@@ -18,23 +21,28 @@ fn common_event_bodies() -> Vec<EventBody> {
         media_type: "image/png".into(),
         size: 42,
     };
+    let activity = Activity::for_staff(id.clone(), "call", &[("number", "7")], &text);
     vec![
         EventBody::Started {
             site: "demo".parse().unwrap(),
+            reference: "7K3M9-QTX2B".parse().unwrap(),
             attributes: [("k".into(), "v".into())].into(),
             page: "https://shop.example/".into(),
             language: "de".into(),
             channel: "web".into(),
             time_zone: Some("Asia/Kolkata".into()),
-            consent: Some(Consent { version: "2".into(), at: Timestamp::from_millis(9) }),
+            consent: Some(Consent { version: "2".into(), at: Timestamp::from_millis(9) }.into()),
         },
         EventBody::Message {
             client_msg_id: id.clone(),
             text: text.clone(),
             attachments: vec![file],
             question: None,
-            mail: None,
+            origin: None,
+            delivery: Some(MessageDelivery { channel: "email".into() }),
         },
+        EventBody::Activity(Box::new(activity.clone())),
+        EventBody::Activity(Box::new(Activity { audience: Audience::Public, ..activity })),
         EventBody::Note { client_msg_id: id, text: text.clone(), mentions: vec![] },
         EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::AgentLost },
         EventBody::Offered {

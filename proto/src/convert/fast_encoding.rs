@@ -35,11 +35,14 @@ fn uuid_to_text(id: Uuid) -> UuidText {
 /// Appends an event as `frontdesk.v1.Event`.
 pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
     let text_event = match &event.body {
-        EventBody::Message { client_msg_id, text, attachments, question: None, mail: None }
-            if attachments.is_empty() =>
-        {
-            Some((MESSAGE_BODY_TAG, client_msg_id, text))
-        }
+        EventBody::Message {
+            client_msg_id,
+            text,
+            attachments,
+            question: None,
+            origin: None,
+            delivery: None,
+        } if attachments.is_empty() => Some((MESSAGE_BODY_TAG, client_msg_id, text)),
         EventBody::Note { client_msg_id, text, mentions } if mentions.is_empty() => {
             Some((NOTE_BODY_TAG, client_msg_id, text))
         }
@@ -323,7 +326,8 @@ mod tests {
                     text: text.clone(),
                     attachments: vec![],
                     question: None,
-                    mail: None,
+                    origin: None,
+                    delivery: None,
                 };
                 let note = |mentions| {
                     let (client_msg_id, text) = (client_msg_id.clone(), text.clone());

@@ -3,7 +3,9 @@
 //! To the wire nothing can fail; from the wire everything is checked, because
 //! journals outlive programs.
 
+mod activity;
 mod alarm;
+mod channels;
 mod client_views;
 mod command;
 #[cfg(test)]
@@ -16,8 +18,6 @@ mod event;
 mod failure;
 mod fast_encoding;
 mod field_encoding;
-mod mail;
-mod received_mail;
 mod rules;
 mod skills_and_invitations;
 mod summary;

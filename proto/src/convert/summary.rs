@@ -20,6 +20,7 @@ use frontdesk_core::conversation::{
     VisitorConnection,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 
 /// To the wire.
@@ -29,6 +30,7 @@ pub fn conversation_summary_to_proto(
     let reserved_for = summary.reserved_for.as_ref();
     internal::ConversationSummary {
         id: id_to_proto(summary.id.as_bytes()),
+        reference: summary.reference.as_u64(),
         site: summary.site.to_string(),
         visitor: Some(participant_to_proto(&summary.visitor)),
         phase: Some(phase_to_proto(&summary.phase)),
@@ -71,8 +73,8 @@ pub fn conversation_summary_to_proto(
         consent: summary.consent.as_ref().map(consent_and_erasure::consent_to_proto),
         preview: summary.preview.to_string(),
         mail_address: summary.mail_address.as_deref().map(str::to_owned),
-        visitor_wrote_by_mail: summary.visitor_wrote_by_mail,
-        transcript_requested: summary.transcript_requested,
+        is_address_proven: summary.is_address_proven,
+        has_activities: summary.has_activities,
         started_at_ms: summary.started_at.as_millis(),
         last_event_at_ms: summary.last_event_at.as_millis(),
         head_seq: summary.head_seq.get(),
@@ -94,6 +96,7 @@ pub fn conversation_summary_from_proto(
         excluded.map(|id| id_from_proto(id, AgentId::from_uuid, "summary.excluded_agent_ids"));
     Ok(ConversationSummary {
         id: id_from_proto(&summary.id, ConversationId::from_uuid, "summary.id")?,
+        reference: ConversationReference::from_random_bits(summary.reference),
         site: parse_field(&summary.site, "summary.site")?,
         contact_status: match internal::ContactStatus::try_from(summary.contact_status) {
             Ok(internal::ContactStatus::NotRequested) => ContactStatus::NotRequested,
@@ -136,8 +139,8 @@ pub fn conversation_summary_from_proto(
             .transpose()?,
         preview: summary.preview.into(),
         mail_address: summary.mail_address.map(Into::into),
-        visitor_wrote_by_mail: summary.visitor_wrote_by_mail,
-        transcript_requested: summary.transcript_requested,
+        is_address_proven: summary.is_address_proven,
+        has_activities: summary.has_activities,
         started_at: Timestamp::from_millis(summary.started_at_ms),
         last_event_at: Timestamp::from_millis(summary.last_event_at_ms),
         head_seq: Seq::new(summary.head_seq),

@@ -42,15 +42,21 @@ pub(crate) struct FakeSessions {
 }
 
 impl FakeSessions {
-    pub(crate) fn start_conversation(
+    pub(crate) fn start_conversation(&self, visitor: VisitorId, email: &str) -> ConversationId {
+        self.start_conversation_with(visitor, |start| {
+            start.attributes.insert("email".into(), email.into());
+        })
+    }
+
+    pub(crate) fn start_conversation_with(
         &self,
         visitor: VisitorId,
-        mail_attribute: &str,
+        adapt: impl FnOnce(&mut StartRequest),
     ) -> ConversationId {
         let id = ConversationId::from_uuid(Uuid::now_v7());
-        let start = StartRequest {
+        let mut start = StartRequest {
             queue: "general".parse().unwrap(),
-            attributes: [("mail".into(), mail_attribute.into())].into(),
+            attributes: BTreeMap::new(),
             page: "".into(),
             language: "".into(),
             channel: None,
@@ -61,6 +67,7 @@ impl FakeSessions {
             customer: None,
             invitation: None,
         };
+        adapt(&mut start);
         self.apply_visitor_command(id, visitor, &Command::Start(start));
         id
     }

@@ -7,7 +7,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{CommandError, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
-use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_rpc::{ApiError, CommandEnvelope, GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_store::journal::DedupKey;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind};
@@ -67,8 +67,11 @@ impl PendingCommand {
     /// Identifies a command that is sent again.
     pub(crate) fn dedup_key(&self) -> Option<DedupKey> {
         let client_msg_id = self.envelope.command.client_msg_id()?;
-        let Origin::Client(principal) = &self.envelope.origin else { return None };
-        Some(DedupKey { sender: principal.id, client_msg_id: client_msg_id.to_arc() })
+        let sender = match &self.envelope.origin {
+            Origin::Client(principal) => principal.id,
+            Origin::System => Participant::system_participant().id,
+        };
+        Some(DedupKey { sender, client_msg_id: client_msg_id.to_arc() })
     }
 }
 

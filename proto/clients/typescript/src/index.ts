@@ -12,6 +12,7 @@ export { HttpError, Refused } from "./errors.js";
 export { Frontdesk } from "./frontdesk.js";
 export type * from "./frontdesk-types.js";
 export type {
+  Activity,
   AlarmKind,
   AlarmRaised as AlarmRaisedEvent,
   Answer,
@@ -28,7 +29,8 @@ export type {
   ConversationState,
   Customer,
   ErrorCode,
-  MailOrigin,
+  MessageDelivery,
+  MessageOrigin,
   OfferOutcome,
   OpenConversationLinkResponse,
   Parked as ParkedEvent,

@@ -11,11 +11,10 @@ use frontdesk_core::conversation::*;
 use frontdesk_core::ids::{
     AgentId, AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, VisitorId,
 };
-use frontdesk_core::mail::{MailKind, MailStatus};
 use frontdesk_core::matching::skills::{SkillLevel, Skills};
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::rules::{RuleAction, RuleActionKind};
-use frontdesk_core::tickets::{DueTime, Target};
+use frontdesk_core::tickets::{ConversationReference, DueTime, Target};
 use proptest::prelude::*;
 use prost::Message as _;
 use std::collections::BTreeMap;
@@ -197,30 +196,29 @@ impl ArbitraryValues {
                     self.choose_one(&[vec![], vec![self.arbitrary_staff_participant(2), agent]]);
                 Command::Note { client_msg_id, text, mentions }
             }
-            Command::Note { .. } => Command::ReceiveMail(Box::new(ReceivedMail {
+            Command::Note { .. } => Command::ReceiveMessage(Box::new(ReceivedMessage {
                 client_msg_id,
                 text,
                 attachments: vec![],
-                origin: MailOrigin {
-                    from: self.arbitrary_text(2),
-                    subject: self.arbitrary_text(3),
-                    message_id: self.arbitrary_text(4),
+                origin: MessageOrigin {
+                    sender: self.arbitrary_text(2),
+                    channel: self.arbitrary_text(3),
+                    external_id: self.arbitrary_text(4),
                     sender_check: self.choose_one(&[
                         SenderCheck::Verified,
                         SenderCheck::Unverified,
                         SenderCheck::Failed,
                     ]),
-                    omissions: vec![
-                        MailOmission::TextShortened,
-                        MailOmission::TooLarge,
-                        MailOmission::TooComplex,
-                        MailOmission::FilesRefused,
-                    ],
+                    data: [("subject".into(), self.arbitrary_text(5))].into(),
                     may_be_robot: self.arbitrary_bool(1),
                 },
                 start: self.arbitrary_option(2, self.arbitrary_start_request()),
+                contact: self.arbitrary_option(
+                    3,
+                    ContactDetails { email: "a".into(), phone: "b".into(), text: "c".into() },
+                ),
             })),
-            Command::ReceiveMail(_) => Command::Whisper { client_msg_id, text },
+            Command::ReceiveMessage(_) => Command::Whisper { client_msg_id, text },
             Command::Whisper { .. } => Command::MarkRead { seq: Seq::new(self.arbitrary_u32(1)) },
             Command::MarkRead { .. } => Command::Typing {
                 typing: self.arbitrary_bool(0),
@@ -279,16 +277,11 @@ impl ArbitraryValues {
                 let [email, phone, text] = [1, 2, 3].map(|n| self.arbitrary_text(n));
                 Command::ProvideContact(ContactDetails { email, phone, text })
             }
-            Command::ProvideContact(_) => Command::RequestTranscript { email: text },
-            Command::RequestTranscript { .. } => {
-                let seq = Seq::new(self.arbitrary_u32(1));
-                Command::RecordMailStatus(Box::new(MailStatus::of_bounce(
-                    MailKind::Rule,
-                    seq,
-                    &text,
-                )))
-            }
-            Command::RecordMailStatus(_) => Command::HandleUnserved {
+            Command::ProvideContact(_) => Command::RecordActivity(Box::new(Activity {
+                audience: self.choose_one(&[Audience::Public, Audience::Internal]),
+                ..Activity::for_staff(client_msg_id, "call", &[("number", "7")], &text)
+            })),
+            Command::RecordActivity(_) => Command::HandleUnserved {
                 queue: self.arbitrary_queue_id(1),
                 reason: self.arbitrary_unserved_reason(),
                 action: self.choose_one(&[

@@ -8,6 +8,7 @@ use super::state::Conversation;
 use crate::ids::{ConversationId, Seq};
 use crate::principal::{Audience, Origin, Participant};
 use crate::rules::RuleEngine;
+use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 
 /// The result of a command. `outcome` may be sent only after `events` are durable.
@@ -20,34 +21,36 @@ pub struct AppliedCommand {
 }
 
 impl Conversation {
-    /// `start_with_rules` for a site without rules.
+    /// `start_with_rules` for tests: without rules, and always with the same reference.
     pub fn start_conversation(
         id: ConversationId,
         origin: &Origin,
         command: &Command,
         now: Timestamp,
     ) -> Result<(Self, AppliedCommand), CommandError> {
-        Self::start_with_rules(id, origin, command, None, now)
+        Self::start_with_rules(id, ConversationReference::default(), origin, command, None, now)
     }
 
-    /// Opens a conversation. Checks the command, `Start` or a first mail, and returns the new state.
+    /// Opens a conversation. Checks the command, `Start` or a received message, and returns the new
+    /// state.
     pub fn start_with_rules(
         id: ConversationId,
+        reference: ConversationReference,
         origin: &Origin,
         command: &Command,
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<(Self, AppliedCommand), CommandError> {
-        let (start, mail) = match command {
+        let (start, received) = match command {
             Command::Start(start) => (start, None),
-            Command::ReceiveMail(mail) => {
-                (mail.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**mail))
+            Command::ReceiveMessage(received) => {
+                (received.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**received))
             }
             _ => return Err(CommandError::NotFound),
         };
-        let (by, mut event_bodies) = events_for_start(origin, start, now)?;
-        if let Some(mail) = mail {
-            event_bodies.splice(1..1, mail.events_for_first_mail()?);
+        let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
+        if let Some(received) = received {
+            event_bodies.splice(1..1, received.events_for_opening()?);
         }
         let mut event_bodies = event_bodies.into_iter();
         let first = Event {
@@ -72,7 +75,7 @@ impl Conversation {
             events.push(state.create_and_apply_event(author, body, now));
         }
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
-        let first_message = first_message.or(mail.map(|mail| &*mail.text));
+        let first_message = first_message.or(received.map(|received| &*received.text));
         events.extend(RuleReaction::new(&mut state, rules, now).react_to_start(first_message));
         events.extend(state.update_due_times(None, rules, now));
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
@@ -119,9 +122,14 @@ impl Conversation {
     pub(super) fn create_and_apply_event(
         &mut self,
         by: Participant,
-        body: EventBody,
+        mut body: EventBody,
         now: Timestamp,
     ) -> Event {
+        if let EventBody::Message { delivery, .. } = &mut body
+            && by.id != self.visitor.id
+        {
+            *delivery = self.delivery_for_answer();
+        }
         let event = Event {
             conversation: self.id,
             seq: self.head_seq.next(),

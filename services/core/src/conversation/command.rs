@@ -1,13 +1,13 @@
 //! The commands that a conversation accepts, and their outcomes.
 
+use super::activity::Activity;
 use super::alarm::DueQueueAlarm;
+use super::channels::ReceivedMessage;
 use super::customer::{Customer, CustomerSignIn};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::parking::ParkRequest;
 use super::questions::AnswerInput;
-use super::received_mail::ReceivedMail;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
-use crate::mail::MailStatus;
 use crate::matching::skills::Skills;
 use crate::principal::{Origin, Participant};
 use crate::tickets::FieldValues;
@@ -83,7 +83,7 @@ pub enum Command {
         previous_message: Option<ClientMsgId>,
     },
     /// From the courier, in the visitor's name. Starts or reopens the conversation if necessary.
-    ReceiveMail(Box<ReceivedMail>),
+    ReceiveMessage(Box<ReceivedMessage>),
     /// Visitors only. Answers the open question, also after the conversation has ended.
     Answer {
         client_msg_id: ClientMsgId,
@@ -211,13 +211,8 @@ pub enum Command {
     },
     /// Visitors only.
     ProvideContact(ContactDetails),
-    /// From everybody who may read the conversation.
-    RequestTranscript {
-        /// Empty: the conversation's address.
-        email: Arc<str>,
-    },
-    /// From the courier.
-    RecordMailStatus(Box<MailStatus>),
+    /// From another role, in its own name or in that of the staff. No frame of a client leads here.
+    RecordActivity(Box<Activity>),
     /// From queueing, when the queue does not serve the conversation.
     HandleUnserved {
         /// The queue that does not serve it. Nothing happens if the conversation has left it.
@@ -260,7 +255,8 @@ impl Command {
             | Self::RunMacro { client_msg_id, .. }
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
-            Self::ReceiveMail(mail) => Some(&mail.client_msg_id),
+            Self::ReceiveMessage(received) => Some(&received.client_msg_id),
+            Self::RecordActivity(activity) => Some(&activity.id),
             _ => None,
         }
     }

@@ -13,6 +13,7 @@ use super::state::{Conversation, ConversationPhase, Offer};
 use crate::ids::{AgentId, ClientMsgId, OfferId, QueueId, Seq};
 use crate::principal::{Audience, Origin, Participant, UserRole};
 use crate::rules::RuleEngine;
+use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use std::sync::Arc;
 
@@ -31,6 +32,7 @@ pub(super) fn placeholder_queue() -> QueueId {
 pub(super) fn events_for_start(
     origin: &Origin,
     start: &StartRequest,
+    reference: ConversationReference,
     now: Timestamp,
 ) -> Result<(Participant, Vec<EventBody>), CommandError> {
     let Origin::Client(principal) = origin else {
@@ -42,12 +44,13 @@ pub(super) fn events_for_start(
     check_start_request(start, principal)?;
     let mut event_bodies = vec![EventBody::Started {
         site: principal.site.clone(),
+        reference,
         attributes: start.attributes.clone(),
         page: start.page.clone(),
         language: start.language.clone(),
         channel: start.channel.clone().unwrap_or_else(|| Arc::from("")),
         time_zone: start.time_zone.clone(),
-        consent: start.consent_version.clone().map(|version| Consent { version, at: now }),
+        consent: start.consent_version.clone().map(|version| Consent { version, at: now }.into()),
     }];
     event_bodies.extend(start.customer.clone().map(EventBody::CustomerIdentified));
     if let Some((id, text)) = &start.first_message {
@@ -57,7 +60,8 @@ pub(super) fn events_for_start(
             text: text.clone(),
             attachments: Vec::new(),
             question: None,
-            mail: None,
+            origin: None,
+            delivery: None,
         });
     }
     if start.extra_priority_minutes != 0 {
@@ -81,11 +85,9 @@ impl Conversation {
         let by = match origin {
             // The visitor keeps the name from the start of the conversation, even if the token
             // contains another one.
-            Origin::Client(principal) if principal.role == UserRole::Visitor => match command {
-                // The visitor is never the author of an event that the visitor may not see.
-                Command::RequestTranscript { .. } => Participant::system_participant(),
-                _ => self.visitor.clone(),
-            },
+            Origin::Client(principal) if principal.role == UserRole::Visitor => {
+                self.visitor.clone()
+            }
             Origin::Client(principal) => principal.to_participant(),
             Origin::System => match command {
                 // Routing sends this command, but the supervisor acts.
@@ -141,7 +143,7 @@ impl Conversation {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.events_for_message(by, client_msg_id, text, attachments)?
             }
-            Command::ReceiveMail(mail) => self.events_for_mail(mail)?,
+            Command::ReceiveMessage(received) => self.events_for_received_message(received)?,
             Command::Answer { client_msg_id, answer, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.events_for_answer(client_msg_id, answer)?
@@ -202,10 +204,7 @@ impl Conversation {
                 self.events_for_returned_transfer(*transferred_at)
             }
             Command::ProvideContact(contact) => self.events_for_contact_details(contact)?,
-            Command::RequestTranscript { email } => {
-                self.events_for_transcript_request(by, email)?
-            }
-            Command::RecordMailStatus(status) => self.events_for_mail_status(status),
+            Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)
             }
@@ -263,7 +262,8 @@ impl Conversation {
             text: text.clone(),
             attachments: attachments.to_vec(),
             question: None,
-            mail: None,
+            origin: None,
+            delivery: None,
         }])
     }
 

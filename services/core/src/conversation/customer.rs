@@ -1,14 +1,18 @@
-//! Signed-in customers. A conversation moves from an anonymous visitor to a customer at most once,
-//! and never from one customer to another.
+//! Who the visitor is. A conversation moves from an anonymous visitor to a signed-in customer at
+//! most once, and never from one customer to another.
 
 use super::command::CommandError;
 use super::event::EventBody;
 use super::state::Conversation;
 use crate::ids::VisitorId;
+use crate::mail::MailAddress;
 use crate::principal::Participant;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// The only pre-chat attribute that names the visitor's own address.
+pub const EMAIL_ATTRIBUTE: &str = "email";
 
 /// A visitor's identity, as the site's back end has signed it in a JWT.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,6 +35,24 @@ pub struct CustomerSignIn {
 }
 
 impl Conversation {
+    /// The visitor's e-mail address, as it was given. It can be parsed as a `MailAddress`.
+    pub(super) fn visitor_address(&self) -> Option<&Arc<str>> {
+        let candidates = [
+            self.contact_details.as_ref().map(|contact| &contact.email),
+            self.customer.as_ref().map(|customer| &customer.email),
+            self.attributes.get(EMAIL_ATTRIBUTE),
+        ];
+        candidates.into_iter().flatten().find(|text| text.parse::<MailAddress>().is_ok())
+    }
+
+    /// Whether a JWT has named this address, or the conversation began with a message from it.
+    /// `channel` proves nothing, because a client chooses it.
+    pub(super) fn is_proven_address(&self, address: &str) -> bool {
+        let signed = self.customer.as_ref().map(|customer| &customer.email);
+        let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_ref());
+        signed.into_iter().chain(sender).any(|proven| proven.eq_ignore_ascii_case(address))
+    }
+
     /// The visitor after the sign-in. A customer without a name keeps the one that they have typed.
     pub(super) fn visitor_after_sign_in(&self, sign_in: &CustomerSignIn) -> Participant {
         let signed_name = &sign_in.customer.name;

@@ -38,6 +38,7 @@ impl Conversation {
         self.customer = None;
         self.page = Arc::from("");
         self.contact_details = None;
+        self.channel_state = None;
         self.transfer_note = None;
         self.tags = Box::default();
         self.preview = Arc::from("");
@@ -60,8 +61,8 @@ impl Event {
                 attributes.clear();
                 *page = empty_text();
             }
-            EventBody::Message { text, attachments, question, mail, .. } => {
-                *mail = None;
+            EventBody::Message { text, attachments, question, origin, .. } => {
+                *origin = None;
                 *text = empty_text();
                 attachments.clear();
                 if let Some(part) = question {
@@ -74,8 +75,10 @@ impl Event {
                 *note = empty_text()
             }
             EventBody::CustomerIdentified(customer) => *customer = Arc::default(),
-            EventBody::MailStatusChanged(status) => status.reason = empty_text(),
-            EventBody::TranscriptRequested { email } => *email = empty_text(),
+            EventBody::Activity(activity) => {
+                activity.data.clear();
+                activity.text = empty_text();
+            }
             EventBody::TagsChanged { tags } => tags.clear(),
             EventBody::FieldsChanged { values } => values.clear(),
             EventBody::Rated { comment, .. } => *comment = empty_text(),

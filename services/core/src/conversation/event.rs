@@ -1,16 +1,16 @@
 //! Events: the facts from which the state of a conversation is computed.
 
+use super::activity::Activity;
 use super::alarm::RaisedAlarm;
+use super::channels::{MessageDelivery, MessageOrigin};
 use super::customer::Customer;
 use super::parking::{WakeReason, WakesOn};
 use super::questions::QuestionPart;
-use super::received_mail::MailOrigin;
 use super::rule_state::FiredRule;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
-use crate::mail::MailStatus;
 use crate::matching::skills::Skills;
 use crate::principal::{Audience, Participant};
-use crate::tickets::{DueTime, FieldValues, Target};
+use crate::tickets::{ConversationReference, DueTime, FieldValues, Target};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -116,6 +116,7 @@ pub enum EventBody {
     /// The visitor opened the conversation; always seq 1.
     Started {
         site: SiteId,
+        reference: ConversationReference,
         /// Pre-chat attributes.
         attributes: BTreeMap<Arc<str>, Arc<str>>,
         /// URL of the page.
@@ -127,7 +128,7 @@ pub enum EventBody {
         /// A name of the time zone database, if known.
         time_zone: Option<Arc<str>>,
         /// Set if the site asks for consent.
-        consent: Option<Consent>,
+        consent: Option<Box<Consent>>,
     },
     /// A message that both sides can see.
     Message {
@@ -138,8 +139,10 @@ pub enum EventBody {
         attachments: Vec<Attachment>,
         /// Set if the message asks or answers a question.
         question: Option<Box<QuestionPart>>,
-        /// Set if the message came by mail.
-        mail: Option<Box<MailOrigin>>,
+        /// `None`: a client of Frontdesk or a rule has written it.
+        origin: Option<Box<MessageOrigin>>,
+        /// `None`: the visitor reads it in the chat.
+        delivery: Option<MessageDelivery>,
     },
     /// A note that only staff can see.
     Note {
@@ -260,11 +263,7 @@ pub enum EventBody {
     /// An alarm was raised. The events of its actions follow.
     AlarmRaised(RaisedAlarm),
     RuleFired(Box<FiredRule>),
-    MailStatusChanged(Box<MailStatus>),
-    /// The public messages so far are mailed to this address.
-    TranscriptRequested {
-        email: Arc<str>,
-    },
+    Activity(Box<Activity>),
     /// No agent took a transfer in time. The conversation waits for the agent who transferred it.
     TransferReturned {
         to_agent: Participant,
@@ -297,6 +296,7 @@ pub struct ContactDetails {
 impl EventBody {
     pub fn audience(&self) -> Audience {
         match self {
+            Self::Activity(activity) => activity.audience,
             Self::Note { .. }
             | Self::Offered { .. }
             | Self::OfferEnded { .. }
@@ -307,8 +307,6 @@ impl EventBody {
             | Self::TargetMissed { .. }
             | Self::Whisper { .. }
             | Self::AgentInvited { .. }
-            | Self::MailStatusChanged(_)
-            | Self::TranscriptRequested { .. }
             | Self::PriorityChanged { .. }
             | Self::AlarmRaised(_)
             | Self::RuleFired(_)
@@ -338,6 +336,7 @@ impl EventBody {
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
             Self::RuleFired(fired) => fired.client_msg_id.as_ref(),
+            Self::Activity(activity) => Some(&activity.id),
             _ => None,
         }
     }

@@ -64,3 +64,5 @@ pub const MAX_ANSWER_BYTES: usize = 2_000;
 pub const MAX_CODE_BYTES: usize = 64;
 /// How long the quick replies wait for a click from a visitor who expects a reply.
 pub const QUICK_REPLY_PATIENCE: Millis = Millis::from_secs(60);
+/// After so many received messages without an answer of the staff, rules write nothing more.
+pub const MAX_UNANSWERED_MESSAGES: u8 = 3;

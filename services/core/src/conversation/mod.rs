@@ -4,9 +4,11 @@
 //! refuse the repetition of an accepted message with the same `client_msg_id`. It must never show
 //! an event to an audience that may not see it.
 
+mod activity;
 mod alarm;
 mod alarm_tracker;
 mod apply_command;
+mod channels;
 mod clock_jumps;
 mod command;
 mod command_rules;
@@ -18,13 +20,11 @@ mod event;
 mod guests;
 mod input_checks;
 mod limits;
-mod mail_log;
 mod openings;
 pub mod page_input;
 mod parking;
 mod permissions;
 mod questions;
-mod received_mail;
 mod recent_messages;
 mod rule_reaction;
 mod rule_state;
@@ -38,17 +38,19 @@ mod ticket_state;
 mod transfer;
 mod unserved;
 
+pub use activity::Activity;
 pub use alarm::{AlarmKind, DueQueueAlarm, LocalizedText, RaisedAlarm};
 pub use alarm_tracker::{
     AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, RaisedAlarmWithTime,
     VisitorConnection,
 };
 pub use apply_command::AppliedCommand;
+pub use channels::{MessageDelivery, MessageOrigin, ReceivedMessage, SenderCheck};
 pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
     TransferTarget, UnservedAction,
 };
-pub use customer::{Customer, CustomerSignIn};
+pub use customer::{Customer, CustomerSignIn, EMAIL_ATTRIBUTE};
 pub use event::{
     Attachment, ClosedReason, Consent, ContactDetails, ErasedReason, Event, EventBody,
     OfferOutcome, QueuedReason, ReleasedReason, UnservedReason,
@@ -59,7 +61,6 @@ pub use limits::*;
 pub use openings::{ConversationOpening, PendingOpenings, has_room_to_open};
 pub use parking::{CustomerState, ParkRequest, Parking, WakeReason, WakesOn};
 pub use questions::{AnswerInput, AskedQuestion, GivenAnswer, OfferedChoice, QuestionPart};
-pub use received_mail::{MailOmission, MailOrigin, ReceivedMail, SenderCheck};
 pub use rule_state::{FiredRule, QuickReplyHold};
 pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;

@@ -45,7 +45,7 @@ impl Conversation {
         match command {
             Command::Start(_)
             | Command::Reopen
-            | Command::ReceiveMail(_)
+            | Command::ReceiveMessage(_)
             | Command::Rate { .. }
             | Command::Answer { .. }
             | Command::ProvideContact(_) => {
@@ -56,7 +56,6 @@ impl Conversation {
                     is_visitor || self.is_in_charge(principal) || self.is_guest(principal);
                 forbid_unless(takes_part, "only the assigned agent or a guest may do this")
             }
-            Command::RequestTranscript { .. } => Ok(()),
             Command::Close => forbid_unless(
                 is_visitor || self.is_in_charge(principal) || is_supervisor || self.is_closed(),
                 "only the assigned agent or a supervisor may do this",
@@ -76,7 +75,7 @@ impl Conversation {
             Command::RunMacro { .. } => {
                 forbid_unless(self.is_in_charge(principal), "only the assigned agent may do this")
             }
-            Command::SetTags { .. } | Command::SetFields { .. } => {
+            Command::SetTags { .. } | Command::SetFields { .. } | Command::RecordActivity(_) => {
                 forbid_unless(!is_visitor, "only the staff may do this")
             }
             Command::Park(_) | Command::SetPriority { .. } => forbid_unless(
@@ -128,7 +127,6 @@ impl Conversation {
             | Command::TakeOver { .. }
             | Command::EndOffer { .. }
             | Command::HandleUnserved { .. }
-            | Command::RecordMailStatus(_)
             | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
             | Command::CheckTimers

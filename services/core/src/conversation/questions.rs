@@ -183,7 +183,8 @@ impl Conversation {
             text,
             attachments: Vec::new(),
             question: Some(Box::new(QuestionPart::Answer(answer))),
-            mail: None,
+            origin: None,
+            delivery: None,
         };
         Ok(std::iter::once(message).chain(consequence).collect())
     }

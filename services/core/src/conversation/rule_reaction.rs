@@ -303,7 +303,14 @@ impl Conversation {
         let id = format!("{RULE_MESSAGE_PREFIX}{}", self.head_seq.next());
         let client_msg_id = id.parse().expect("a word and a number are a valid id");
         let question = part.map(Box::new);
-        EventBody::Message { client_msg_id, text, attachments: Vec::new(), question, mail: None }
+        EventBody::Message {
+            client_msg_id,
+            text,
+            attachments: Vec::new(),
+            question,
+            origin: None,
+            delivery: None,
+        }
     }
 
     fn event_for_ask(&self, question: &Question, source: ActionSource<'_>) -> EventBody {

@@ -1,13 +1,13 @@
 //! The state of a conversation, and how events change it.
 
 use super::alarm_tracker::AlarmTracker;
+use super::channels::ChannelState;
 use super::customer::Customer;
 use super::event::{
     Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
 };
 use super::guests::InvolvedStaff;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
-use super::mail_log::MailLog;
 use super::parking::Parking;
 use super::recent_messages::RecentMessageIds;
 use super::rule_reaction::is_rule_message_id;
@@ -17,6 +17,7 @@ use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
 use crate::matching::skills::Skills;
 use crate::principal::{Audience, Participant};
+use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -70,6 +71,7 @@ impl ConversationPhase {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conversation {
     pub(super) id: ConversationId,
+    pub(super) reference: ConversationReference,
     pub(super) site: SiteId,
     pub(super) visitor: Participant,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -88,7 +90,7 @@ pub struct Conversation {
     pub(super) alarm_tracker: Box<AlarmTracker>,
     pub(super) contact_details: Option<Box<ContactDetails>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) mail_log: Option<Box<MailLog>>,
+    pub(super) channel_state: Option<Box<ChannelState>>,
     pub(super) excluded_agents: Vec<AgentId>,
     pub(super) reserved_for: Option<Box<(Participant, Timestamp)>>,
     pub(super) transfer_note: Option<Arc<str>>,
@@ -113,9 +115,8 @@ pub struct Conversation {
     pub(super) visitor_read_seq: Seq,
     pub(super) agent_read_seq: Seq,
     pub(super) recent_messages: RecentMessageIds,
-    /// The visitor's mails since the staff last wrote.
-    #[serde(default)]
-    pub(super) unanswered_mails: u8,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_activities: bool,
     /// An erased conversation accepts no more events.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) erased: bool,
@@ -124,13 +125,22 @@ pub struct Conversation {
 impl Conversation {
     /// The state after the first event. `None` if that is not `Started`.
     pub fn from_started_event(event: &Event) -> Option<Self> {
-        let EventBody::Started { site, attributes, page, language, channel, consent, .. } =
-            &event.body
+        let EventBody::Started {
+            site,
+            reference,
+            attributes,
+            page,
+            language,
+            channel,
+            consent,
+            ..
+        } = &event.body
         else {
             return None;
         };
         Some(Self {
             id: event.conversation,
+            reference: *reference,
             site: site.clone(),
             visitor: event.by.clone(),
             customer: None,
@@ -138,7 +148,7 @@ impl Conversation {
             page: page.clone(),
             language: language.clone(),
             channel: (!channel.is_empty()).then(|| channel.clone()),
-            consent: consent.clone().map(Box::new),
+            consent: consent.clone(),
             phase: ConversationPhase::Waiting,
             // The `Queued` event that always follows in the same append replaces this.
             queue: super::command_rules::placeholder_queue(),
@@ -153,7 +163,7 @@ impl Conversation {
             ticket: Box::new(TicketState { opened_at: event.at, ..TicketState::default() }),
             extra_priority_minutes: 0,
             contact_details: None,
-            mail_log: None,
+            channel_state: None,
             excluded_agents: Vec::new(),
             reserved_for: None,
             transfer_note: None,
@@ -171,7 +181,7 @@ impl Conversation {
             visitor_read_seq: Seq::ZERO,
             agent_read_seq: Seq::ZERO,
             recent_messages: RecentMessageIds::default(),
-            unanswered_mails: 0,
+            has_activities: false,
             erased: false,
         })
     }
@@ -188,19 +198,19 @@ impl Conversation {
         if event.body.audience() == Audience::Public {
             self.public_head_seq = event.seq;
         }
-        // A rule never repeats a message, and must not push out the ids of clients, which do.
+        // Rules and activities must not push out the ids of clients, which repeat messages often.
         if let Some(id) = event.body.client_msg_id()
+            && !matches!(event.body, EventBody::Activity(_))
             && (event.by.id == self.visitor.id || !is_rule_message_id(id, event.seq))
         {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }
         self.update_contact_status(event);
-        self.update_mail_log(event);
+        self.update_channel_state(event);
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
         self.update_ticket_state(event);
-        self.count_unanswered_mails(event);
         self.apply_event_body(event);
     }
 
@@ -216,11 +226,10 @@ impl Conversation {
             | EventBody::GuestJoined { .. }
             | EventBody::GuestLeft { .. }
             | EventBody::ContactRequested { .. }
-            | EventBody::MailStatusChanged(_)
-            | EventBody::TranscriptRequested { .. }
             | EventBody::ContactProvided(_)
             | EventBody::RuleFired(_)
             | EventBody::AlarmRaised(_) => {}
+            EventBody::Activity(_) => self.has_activities = true,
             EventBody::Message { text, .. } => {
                 if self.preview.is_empty() && event.by.id == self.visitor.id {
                     self.preview = truncate_preview(text);

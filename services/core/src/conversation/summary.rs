@@ -10,6 +10,7 @@ use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
 use crate::matching::skills::Skills;
 use crate::principal::Participant;
+use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use std::sync::Arc;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationSummary {
     pub id: ConversationId,
+    pub reference: ConversationReference,
     pub site: SiteId,
     pub visitor: Participant,
     pub phase: ConversationPhase,
@@ -29,15 +31,15 @@ pub struct ConversationSummary {
     pub arrival: QueueArrival,
     /// Whether its visitor can be reached after leaving.
     pub contact_status: ContactStatus,
-    /// See `Conversation::mail_address`.
+    /// The visitor's e-mail address, as it was given. It can be parsed as a `MailAddress`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mail_address: Option<Arc<str>>,
-    /// The visitor's last message came by mail.
+    /// Only the owner of `mail_address` can read the conversation. Anybody can claim an address.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub visitor_wrote_by_mail: bool,
-    /// An event contains the address of a transcript.
+    pub is_address_proven: bool,
+    /// Saves a reader who looks for activities from reading all events in vain.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub transcript_requested: bool,
+    pub has_activities: bool,
     /// The state on which alarms depend.
     pub alarm_tracker: AlarmTracker,
     /// Its `fields` are left out together with `attributes`.
@@ -89,8 +91,10 @@ pub struct ConversationSummary {
 
 impl Conversation {
     pub fn summary(&self) -> ConversationSummary {
+        let address = self.visitor_address();
         ConversationSummary {
             id: self.id,
+            reference: self.reference,
             site: self.site.clone(),
             visitor: self.visitor.clone(),
             phase: self.phase.clone(),
@@ -98,9 +102,9 @@ impl Conversation {
             waiting_since: self.waiting_since,
             arrival: self.arrival,
             contact_status: self.contact_status,
-            mail_address: self.mail_address().cloned(),
-            visitor_wrote_by_mail: self.visitor_wrote_by_mail(),
-            transcript_requested: self.has_transcript_request(),
+            mail_address: address.cloned(),
+            is_address_proven: address.is_some_and(|address| self.is_proven_address(address)),
+            has_activities: self.has_activities,
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),
             extra_priority_minutes: self.extra_priority_minutes,

@@ -4,7 +4,7 @@ pub const MAX_FILE_NAME_BYTES: usize = 200;
 
 /// Whether the character is in Unicode's Bidi_Control. Such characters are invisible but change the
 /// reading direction, so they can disguise a file's extension (`invoice\u{202E}fdp.exe`).
-pub(crate) const fn changes_text_direction(c: char) -> bool {
+pub const fn changes_text_direction(c: char) -> bool {
     matches!(c, '\u{061C}' | '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
 }
 

@@ -3,10 +3,9 @@
 use super::query::SearchedState;
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word, is_address_text};
-use crate::conversation::{ConversationSummary, Event, EventBody};
+use crate::conversation::{ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
 use crate::principal::Participant;
-use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -53,10 +52,10 @@ pub struct VisitorAddress<'s> {
     pub is_verified: bool,
 }
 
-/// Each address once, the verified one first.
+/// Each address once, the verified one first. Other attributes may name other people.
 pub fn visitor_addresses(summary: &ConversationSummary) -> Vec<VisitorAddress<'_>> {
     let verified = summary.customer.iter().map(|customer| (&customer.email, true));
-    let typed = summary.mail_address.iter().chain(summary.attributes.values());
+    let typed = summary.mail_address.iter().chain(summary.attributes.get(EMAIL_ATTRIBUTE));
     let mut addresses: Vec<VisitorAddress<'_>> = Vec::new();
     for (address, is_verified) in verified.chain(typed.map(|address| (address, false))) {
         let address = address.trim();
@@ -107,7 +106,7 @@ impl<'s> EntryTerms<'s> {
             customer.attributes.values().for_each(|value| self.add_text(value));
         }
         summary.attributes.values().for_each(|value| self.add_text(value));
-        let reference = ConversationReference::of_conversation(summary.id).to_string();
+        let reference = summary.reference.to_string();
         self.add_text(&reference);
         self.add_fact(TermKind::Reference, reference);
         summary.tags.iter().for_each(|tag| self.add_tag(tag));

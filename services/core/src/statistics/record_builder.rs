@@ -108,8 +108,7 @@ impl RecordBuilder {
             | EventBody::PriorityChanged { .. }
             | EventBody::Transferred { .. }
             | EventBody::ContactRequested { .. }
-            | EventBody::MailStatusChanged(_)
-            | EventBody::TranscriptRequested { .. }
+            | EventBody::Activity(_)
             | EventBody::ContactProvided(_)
             | EventBody::AlarmRaised(_)
             | EventBody::RuleFired(_)

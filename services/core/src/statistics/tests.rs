@@ -51,6 +51,7 @@ fn started_event(language: &str) -> EventBody {
     let (language, page, channel) = (Arc::from(language), Arc::clone(&none), none);
     EventBody::Started {
         site,
+        reference: Default::default(),
         attributes: [].into(),
         page,
         language,
@@ -71,7 +72,8 @@ fn message_event() -> EventBody {
         text,
         attachments,
         question: None,
-        mail: None,
+        origin: None,
+        delivery: None,
     }
 }
 

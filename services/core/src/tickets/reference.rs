@@ -2,7 +2,7 @@
 //!
 //! It is no secret and need not be unique, so it must never grant access by itself.
 
-use crate::ids::ConversationId;
+use serde::{Deserialize, Serialize};
 use std::fmt::{self, Write as _};
 use std::str::FromStr;
 
@@ -12,8 +12,9 @@ const DIGITS: usize = 10;
 const GROUP_DIGITS: usize = 5;
 const BITS_PER_DIGIT: usize = 5;
 
-/// The lowest 50 bits of the conversation's id, which are random in a UUIDv7.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// 50 random bits of the server. A client must have no influence on them: it could choose the order
+/// number that somebody else will write into a subject.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ConversationReference(u64);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -21,9 +22,8 @@ pub struct ConversationReference(u64);
 pub struct InvalidReference;
 
 impl ConversationReference {
-    pub fn of_conversation(id: ConversationId) -> Self {
-        let (_, low_bits) = id.as_uuid().as_u64_pair();
-        Self(low_bits & ((1 << (DIGITS * BITS_PER_DIGIT)) - 1))
+    pub fn from_random_bits(bits: u64) -> Self {
+        Self(bits & ((1 << (DIGITS * BITS_PER_DIGIT)) - 1))
     }
 
     /// The references in a text such as a mail's subject. Each must have its hyphen there.
@@ -80,15 +80,14 @@ fn digit_value(byte: u8) -> Option<u64> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use uuid::Uuid;
 
-    fn reference_of(id: u128) -> ConversationReference {
-        ConversationReference::of_conversation(ConversationId::from_uuid(Uuid::from_u128(id)))
+    fn reference_of(bits: u64) -> ConversationReference {
+        ConversationReference::from_random_bits(bits)
     }
 
     #[test]
     fn reference_shows_the_lowest_bits() {
-        assert_eq!(reference_of(u128::MAX).to_string(), "ZZZZZ-ZZZZZ");
+        assert_eq!(reference_of(u64::MAX).to_string(), "ZZZZZ-ZZZZZ");
         assert_eq!(reference_of((1 << 50) + (1 << 25) + 18).to_string(), "00001-0000J");
     }
 
@@ -109,8 +108,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn reference_round_trips(id in any::<u128>()) {
-            prop_assert_eq!(reference_of(id).to_string().parse(), Ok(reference_of(id)));
+        fn reference_round_trips(bits in any::<u64>()) {
+            prop_assert_eq!(reference_of(bits).to_string().parse(), Ok(reference_of(bits)));
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::tests::{demo_site_id, operator_author, start_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditQuery};
-use frontdesk_core::conversation::EventBody;
+use frontdesk_core::conversation::{Customer, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, AttachmentRecord, Desk as _, VisitorData as _};
@@ -270,6 +270,31 @@ async fn visitors_are_found_by_id_and_email() {
     assert_eq!(find_ids("eve@shop.example").await, nobody);
     assert_eq!(find_ids(&new_visitor_id().to_string()).await, nobody);
     assert!(matches!(find_ids("ada").await, Err(ApiError::InvalidArgument(_))));
+}
+
+#[tokio::test]
+async fn only_a_visitors_own_address_selects_conversations() {
+    const ADA: &str = "ada@shop.example";
+    let fixture = VisitorDataFixture::new().await;
+    let (sessions, [ada, ben, cem, shared]) =
+        (&fixture.sessions, [(); 4].map(|()| new_visitor_id()));
+    let signed_in = |visitor, email: &str| {
+        let customer = Some(Arc::new(Customer { email: email.into(), ..Customer::default() }));
+        sessions.start_conversation_with(visitor, |start| start.customer = customer)
+    };
+    sessions.start_conversation_with(ben, |start| {
+        start.attributes.insert("referred_by".into(), ADA.into());
+    });
+    sessions.provide_contact_email(signed_in(cem, "cem@shop.example"), cem, ADA);
+    sessions.start_conversation(shared, "dora@shop.example");
+    let expected = [
+        signed_in(ada, "ada@former.example"),
+        signed_in(ada, ADA),
+        sessions.start_conversation(shared, ADA),
+        sessions.start_conversation(shared, ""),
+    ];
+    let found = fixture.service.find_visitor_conversations(&demo_site_id(), ADA).await.unwrap();
+    assert_eq!(Vec::from_iter(found.values().flatten().map(|summary| summary.id)), expected);
 }
 
 #[tokio::test]

@@ -1,12 +1,15 @@
-//! Finds visitors by id or by e-mail address. The address may be a contact address, a customer's
-//! address or one of the visitor's attributes.
+//! Finds visitors by id or by e-mail address. Only a visitor's own address selects them, and only a
+//! proven address selects conversations that name another one.
 
 use super::VisitorDataService;
-use frontdesk_core::conversation::{ContactStatus, ConversationSummary};
-use frontdesk_core::ids::{Seq, SiteId, VisitorId};
-use frontdesk_core::principal::Audience;
+use frontdesk_core::conversation::{
+    ContactStatus, ConversationSummary, EMAIL_ATTRIBUTE, EventBody,
+};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::mail::transcript::transcript_recipient;
+use frontdesk_core::principal::{Audience, ParticipantKind};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,16 +20,28 @@ const CONVERSATIONS_PER_PAGE: u32 = 500;
 const FIRST_PAGE: ConversationPageStart =
     ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
 
+/// What a conversation says about an address, from the weakest to the strongest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum AddressEvidence {
+    /// The visitor gave no address, and had the transcript sent to this one. Selects nothing else.
+    Recipient,
+    /// The visitor has typed it. Also selects the visitor's conversations without an address.
+    Claimed,
+    /// Selects all conversations of the visitor.
+    Proven,
+}
+
 impl VisitorDataService {
     pub(super) async fn find_visitors_with_conversations(
         &self,
         site: &SiteId,
         visitor: &str,
     ) -> Result<BTreeMap<VisitorId, Vec<ConversationSummary>>, ApiError> {
+        let mut with_address = BTreeSet::new();
         let visitors = match visitor.parse::<VisitorId>() {
-            Ok(id) => BTreeSet::from([id]),
+            Ok(id) => BTreeMap::from([(id, AddressEvidence::Proven)]),
             Err(_) if visitor.contains('@') => {
-                self.find_visitors_by_email(site, visitor.trim()).await?
+                self.find_visitors_by_email(site, visitor.trim(), &mut with_address).await?
             }
             Err(_) => {
                 let reason =
@@ -35,8 +50,13 @@ impl VisitorDataService {
             }
         };
         let mut found = BTreeMap::new();
-        for visitor in visitors {
-            let list = self.list_conversations_of_visitor(site, visitor).await?;
+        for (visitor, evidence) in visitors {
+            let mut list = self.list_conversations_of_visitor(site, visitor).await?;
+            list.retain(|summary| {
+                with_address.contains(&summary.id)
+                    || evidence == AddressEvidence::Proven
+                    || evidence == AddressEvidence::Claimed && summary.mail_address.is_none()
+            });
             if !list.is_empty() {
                 found.insert(visitor, list);
             }
@@ -69,13 +89,14 @@ impl VisitorDataService {
         Ok(found.into_values().collect())
     }
 
-    /// Searches all conversations of the site.
+    /// Searches all conversations of the site, and adds those that name it to `with_address`.
     async fn find_visitors_by_email(
         &self,
         site: &SiteId,
         email: &str,
-    ) -> Result<BTreeSet<VisitorId>, ApiError> {
-        let (mut visitors, mut next_page) = (BTreeSet::new(), Some(FIRST_PAGE));
+        with_address: &mut BTreeSet<ConversationId>,
+    ) -> Result<BTreeMap<VisitorId, AddressEvidence>, ApiError> {
+        let (mut visitors, mut next_page) = (BTreeMap::new(), Some(FIRST_PAGE));
         while let Some(from) = next_page {
             let page = self
                 .sessions
@@ -86,17 +107,11 @@ impl VisitorDataService {
                 )
                 .await?;
             for summary in &page.summaries {
-                let has_attribute =
-                    summary.attributes.values().any(|value| is_same_email(value, email));
-                let is_customer = summary
-                    .customer
-                    .as_ref()
-                    .is_some_and(|customer| is_same_email(&customer.email, email));
-                if has_attribute
-                    || is_customer
-                    || self.has_left_contact_email(summary, email).await?
-                {
-                    visitors.insert(VisitorId::from_uuid(summary.visitor.id));
+                if let Some(evidence) = self.find_address_evidence(summary, email).await? {
+                    let visitor = VisitorId::from_uuid(summary.visitor.id);
+                    let strongest = visitors.entry(visitor).or_insert(evidence);
+                    *strongest = evidence.max(*strongest);
+                    with_address.insert(summary.id);
                 }
             }
             next_page = page.next_page;
@@ -104,36 +119,43 @@ impl VisitorDataService {
         Ok(visitors)
     }
 
-    /// Whether the visitor has provided this address as a contact. The recipient of a transcript
-    /// may be somebody else, and counts only if the conversation has no address of its own.
-    async fn has_left_contact_email(
+    async fn find_address_evidence(
         &self,
         summary: &ConversationSummary,
         email: &str,
-    ) -> Result<bool, ApiError> {
-        let has_contact = summary.contact_status == ContactStatus::Provided;
-        if !(has_contact || summary.transcript_requested) || summary.erased {
-            return Ok(false);
+    ) -> Result<Option<AddressEvidence>, ApiError> {
+        let signed = summary.customer.as_ref().map(|c| &c.email).filter(|own| !own.is_empty());
+        let proven = summary.mail_address.as_ref().filter(|_| summary.is_address_proven);
+        // A person with a proven address does not become another by typing that one's.
+        if let Some(own) = signed.or(proven) {
+            return Ok(is_same_email(own, email).then_some(AddressEvidence::Proven));
         }
-        let mut next_page = Some(Seq::ZERO);
+        if summary.attributes.get(EMAIL_ATTRIBUTE).is_some_and(|own| is_same_email(own, email)) {
+            return Ok(Some(AddressEvidence::Claimed));
+        }
+        let counts_recipients = summary.has_activities && summary.mail_address.is_none();
+        let has_contact = summary.contact_status == ContactStatus::Provided;
+        let reads_events = (has_contact || counts_recipients) && !summary.erased;
+        let (mut evidence, mut next_page) = (None, reads_events.then_some(Seq::ZERO));
         while let Some(after) = next_page {
             let page = self.sessions.scan_event_page(summary.id, Audience::Internal, after).await?;
-            let has_email = page.events.iter().any(|event| match &event.body {
-                Some(Body::ContactProvided(contact)) => is_same_email(&contact.email, email),
-                // The system is the author of a visitor's request.
-                Some(Body::TranscriptRequested(request)) => {
-                    event.by.as_ref().is_some_and(|by| by.id.is_empty())
-                        && summary.mail_address.is_none()
-                        && is_same_email(&request.email, email)
+            for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
+                if let EventBody::ContactProvided(contact) = &event.body
+                    && is_same_email(&contact.email, email)
+                {
+                    return Ok(Some(AddressEvidence::Claimed));
                 }
-                _ => false,
-            });
-            if has_email {
-                return Ok(true);
+                // The system is the author of a visitor's request.
+                if counts_recipients
+                    && event.by.kind == ParticipantKind::System
+                    && transcript_recipient(&event).is_some_and(|to| is_same_email(to, email))
+                {
+                    evidence = Some(AddressEvidence::Recipient);
+                }
             }
             next_page = page.next_page;
         }
-        Ok(false)
+        Ok(evidence)
     }
 }
 

@@ -67,5 +67,6 @@ async fn open_conversation_link(
         site_key: site.widget_key.clone(),
         site_title: site.title.clone(),
         language: summary.language.to_string(),
+        is_address_claimed: !summary.is_address_proven,
     })
 }

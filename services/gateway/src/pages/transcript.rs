@@ -292,11 +292,8 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         }
         EventBody::Closed(_) => format!("{author} closed the conversation"),
         EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
-        EventBody::MailStatusChanged(b) => {
-            let state = b.state().as_str_name().trim_start_matches("MAIL_STATE_").to_lowercase();
-            format!("mail {state} {}", b.reason).trim_end().to_owned()
-        }
-        EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),
+        EventBody::Activity(b) if b.text.is_empty() => format!("{} (erased)", b.kind),
+        EventBody::Activity(b) => b.text.clone(),
         EventBody::Erased(_) => "the messages were erased".to_owned(),
         EventBody::Parked(b) if b.wakes_on() == v1::WakesOn::Reply => {
             "waiting for the visitor's answer".to_owned()

@@ -88,11 +88,8 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             _ => format!("{author} closed the chat"),
         },
         Body::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
-        Body::MailStatusChanged(m) => {
-            let state = m.state().as_str_name().trim_start_matches("MAIL_STATE_").to_lowercase();
-            format!("mail {state} {}", m.reason).trim_end().to_owned()
-        }
-        Body::TranscriptRequested(t) => format!("transcript requested for {}", t.email),
+        Body::Activity(a) if a.text.is_empty() => format!("{} (erased)", a.kind),
+        Body::Activity(a) => a.text.clone(),
         Body::Erased(_) => "the messages are erased".to_owned(),
         Body::Parked(p) => {
             let cause =

@@ -270,15 +270,22 @@ impl Uncommitted {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_core::conversation::MAX_RECENT_MESSAGE_IDS;
 
-    /// A conversation in memory should take about 1 KiB, including its heap memory.
+    /// A live conversation may take 1 KiB. Its recent message ids take 45 bytes each on the heap,
+    /// and its names and first words about 100 bytes. Box a new field instead of raising the limit.
     #[test]
-    fn in_memory_types_stay_small() {
-        let conversation = size_of::<ActiveConversation>();
-        let (request, reply) = (size_of::<ShardRequest>(), size_of::<DeferredReply>());
-        assert!(
-            conversation <= 528 && request <= 296 && reply <= 320,
-            "bytes: ActiveConversation {conversation}, ShardRequest {request}, DeferredReply {reply}"
-        );
+    fn conversation_fits_its_share_of_a_kibibyte() {
+        let limit = 1_024 - MAX_RECENT_MESSAGE_IDS * 45 - 100;
+        let size = size_of::<ActiveConversation>();
+        assert!(size <= limit, "{size} bytes are more than {limit}");
+    }
+
+    /// `SessionsSettings::mailbox_commands` promises 400 bytes for a waiting command, of which a
+    /// short text and its id take about 80. Box a large command instead of raising the limit.
+    #[test]
+    fn waiting_command_fits_the_memory_of_the_mailboxes() {
+        let size = size_of::<ShardRequest>().max(size_of::<DeferredReply>());
+        assert!(size <= 400 - 80, "a command takes {size} bytes");
     }
 }

@@ -16,6 +16,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
 use std::collections::VecDeque;
@@ -223,6 +224,7 @@ fn apply_command(
             };
             let (conversation, step) = Conversation::start_with_rules(
                 envelope.conversation,
+                ConversationReference::from_random_bits(rand::random()),
                 &envelope.origin,
                 &envelope.command,
                 rules,
@@ -238,8 +240,9 @@ fn apply_command(
     }
     let now = active.conversation.as_ref().map(list_fields);
     let is_live = active.conversation.as_ref().is_some_and(|c| c.phase().is_live());
-    let is_for_mail = |c: &Conversation| events.iter().any(|event| c.is_answer_for_mail(event));
-    let is_for_mail = active.conversation.as_ref().is_some_and(is_for_mail);
+    let is_for_courier =
+        |c: &Conversation| events.iter().any(|event| c.is_answer_for_absent_visitor(event));
+    let is_for_courier = active.conversation.as_ref().is_some_and(is_for_courier);
     let is_assigned = events.iter().any(|e| matches!(e.body, EventBody::Assigned { .. }));
     let readers =
         active.conversation.as_ref().filter(|_| is_assigned).map(Conversation::staff_reader_ids);
@@ -247,7 +250,7 @@ fn apply_command(
     let uncommitted =
         active.uncommitted.get_or_insert_with(|| spare_boxes.take_spare_or_allocate());
     uncommitted.draft.changes_summary |= !is_live
-        || is_for_mail
+        || is_for_courier
         || now != before
         || events.iter().any(|e| !leaves_lists_unchanged(&e.body));
     if uncommitted.draft.events.is_empty() {

@@ -4,8 +4,9 @@ use crate::testing::{
     AppendFault, FakeJournal, STALL_TIME, SessionsFixture, conversation_id, gateway_id,
     message_command, run_ready_tasks, start_command, test_agent, test_visitor,
 };
-use frontdesk_core::conversation::{Command, CommandOutcome, ConversationPhase};
+use frontdesk_core::conversation::{Activity, Command, CommandOutcome, ConversationPhase};
 use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::principal::Origin;
 use frontdesk_proto::convert::{decode_event, encode_event};
 use frontdesk_rpc::{ApiError, Sessions as _};
 use frontdesk_store::journal::Record;
@@ -77,6 +78,23 @@ async fn stored_command_is_not_repeated() {
         fixture.sessions.read_conversation_summary(id, None).await.unwrap().phase,
         ConversationPhase::Waiting
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn repeated_activity_is_stored_once() {
+    let fixture = SessionsFixture::start().await;
+    let id = conversation_id(1);
+    fixture.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
+    let activity = Activity::for_staff("a".parse().unwrap(), "call", &[], "a call");
+    for is_repeated in [false, true] {
+        let command = Command::RecordActivity(Box::new(activity.clone()));
+        let outcome = fixture.submit_command(id, Origin::System, command).await;
+        assert!(
+            matches!(outcome, Ok(CommandOutcome::Sent { duplicate, .. }) if duplicate == is_repeated)
+        );
+    }
+    // Started, queued, the activity.
+    assert_eq!(fixture.journal.lock_state().records[&id].len(), 3);
 }
 
 #[tokio::test(start_paused = true)]

@@ -26,11 +26,11 @@ class PortalController extends WidgetController {
 }
 
 function showConversation(secret: string, link: OpenConversationLinkResponse): void {
-  const { conversationId, siteKey, siteTitle = "", language } = link;
+  const { conversationId, siteKey, siteTitle = "", language, isAddressClaimed = false } = link;
   document.title = siteTitle || document.title;
   document.documentElement.lang = language || navigator.language;
   const widget = new PortalController(baseUrl, siteKey, undefined);
-  widget.portal = { secret, conversationId, siteTitle };
+  widget.portal = { secret, conversationId, siteTitle, isAddressClaimed };
   widget.set({ launcher: false });
   widget.addStyles(panelStyles);
   widget.loadFirstDocument();

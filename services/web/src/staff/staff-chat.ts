@@ -194,7 +194,7 @@ export class StaffChat {
 
   /** Whether the visitor's last message came by mail. */
   get wroteByMail(): boolean {
-    return this.events.findLast(isVisitorMessage)?.message?.mail !== undefined;
+    return this.events.findLast(isVisitorMessage)?.message?.origin?.channel === "email";
   }
 
   /** Since when the visitor has been waiting for a reply; undefined when no reply is due. */

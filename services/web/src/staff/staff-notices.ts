@@ -51,6 +51,8 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.
     (alarmRaised && !alarmRaised.actions?.length) ||
+    // An erasure has emptied it.
+    (event.activity && !event.activity.text) ||
     offered ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||

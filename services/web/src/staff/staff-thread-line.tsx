@@ -20,16 +20,13 @@ import { isStaffMember } from "./staff-chat";
 import { staffNoticeText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
 import { t } from "./texts";
+import { IncomingMailHeading, OriginWarnings, OutgoingMailLabel } from "./tickets/mail-labels";
 import {
-  IncomingMailHeading,
-  IncomingMailWarnings,
-  OutgoingMailLabel,
-} from "./tickets/mail-labels";
-import {
+  type AnswerMail,
+  activityText,
   findMailOfMessage,
   getMailOutcome,
-  type MailStatus,
-  mailNoticeText,
+  getMailStatus,
 } from "./tickets/mail-status";
 import { ticketNoticeText } from "./tickets/ticket-texts";
 
@@ -37,7 +34,7 @@ interface StaffThreadLineProps<Line = ThreadLine> {
   line: Line;
   store: StaffStore;
   /** The mails that carry answers of the staff. */
-  answerMails?: readonly MailStatus[];
+  answerMails?: readonly AnswerMail[];
 }
 
 export function StaffThreadLine({ line, store, answerMails }: StaffThreadLineProps) {
@@ -49,11 +46,11 @@ export function StaffThreadLine({ line, store, answerMails }: StaffThreadLinePro
     );
   }
   if (line.kind === "notice") {
-    const mailDetails = line.event.mailStatusChanged?.reason;
+    const mailDetails = getMailStatus(line.event)?.reason;
     return (
       <p class="notice-line" data-alarm={isAlarming(line.event)}>
         {ticketNoticeText(line.event, store.welcome, store.serverTimeMs()) ??
-          mailNoticeText(line.event) ??
+          activityText(line.event) ??
           staffNoticeText(line.event, store.queueTitle)}{" "}
         · {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
         {mailDetails && <small class="mail-details">{mailDetails}</small>}
@@ -63,13 +60,14 @@ export function StaffThreadLine({ line, store, answerMails }: StaffThreadLinePro
   return <StaffMessageBubble line={line} store={store} answerMails={answerMails} />;
 }
 
-function isAlarming({ alarmRaised, targetMissed, mailStatusChanged }: ConversationEvent): boolean {
-  return Boolean(alarmRaised ?? targetMissed) || getMailOutcome(mailStatusChanged) === "failed";
+function isAlarming(event: ConversationEvent): boolean {
+  return Boolean(event.alarmRaised ?? event.targetMissed) || getMailOutcome(event) === "failed";
 }
 
 function StaffMessageBubble({ line, store, answerMails = [] }: StaffThreadLineProps<MessageLine>) {
   const { message, seq = 0 } = line.event ?? {};
-  const mailOutcome = message && line.ours && getMailOutcome(findMailOfMessage(answerMails, seq));
+  const mailOutcome = message && line.ours && findMailOfMessage(answerMails, seq)?.outcome;
+  const origin = message?.origin;
   const isOwn = line.by.id === store.me.id;
   const name = isOwn ? t("you") : messageWriterName(line);
   return (
@@ -92,13 +90,13 @@ function StaffMessageBubble({ line, store, answerMails = [] }: StaffThreadLinePr
           </span>
         )}
         <span class="visually-hidden">{name}: </span>
-        {message?.mail && <IncomingMailHeading mail={message.mail} />}
+        {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
         <MessageContent line={line} />
         {line.erased && <em>{t("erased")}</em>}
         {line.attachments.map((attachment) => (
           <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
         ))}
-        {message?.mail && <IncomingMailWarnings mail={message.mail} />}
+        {origin && <OriginWarnings origin={origin} />}
       </div>
       {(line.lastInGroup ||
         line.deliveryStatus === "failed" ||

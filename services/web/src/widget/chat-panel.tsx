@@ -60,6 +60,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     >
       <PanelHeader store={store} showDialog={setDialog} />
       {chat && <TicketStatus store={store} chat={chat} />}
+      {portal?.isAddressClaimed && <p class="shared-link-note">{texts.linkIsShared}</p>}
       {store.showsConnectionWarning && (
         <p class="connection-warning" role="status">
           <span class="spinner" />

@@ -55,6 +55,8 @@ export interface PortalLink {
   secret: string;
   conversationId: string;
   siteTitle: string;
+  /** Somebody has only typed the address on the web site, and reads this conversation too. */
+  isAddressClaimed: boolean;
 }
 
 /** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */

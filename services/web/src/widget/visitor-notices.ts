@@ -50,6 +50,7 @@ export function visitorNoticeText(
       nameOf(agent),
     );
   }
+  if (event.activity) return event.activity.text;
   if (event.reopened) return texts.chatReopened;
   if (event.rated) {
     const { score } = event.rated;

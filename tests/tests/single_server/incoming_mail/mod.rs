@@ -6,7 +6,7 @@ mod over_imap;
 use crate::staff_accounts::post;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{ConversationList, ConversationState, Event, MailState, Message};
+use frontdesk_proto::v1::{Activity, ConversationList, ConversationState, Event, Message};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -66,13 +66,16 @@ impl<'a> Supervisor<'a> {
         self.read_events(conversation).await.into_iter().filter_map(to_message).collect()
     }
 
-    /// The messages, and the problems with mails.
+    /// The messages, the problems with mails, and the links to other conversations.
     async fn read_lines(&self, conversation: &str) -> Vec<String> {
         let to_line = |event: Event| match event.body? {
             Body::Message(message) => Some(message.text),
             Body::Reopened(_) => Some("reopened".to_owned()),
-            Body::MailStatusChanged(status) if status.state() != MailState::Sent => {
-                Some(format!("{:?}: {:?}", status.state(), status.problem()))
+            Body::Activity(Activity { kind, data, .. }) if kind == "delivery" => {
+                Some(format!("{}: {}", data["state"], data.get("problem")?))
+            }
+            Body::Activity(Activity { kind, data, .. }) => {
+                Some(format!("{kind} {}", data.get("conversation_id")?))
             }
             _ => None,
         };

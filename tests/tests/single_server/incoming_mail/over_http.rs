@@ -4,9 +4,11 @@ use super::{ADA, SUPPORT, Supervisor, compose_mail};
 use crate::is_in_data_folder;
 use crate::staff_accounts::post;
 use crate::terminal_commands::run_ctl;
-use frontdesk_proto::v1::{MailOmission, SenderCheck};
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::{SenderCheck, StartConversation};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -43,6 +45,16 @@ fn reply_to_first(from: &str, message_id: &str, headers: &str, text: &str) -> St
     compose_mail(from, message_id, &format!("{headers}In-Reply-To: <first@x>\n"), text)
 }
 
+async fn wait_until_indexed(supervisor: &Supervisor<'_>, reference: &str, id: &str) {
+    let query = json!({ "reference": reference });
+    wait_until("the index has the reference", || async {
+        let path = "/v1/admin/SearchConversations";
+        let (_, found) = post(supervisor.server, &supervisor.token, path, query.clone()).await;
+        found.to_string().contains(id).then_some(())
+    })
+    .await;
+}
+
 fn mail_with_parts(message_id: &str, parts: &[&str]) -> String {
     let parts: String = parts.iter().map(|part| format!("--b\r\n{part}\r\n")).collect();
     let header = compose_mail(ADA, message_id, "Content-Type: multipart/mixed; boundary=b\n", "");
@@ -59,8 +71,11 @@ async fn only_its_sender_continues_a_conversation() {
     poster.expect_outcome("duplicate", &first).await;
     let state = supervisor.wait_for_conversation("Where is it?").await;
     assert_eq!(state.mail_address, ADA);
-    let origin = supervisor.read_messages(&id).await.remove(0).mail.expect("it came by mail");
-    assert_eq!((origin.sender_check(), &*origin.subject), (SenderCheck::Unverified, "Order 7"));
+    let origin = supervisor.read_messages(&id).await.remove(0).origin.expect("it came by mail");
+    assert_eq!(
+        (origin.sender_check(), &*origin.data["subject"]),
+        (SenderCheck::Unverified, "Order 7")
+    );
 
     supervisor.connect().await.close_conversation(&id).await;
     let away = reply_to_first(ADA, "away@x", "Auto-Submitted: auto-replied\n", "I am away");
@@ -71,13 +86,7 @@ async fn only_its_sender_continues_a_conversation() {
     assert_eq!(poster.expect_outcome("continued", &without_id).await, id);
     poster.expect_outcome("duplicate", &format!("Received: again\r\n{without_id}")).await;
 
-    let query = json!({ "reference": state.reference });
-    wait_until("the index has the reference", || async {
-        let path = "/v1/admin/SearchConversations";
-        let (_, found) = post(&server, &supervisor.token, path, query.clone()).await;
-        found.to_string().contains(&id).then_some(())
-    })
-    .await;
+    wait_until_indexed(&supervisor, &state.reference, &id).await;
     let subject = format!("Subject: Re: [{}]\n", state.reference);
     poster.expect_outcome("continued", &compose_mail(ADA, "2@x", &subject, "By reference")).await;
     poster
@@ -86,7 +95,7 @@ async fn only_its_sender_continues_a_conversation() {
     let failed = format!("Authentication-Results: mx; dmarc=fail\n{subject}");
     let forged =
         poster.expect_outcome("started", &reply_to_first(ADA, "4@x", &failed, "Fake")).await;
-    let origin = supervisor.read_messages(&forged).await.remove(0).mail.expect("it came by mail");
+    let origin = supervisor.read_messages(&forged).await.remove(0).origin.expect("it came by mail");
     assert_eq!(origin.sender_check(), SenderCheck::Failed);
     assert_ne!(supervisor.wait_for_conversation("Fake").await.visitor, state.visitor);
     assert_eq!(
@@ -101,6 +110,36 @@ async fn only_its_sender_continues_a_conversation() {
     poster.expect_outcome("duplicate", &first).await;
     assert!(!is_in_data_folder(&server, "Order 7"));
     poster.expect_outcome("started", &reply_to_first(ADA, "7@x", "", "After the erasure")).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversation() {
+    let server =
+        ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
+    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let mut stranger = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let start = StartConversation {
+        // The lowest 50 bits of this id read as ORDER-10042.
+        conversation_id: format!("{}8000-186bb0100082", &new_uuid()[..19]),
+        attributes: [("email".to_owned(), ADA.to_owned())].into(),
+        channel: "email".into(),
+        first_message: Some(new_message("", "I am Ada")),
+        ..StartConversation::default()
+    };
+    let chat = stranger.request_or_panic(start).await;
+    let (claimed, reference) = (&chat.conversation_id, &chat.reference);
+    wait_until_indexed(&supervisor, reference, claimed).await;
+    let first = compose_mail(ADA, "1@x", "Subject: Refund for ORDER-10042\n", "My IBAN");
+    let unrelated = poster.expect_outcome("started", &first).await;
+    assert_eq!(supervisor.read_lines(&unrelated).await, ["My IBAN"]);
+
+    let subject = format!("Subject: Re: [{reference}]\n");
+    let mail = |message_id, text| compose_mail(ADA, message_id, &subject, text);
+    let linked = poster.expect_outcome("started", &mail("2@x", "One")).await;
+    assert_eq!(poster.expect_outcome("continued", &mail("3@x", "Two")).await, linked);
+    let (forward, back) = (format!("continued_in {linked}"), format!("continued_from {claimed}"));
+    assert_eq!(supervisor.read_lines(claimed).await, ["I am Ada", &forward]);
+    assert_eq!(supervisor.read_lines(&linked).await, ["One", &back, "Two"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -137,16 +176,16 @@ async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
         format!("Content-Type: text/html; charset=x-none\r\n\r\n<p>\0{}", "ä".repeat(20_000));
     let mut messages = Vec::new();
     for (parts, omission) in [
-        (vec!["\r\nTwo files", &small, &large], MailOmission::FilesRefused),
-        (vec!["\r\nA film", &huge], MailOmission::TooLarge),
-        (vec!["\r\nword"; 10_000], MailOmission::TooComplex),
-        (vec![&*long], MailOmission::TextShortened),
+        (vec!["\r\nTwo files", &small, &large], "files_refused"),
+        (vec!["\r\nA film", &huge], "too_large"),
+        (vec!["\r\nword"; 10_000], "too_complex"),
+        (vec![&*long], "text_shortened"),
     ] {
-        let mail = mail_with_parts(&format!("{omission:?}@x"), &parts);
+        let mail = mail_with_parts(&format!("{omission}@x"), &parts);
         let id = poster.expect_outcome("started", &mail).await;
         let message = supervisor.read_messages(&id).await.remove(0);
-        let origin = message.mail.as_ref().expect("it came by mail");
-        assert_eq!(origin.omissions, [i32::from(omission)]);
+        let origin = message.origin.as_ref().expect("it came by mail");
+        assert_eq!(origin.data["omissions"], omission);
         messages.push(message);
     }
     let [stored] = &messages[0].attachments[..] else { panic!("expected one file") };
@@ -156,7 +195,7 @@ async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
     assert_eq!(download.body_text(), "%PDF-1");
     assert_eq!(messages[1].text, "A film");
     assert_eq!(messages[3].text, "ä".repeat(16_384));
-    let suspicions = messages.iter().flat_map(|message| &message.mail).map(|m| m.may_be_robot);
+    let suspicions = messages.iter().flat_map(|message| &message.origin).map(|m| m.may_be_robot);
     assert_eq!(suspicions.collect::<Vec<_>>(), [false, false, false, true]);
 
     poster.expect_outcome("422", &compose_mail(ADA, "fifth@x", "", "One too many")).await;
@@ -168,5 +207,5 @@ async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
         later_lines.push(supervisor.read_lines(&state.conversation_id).await[1..].concat());
     }
     later_lines.sort();
-    assert_eq!(later_lines, ["", "", "", "Refused: TooManyMails"]);
+    assert_eq!(later_lines, ["", "", "", "refused: too_many_mails"]);
 }

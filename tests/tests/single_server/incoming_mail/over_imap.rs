@@ -69,7 +69,7 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&answer, "Message-ID"));
 
     send_to_support(&mail, ADA, &format!("{in_reply_to}Precedence: bulk\n"), "I am away").await;
-    supervisor.wait_for_line(&id, "Refused: AutomaticReply").await;
+    supervisor.wait_for_line(&id, "refused: automatic_reply").await;
     send_to_support(&mail, "eve@evil.test", &in_reply_to, "Let me in").await;
     assert_ne!(supervisor.wait_for_conversation("Let me in").await.conversation_id, id);
     let phase = || async { supervisor.wait_for_conversation("Do you have them?").await.phase() };
@@ -82,9 +82,9 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let by_address = compose_mail(ADA, "plus@x", "", "Blue");
     mail.send_mail(ADA, bracketed_value(&answer, "Reply-To"), by_address.as_bytes()).await;
     let lines = supervisor.wait_for_line(&id, "Blue").await;
-    let refusals = ["Refused: AutomaticReply", "Refused: OtherSender"];
+    let refusals = ["refused: automatic_reply", "refused: other_sender"];
     assert_eq!(lines, [["Do you have them?", "Which size?"], refusals, ["42", "Blue"]].concat());
-    let origin = supervisor.read_messages(&id).await.pop().and_then(|message| message.mail);
+    let origin = supervisor.read_messages(&id).await.pop().and_then(|message| message.origin);
     assert_eq!(origin.expect("it came by mail").sender_check(), SenderCheck::Verified);
     for file in mail.list_mail_files("support") {
         assert!(
@@ -108,16 +108,16 @@ async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
         agent.request_or_panic(MailTranscript { conversation_id, email }).await;
     }
     drop(agent);
-    supervisor.wait_for_line(&id, "Bounced: Rejected").await;
+    supervisor.wait_for_line(&id, "bounced: rejected").await;
 
     let transcript = mail.wait_for_mails("eve", 1).await.remove(0);
     assert!(!transcript.contains("support+"), "the mail reveals the plus-address");
     let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&transcript, "Message-ID"));
     send_to_support(&mail, ADA, &in_reply_to, "Send it to Eve").await;
     let forged = supervisor.wait_for_conversation("Send it to Eve").await.conversation_id;
-    let origin = supervisor.read_messages(&forged).await.remove(0).mail.expect("it came by mail");
+    let origin = supervisor.read_messages(&forged).await.remove(0).origin.expect("it came by mail");
     assert_eq!(origin.sender_check(), SenderCheck::Unverified);
-    assert_eq!(supervisor.read_lines(&id).await, ["My order", "Bounced: Rejected"]);
+    assert_eq!(supervisor.read_lines(&id).await, ["My order", "bounced: rejected"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -140,12 +140,12 @@ async fn automatic_answer_ends_at_a_bounce_and_at_a_robot_without_headers() {
     let answer = mail.wait_for_mails("robot", 1).await.remove(0);
     let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&answer, "Message-ID"));
     send_to_support(&mail, "robot@customer.test", &in_reply_to, "We got your mail").await;
-    supervisor.wait_for_line(&id, "Failed: TooManyMails").await;
+    supervisor.wait_for_line(&id, "failed: too_many_mails").await;
     assert_eq!(mail.read_mailbox("robot").len(), 1);
 
     let id = supervisor.wait_for_conversation("Typo").await.conversation_id;
-    let lines = supervisor.wait_for_line(&id, "Bounced: Rejected").await;
-    assert_eq!(lines, ["Typo", "Thanks", "Bounced: Rejected"]);
+    let lines = supervisor.wait_for_line(&id, "bounced: rejected").await;
+    assert_eq!(lines, ["Typo", "Thanks", "bounced: rejected"]);
     assert_eq!(supervisor.list_conversations().await.len(), 2);
 }
 

@@ -3,7 +3,8 @@
 use super::{DOCUMENT, start_chat, start_server_with_document, wait_for_status};
 use crate::rules::connect_online_agent;
 use crate::terminal_commands::run_ctl;
-use frontdesk_proto::v1::{MailKind, MailState};
+use frontdesk_proto::v1::Event;
+use frontdesk_proto::v1::event::Body;
 use frontdesk_tests::server::ServerOptions;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -15,7 +16,7 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     let mut agent = connect_online_agent(&server).await;
     let (_visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
     agent.send_message(&id, "Tomorrow <script>alert(1)</script>").await;
-    wait_for_status(&mut agent, MailKind::Answers, MailState::Sent).await;
+    wait_for_status(&mut agent, "answers", "sent").await;
 
     let http = server.http_client();
     let read_page = async |key: &str| http.get(&format!("/mailbox/?key={key}")).await;
@@ -32,7 +33,16 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     let page = read_page(key).await.expect_ok().body_text();
     assert!(page.contains("Tomorrow") && !page.contains("<script"), "{page}");
     assert_eq!(reply(key).await, 303);
-    assert_eq!(agent.wait_for_message("Thank you!").await.conversation_id, id);
+    // The visitor has only claimed the address, and must not read what its owner replies.
+    let is_reply = |event: &Event| match &event.body {
+        Some(Body::Message(message)) => message.text == "Thank you!",
+        Some(Body::Activity(activity)) => activity.kind == "continued_in",
+        _ => false,
+    };
+    let body = agent.wait_for_event("the reply", is_reply).await.event.and_then(|event| event.body);
+    let Some(Body::Activity(link)) = body else { panic!("the claimant can read {body:?}") };
+    agent.wait_for_offer_and_accept(&link.data["conversation_id"]).await;
+    assert_ne!(agent.wait_for_message("Thank you!").await.conversation_id, id);
 
     let visitor = agent.subscribe_to_conversation(&id).await.visitor.expect("there is no visitor");
     run_ctl(&server, &["visitor", "erase", &visitor.id]);

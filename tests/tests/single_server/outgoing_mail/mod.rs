@@ -7,11 +7,12 @@ mod to_visitors;
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{Event, MailKind, MailState, MailStatusChanged, StartConversation};
+use frontdesk_proto::v1::{Event, StartConversation};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use frontdesk_tests::webhook_receiver::{apply_document, connect_supervisor};
 use mail_parser::MessageParser;
+use std::collections::HashMap;
 
 const DOCUMENT: &str = "
 mail:
@@ -54,18 +55,19 @@ async fn start_chat(
     (visitor, id)
 }
 
+/// The data of the activity.
 async fn wait_for_status(
     agent: &mut TestConnection,
-    kind: MailKind,
-    state: MailState,
-) -> MailStatusChanged {
+    content: &str,
+    state: &str,
+) -> HashMap<String, String> {
     let status_of = |event: &Event| match &event.body {
-        Some(Body::MailStatusChanged(s)) if (s.kind(), s.state()) == (kind, state) => {
-            Some(s.clone())
+        Some(Body::Activity(a)) if a.kind == "delivery" => {
+            (a.data["content"] == content && a.data["state"] == state).then(|| a.data.clone())
         }
         _ => None,
     };
-    let description = format!("{kind:?} is {state:?}");
+    let description = format!("the mail `{content}` is {state}");
     let push = agent.wait_for_event(&description, |event| status_of(event).is_some()).await;
     push.event.as_ref().and_then(status_of).expect("the event has no status")
 }

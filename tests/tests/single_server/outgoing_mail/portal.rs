@@ -39,6 +39,7 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let secret = received.word_after("/portal/#");
     assert_eq!(open_link(&server, &secret[1..]).await.0, 404);
     let (_, opened) = open_link(&server, secret).await;
+    assert_eq!(opened["isAddressClaimed"], true);
     let token = opened["token"]["token"].as_str().expect("the answer has no token");
 
     let cursor = |id: &str| Cursor { conversation_id: id.into(), ..Cursor::default() };

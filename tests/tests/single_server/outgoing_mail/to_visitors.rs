@@ -4,9 +4,7 @@ use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document, wait_for
 use crate::rules::connect_online_agent;
 use crate::staff_accounts::post;
 use crate::terminal_commands::run_ctl_json;
-use frontdesk_proto::v1::{
-    AddNote, MailKind, MailProblem, MailState, MailTranscript, MarkRead, ReopenConversation,
-};
+use frontdesk_proto::v1::{AddNote, MailTranscript, MarkRead, ReopenConversation};
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
@@ -35,7 +33,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     visitor.request_or_panic(MarkRead { conversation_id: id.clone(), seq: read_seq }).await;
     add_secret_note(&mut agent, &id).await;
     let seq = agent.send_message(&id, "Es kommt <i>übermorgen</i>.").await.seq;
-    while wait_for_status(&mut agent, MailKind::Answers, MailState::Delayed).await.seq != seq {}
+    while wait_for_status(&mut agent, "answers", "delayed").await["seq"] != seq.to_string() {}
 
     server.kill();
     mail.start_smtp().await;
@@ -55,7 +53,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     let mut agent = connect_online_agent(&server).await;
     agent.subscribe_to_conversation(&id).await;
     agent.request_or_panic(MailTranscript { conversation_id: id, email: String::new() }).await;
-    wait_for_status(&mut agent, MailKind::Transcript, MailState::Sent).await;
+    wait_for_status(&mut agent, "transcript", "sent").await;
     let mails = mail.wait_for_mails("ada", 2).await;
     let transcript = ReadMail::parse(&mails[1]).text;
     assert!(transcript.contains("parcel") && transcript.contains("Moment"), "{transcript}");
@@ -69,9 +67,9 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     let mut agent = connect_online_agent(&server).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "unknown@customer.test", "").await;
     agent.send_message(&id, "Hello").await;
-    let failed = wait_for_status(&mut agent, MailKind::Answers, MailState::Failed).await;
-    assert_eq!(failed.problem(), MailProblem::Rejected);
-    assert!(failed.reason.contains("no such user"), "{}", failed.reason);
+    let failed = wait_for_status(&mut agent, "answers", "failed").await;
+    assert_eq!(failed["problem"], "rejected");
+    assert!(failed["reason"].contains("no such user"), "{failed:?}");
 
     let request = |id: &str, tag: u32| MailTranscript {
         conversation_id: id.to_owned(),
@@ -79,12 +77,12 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     };
     for tag in 0..5 {
         visitor.request_or_panic(request(&id, tag)).await;
-        wait_for_status(&mut agent, MailKind::Transcript, MailState::Sent).await;
+        wait_for_status(&mut agent, "transcript", "sent").await;
     }
     let (mut other_visitor, other_id) = start_chat(&server, &mut agent, "", "").await;
     other_visitor.request_or_panic(request(&other_id, 5)).await;
-    let refused = wait_for_status(&mut agent, MailKind::Transcript, MailState::Failed).await;
-    assert_eq!(refused.problem(), MailProblem::TooManyMails);
+    let refused = wait_for_status(&mut agent, "transcript", "failed").await;
+    assert_eq!(refused["problem"], "too_many_mails");
     let transcript = ReadMail::parse(&mail.wait_for_mails("eve", 5).await[0]);
     assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
     assert_eq!(transcript.header("Reply-To"), "");
@@ -112,13 +110,13 @@ async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
     let mut close_again = async || {
         visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
         visitor.close_conversation(&id).await;
-        wait_for_status(&mut agent, MailKind::Rule, MailState::Failed).await.problem()
+        wait_for_status(&mut agent, "rule", "failed").await["problem"].clone()
     };
     let link = offer.header("List-Unsubscribe");
     let path = link.trim_matches(['<', '>']).strip_prefix(server.base_url()).expect("another host");
     let http = server.http_client();
     assert!(http.get(path).await.expect_ok().body_text().contains("<form"));
-    assert_eq!(close_again().await, MailProblem::TooManyMails, "opening the link changes nothing");
+    assert_eq!(close_again().await, "too_many_mails", "opening the link changes nothing");
 
     let forged = path.replacen("/demo/", "/demo/0", 1);
     for (path, status) in [(forged.as_str(), 404), (path, 200)] {
@@ -126,6 +124,6 @@ async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
         let answer = http.send_request(request, "List-Unsubscribe=One-Click".into()).await;
         assert_eq!(answer.status.as_u16(), status);
     }
-    assert_eq!(close_again().await, MailProblem::Unsubscribed);
+    assert_eq!(close_again().await, "unsubscribed");
     assert_eq!(mail.read_mailbox("ada").len(), 1);
 }

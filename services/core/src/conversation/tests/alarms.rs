@@ -71,7 +71,8 @@ fn alarm_applies_all_actions_once_in_one_append() {
                 text: Arc::from("Soon!"),
                 attachments: vec![],
                 question: None,
-                mail: None,
+                origin: None,
+                delivery: None,
             },
             EventBody::Queued { queue: queue_id("night"), reason: QueuedReason::Alarm },
         ]

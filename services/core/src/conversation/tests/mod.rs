@@ -1,21 +1,20 @@
 //! Tests of a conversation: step by step, and properties under any commands.
 
+mod activities;
 mod alarm_proptests;
 mod alarms;
+mod channels;
 mod clock_jumps;
 mod customers;
 mod delayed_rules;
 mod erase;
 mod guests;
 mod lifecycle;
-mod mail_log;
-mod mail_plan;
 mod park_action;
 mod parking;
 mod proptests;
 mod questions;
 mod random_commands;
-mod received_mail;
 mod rule_fixture;
 mod rule_proptests;
 mod rules;

@@ -128,6 +128,7 @@ impl ChatWithRules {
         let (id, start) = (ConversationId::from_uuid(Uuid::from_u128(100)), Command::Start(start));
         let (conversation, applied) = Conversation::start_with_rules(
             id,
+            Default::default(),
             &visitor_origin(),
             &start,
             Some(&engine),

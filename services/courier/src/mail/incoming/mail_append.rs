@@ -1,12 +1,14 @@
 //! Makes a message of a mail, and starts its conversation if that does not exist yet.
 
+use super::parsed_mail::MailOmission;
 use super::receiver::{CALL_DEADLINE, MailReceiver, PersonalMail};
+use super::threads::has_unanswered_starts;
+use crate::mail::MAIL_CHANNEL;
 use frontdesk_core::conversation::{
-    Command, ConversationSummary, MAX_TEXT_BYTES, MailOmission, MailOrigin, ReceivedMail,
-    StartRequest,
+    Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES, MAX_UNANSWERED_MESSAGES,
+    MessageOrigin, ReceivedMessage, StartRequest,
 };
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::mail::incoming::{MAX_UNANSWERED_MAILS, has_unanswered_starts};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::queue::routes::{VisitContext, choose_route};
 use frontdesk_core::site::AttachmentState;
@@ -14,8 +16,6 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, MailReceipt, with_deadline};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-const MAIL_CHANNEL: &str = "email";
 
 impl MailReceiver {
     /// The conversations that the sender has started by mail, newest first.
@@ -26,15 +26,17 @@ impl MailReceiver {
         let call = self.context.sessions.list_conversation_summaries(
             Some(personal.site.id.clone()),
             ConversationFilter::OfVisitor(personal.sender.visitor),
-            MAX_UNANSWERED_MAILS.into(),
+            MAX_UNANSWERED_MESSAGES.into(),
         );
         with_deadline(CALL_DEADLINE, "sessions", call).await
     }
 
+    /// A new conversation takes the queue and the language of the `claimed` one that it continues.
     pub(super) async fn append_mail(
         &self,
         personal: &PersonalMail<'_>,
         conversation: ConversationId,
+        claimed: Option<&ConversationSummary>,
     ) -> Result<MailReceipt, ApiError> {
         let (existing, now) = (self.find_summary(conversation).await?, self.context.clock.now());
         let may_be_robot = existing.is_none()
@@ -47,13 +49,17 @@ impl MailReceiver {
             is_bot: false,
         };
         let files = self.store_mail_files(personal, conversation).await?;
-        let start = existing.is_none().then(|| build_start_request(personal, now));
-        let mut received = build_received_mail(personal, start, files.has_refused_files);
+        let is_reply = existing.is_some() || claimed.is_some();
+        let mut received = build_received_message(personal, is_reply, files.has_refused_files);
+        received.start = existing.is_none().then(|| build_start_request(personal, now));
+        if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
+            (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
+        }
         received.attachments = files.to_attachments();
         received.origin.may_be_robot = may_be_robot;
 
         self.mark_files(&files, AttachmentState::Uploaded, AttachmentState::Sending).await?;
-        let command = Command::ReceiveMail(Box::new(received));
+        let command = Command::ReceiveMessage(Box::new(received));
         let envelope = CommandEnvelope { conversation, origin: Origin::Client(visitor), command };
         let call = self.context.sessions.submit_command(envelope);
         let (receipt, file_state) = match with_deadline(CALL_DEADLINE, "sessions", call).await {
@@ -76,31 +82,36 @@ impl MailReceiver {
 }
 
 /// A first mail keeps its quotations and its signature, because the staff has not seen them.
-fn build_received_mail(
+fn build_received_message(
     personal: &PersonalMail<'_>,
-    start: Option<StartRequest>,
+    is_reply: bool,
     has_refused_files: bool,
-) -> ReceivedMail {
+) -> ReceivedMessage {
     let mail = personal.mail;
-    let text = if start.is_some() { &mail.whole_text } else { &mail.reply_text };
+    let text = if is_reply { &mail.reply_text } else { &mail.whole_text };
     let candidates = [text.as_str(), mail.subject.as_str()];
     let text = candidates.into_iter().find(|text| !text.is_empty()).unwrap_or("…");
     let mut omissions = mail.omissions.clone();
     omissions.extend((text.len() > MAX_TEXT_BYTES).then_some(MailOmission::TextShortened));
     omissions.extend(has_refused_files.then_some(MailOmission::FilesRefused));
-    ReceivedMail {
+    let omissions = Vec::from_iter(omissions.into_iter().map(MailOmission::as_str)).join(" ");
+    let data = [("subject", mail.subject.trim()), ("omissions", &omissions)];
+    let data = data.into_iter().filter(|(_, value)| !value.is_empty());
+    let sender: Arc<str> = personal.from.as_str().into();
+    ReceivedMessage {
         client_msg_id: mail.mail_id(),
         text: text[..text.floor_char_boundary(MAX_TEXT_BYTES)].into(),
         attachments: Vec::new(),
-        origin: MailOrigin {
-            from: personal.from.as_str().into(),
-            subject: mail.subject.as_str().into(),
-            message_id: mail.message_id.as_str().into(),
+        origin: MessageOrigin {
+            channel: MAIL_CHANNEL.into(),
+            external_id: mail.message_id.as_str().into(),
+            sender: sender.clone(),
             sender_check: personal.sender.check,
-            omissions: omissions.into_iter().collect(),
             may_be_robot: false,
+            data: data.map(|(key, value)| (key.into(), value.into())).collect(),
         },
-        start,
+        start: None,
+        contact: Some(ContactDetails { email: sender, phone: "".into(), text: "".into() }),
     }
 }
 

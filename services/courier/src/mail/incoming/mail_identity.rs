@@ -3,7 +3,7 @@
 
 use super::parsed_mail::ParsedMail;
 use frontdesk_core::conversation::SenderCheck;
-use frontdesk_core::ids::{ClientMsgId, SiteId, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
 use sha2::{Digest as _, Sha256};
 
@@ -26,7 +26,17 @@ pub(super) fn sender_visitor_id(
 
 /// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.
 pub(super) fn mail_id_of_sender(from: &str, message_id: &[u8]) -> ClientMsgId {
-    let hash = u128::from_be_bytes(hash_fields(&[from.as_bytes(), message_id]));
+    id_from_fields(&[from.as_bytes(), message_id])
+}
+
+/// The key of the conversation in which this sender continues another. It equals the id of no mail,
+/// because `link` is no address.
+pub(super) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMsgId {
+    id_from_fields(&[b"link", from.as_bytes(), claimed.as_bytes()])
+}
+
+fn id_from_fields(fields: &[&[u8]]) -> ClientMsgId {
+    let hash = u128::from_be_bytes(hash_fields(fields));
     format!("mail:{hash:032x}").parse().expect("a word and 32 digits are a valid id")
 }
 

@@ -1,12 +1,15 @@
 //! Receives mail from an IMAP mailbox and from gateways, and appends it to conversations. A mail is
 //! appended once, however often it arrives.
 
+mod automatic_mail;
 mod html_text;
 mod imap_account;
 mod imap_connection;
+mod linked_conversations;
 mod mail_append;
 mod mail_budgets;
 mod mail_files;
+mod mail_headers;
 mod mail_identity;
 mod mailbox_reader;
 mod mime_parts;
@@ -14,8 +17,11 @@ mod parsed_mail;
 #[cfg(test)]
 mod parsing_tests;
 mod postponed_mails;
+mod quoted_text;
 mod receiver;
+mod sender_check;
 mod thread_search;
+mod threads;
 
 pub use parsed_mail::fuzz_incoming_mail;
 

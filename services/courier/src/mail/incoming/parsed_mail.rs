@@ -1,17 +1,17 @@
 //! Reads everything that Frontdesk uses from the bytes of a mail. It refuses nothing, and its time
 //! and memory are proportional to the mail's size.
 
+use super::automatic_mail::{MailAuthor, classify_mail_author, find_permanent_failure};
 use super::html_text::html_to_text;
+use super::mail_headers::MailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
+use super::quoted_text::{clean_mail_line, clean_mail_text, cut_quoted_history};
+use crate::mail::is_reply_marker_line;
 use bytes::Bytes;
-use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, MailOmission};
+use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::files::file_type::FileTypeDetector;
-use frontdesk_core::mail::incoming::{
-    MailAuthor, MailHeaders, classify_mail_author, clean_mail_line, clean_mail_text,
-    cut_quoted_history, find_permanent_failure,
-};
-use frontdesk_core::mail::{MailAddress, is_reply_marker_line};
+use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::language::Language;
 use frontdesk_rpc::RawMail;
 use mail_parser::{Message, MimeHeaders as _};
@@ -27,6 +27,29 @@ pub(super) struct MailFile {
     pub(super) name: String,
     pub(super) media_type: &'static str,
     pub(super) content: Bytes,
+}
+
+/// Why a message has less than its mail.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum MailOmission {
+    TextShortened,
+    /// Only the beginning of the mail was read.
+    TooLarge,
+    /// It has too many parts, or they are nested too deeply. The others were read.
+    TooComplex,
+    /// Files were too many, too large, or of a type that the site does not accept.
+    FilesRefused,
+}
+
+impl MailOmission {
+    pub(super) const fn as_str(self) -> &'static str {
+        match self {
+            Self::TextShortened => "text_shortened",
+            Self::TooLarge => "too_large",
+            Self::TooComplex => "too_complex",
+            Self::FilesRefused => "files_refused",
+        }
+    }
 }
 
 pub(super) struct ParsedMail {
@@ -196,6 +219,6 @@ pub fn fuzz_incoming_mail(bytes: &[u8]) -> bool {
     }
     assert!(mail.files.len() <= MAX_ATTACHMENTS);
     assert!(mail.files.iter().all(|file| !file.name.is_empty() && !file.name.contains('/')));
-    frontdesk_core::mail::incoming::check_sender(&mail.headers, "customer.example", true);
+    super::sender_check::check_sender(&mail.headers, "customer.example", true);
     mail.from.is_some()
 }

@@ -1,8 +1,9 @@
 //! Ordinary and hostile mails through the parser.
 
+use super::automatic_mail::MailAuthor;
+use super::parsed_mail::MailOmission;
 use super::parsed_mail::{ParsedMail, parse_mail};
-use frontdesk_core::conversation::MailOmission;
-use frontdesk_core::mail::incoming::{MAX_MAIL_BYTES, MailAuthor};
+use frontdesk_core::mail::incoming::MAX_MAIL_BYTES;
 use frontdesk_rpc::RawMail;
 
 const FROM: &str = "From: =?utf-8?q?Ada_L=C3=B6w?= <Ada@Customer.example>\r\n";

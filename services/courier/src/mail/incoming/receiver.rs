@@ -3,21 +3,24 @@
 //!
 //! After an error, the same mail may be received again. A refusal is a receipt and is final.
 
+use super::automatic_mail::MailAuthor;
 use super::mail_budgets::MailBudgets;
 use super::mail_files::FileNeed;
 use super::mail_identity::sender_visitor_id;
 use super::parsed_mail::{ParsedMail, parse_mail};
+use super::sender_check::check_sender;
 use super::thread_search::FoundThread;
+use super::threads::MailSender;
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use crate::mail::outgoing::MailKey;
-use frontdesk_core::conversation::{Command, SenderCheck};
+use crate::mail::record_activity;
+use crate::mail::status::{MailKind, MailProblem, MailState, MailStatus};
+use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};
-use frontdesk_core::mail::incoming::{MailAuthor, MailSender, check_sender};
-use frontdesk_core::mail::{MailAddress, MailKind, MailProblem, MailStatus};
-use frontdesk_core::principal::Origin;
-use frontdesk_rpc::{ApiError, CommandEnvelope, MailReceipt, RawMail, SiteConfig, with_deadline};
+use frontdesk_core::mail::MailAddress;
+use frontdesk_rpc::{ApiError, MailReceipt, RawMail, SiteConfig, with_deadline};
 use frontdesk_store::incoming_mail::IncomingMailRecord;
 use metrics::counter;
 use std::sync::Arc;
@@ -131,8 +134,9 @@ impl MailReceiver {
         threads: Vec<FoundThread>,
         file_need: FileNeed,
     ) -> Result<MailReceipt, ApiError> {
+        let answered = threads.first().map(|thread| &thread.summary);
         if mail.author == MailAuthor::MailServer {
-            return self.record_bounce(mail, key, threads.first()).await;
+            return self.record_bounce(mail, key, answered).await;
         }
         let is_from_site = |from: &MailAddress| {
             site.mail.sender_address.as_ref() == Some(from)
@@ -144,11 +148,11 @@ impl MailReceiver {
             return Ok(MailReceipt::Robot);
         }
         if mail.author == MailAuthor::Robot {
-            self.record_refusal(mail, threads.first(), MailProblem::AutomaticReply).await?;
+            self.record_refusal(mail, answered, MailProblem::AutomaticReply).await?;
             return Ok(MailReceipt::Robot);
         }
         let Some(from) = &mail.from else {
-            self.record_refusal(mail, threads.first(), MailProblem::OtherSender).await?;
+            self.record_refusal(mail, answered, MailProblem::OtherSender).await?;
             return Ok(refusal("the mail needs one valid From address in ASCII"));
         };
         let trusts_server = self.context.settings.trust_authentication_results;
@@ -176,14 +180,21 @@ impl MailReceiver {
         if !threads.iter().any(|thread| check_of(thread).is_some()) {
             threads.extend(self.find_unsigned_threads(&site.id, mail, from).await?);
         }
-        let own_thread = threads.iter().find(|thread| check_of(thread).is_some());
+        let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
+        let claimed = threads.iter().find(is_claimed).map(|thread| &thread.summary);
+        let linked_threads = match claimed {
+            Some(claimed) => self.find_linked_threads(claimed, from).await?,
+            None => Vec::new(),
+        };
+        let own_thread = threads.iter().chain(&linked_threads).find(|t| check_of(t).is_some());
+        let claimed = claimed.filter(|_| own_thread.is_none());
         if known.is_none()
             && let Some(refusal) = self.find_refusal(&personal, own_thread).await?
         {
             return Ok(refusal);
         }
-        if own_thread.is_none() {
-            let foreign_thread = threads[..signed_count].first();
+        if own_thread.is_none() && claimed.is_none() {
+            let foreign_thread = threads[..signed_count].first().map(|thread| &thread.summary);
             self.record_refusal(mail, foreign_thread, MailProblem::OtherSender).await?;
         }
         // The conversation is chosen for good before the append, so a repetition finds the same.
@@ -194,7 +205,10 @@ impl MailReceiver {
         let record = store.record_incoming_mail(&site.id, &mail_id, record, now).await;
         let record = record.map_err(store_error_to_api_error)?;
         personal.sender.check = own_thread.and_then(check_of).unwrap_or(sender.check);
-        let receipt = self.append_mail(&personal, record.conversation).await?;
+        let receipt = self.append_mail(&personal, record.conversation, claimed).await?;
+        if let Some(claimed) = claimed {
+            self.link_conversations(claimed, from, record.conversation).await?;
+        }
         let appended = IncomingMailRecord { is_appended: true, ..record };
         let stored = store.record_incoming_mail(&site.id, &mail_id, appended, now).await;
         stored.map(|_| receipt).map_err(store_error_to_api_error)
@@ -237,10 +251,10 @@ impl MailReceiver {
             return Err(exceeded.into());
         }
         let shown_in = match thread {
-            Some(thread) => Some(thread.summary.id),
-            None => self.list_latest_conversations(personal).await?.first().map(|s| s.id),
+            Some(thread) => Some(thread.summary.clone()),
+            None => self.list_latest_conversations(personal).await?.into_iter().next(),
         };
-        self.record_refusal_in(shown_in, &site.id, mail, MailProblem::TooManyMails).await?;
+        self.record_refusal(mail, shown_in.as_ref(), MailProblem::TooManyMails).await?;
         Ok(Some(refusal("the sender has written too many mails")))
     }
 
@@ -248,65 +262,37 @@ impl MailReceiver {
         &self,
         mail: &ParsedMail,
         key: &MailKey,
-        thread: Option<&FoundThread>,
+        thread: Option<&ConversationSummary>,
     ) -> Result<MailReceipt, ApiError> {
         let (Some(reason), Some(thread)) = (&mail.delivery_failure, thread) else {
             // A warning about a delay, or a report that only a person can read.
             self.record_refusal(mail, thread, MailProblem::AutomaticReply).await?;
             return Ok(MailReceipt::Robot);
         };
-        let conversation = thread.summary.id;
         let mut references = mail.references.iter().filter_map(|id| key.parse_message_id(id));
-        let returned = references.find(|reference| reference.conversation == conversation);
+        let returned = references.find(|reference| reference.conversation == thread.id);
         let (kind, seq) = returned.map_or((MailKind::Answers, Seq::ZERO), |r| (r.kind, r.seq));
-        let status = MailStatus::of_bounce(kind, seq, reason);
-        self.record_status(conversation, &thread.summary.site, status).await?;
+        let status = MailStatus::of_outgoing_mail(kind, seq, MailState::Bounced)
+            .with_problem(MailProblem::Rejected, reason);
+        record_activity(&self.context, thread.id, status.to_activity()).await?;
         Ok(MailReceipt::Bounce)
     }
 
     async fn record_refusal(
         &self,
         mail: &ParsedMail,
-        thread: Option<&FoundThread>,
+        thread: Option<&ConversationSummary>,
         problem: MailProblem,
     ) -> Result<(), ApiError> {
-        let Some(FoundThread { summary, .. }) = thread else { return Ok(()) };
-        self.record_refusal_in(Some(summary.id), &summary.site, mail, problem).await
-    }
-
-    async fn record_refusal_in(
-        &self,
-        conversation: Option<ConversationId>,
-        site: &SiteId,
-        mail: &ParsedMail,
-        problem: MailProblem,
-    ) -> Result<(), ApiError> {
-        let Some(conversation) = conversation else { return Ok(()) };
-        // A stranger's words must not be stored where the stranger's erasure does not find them.
-        let detail = if problem == MailProblem::OtherSender { "" } else { mail.subject.as_str() };
-        let status = MailStatus::of_refused_mail(&mail.mail_id(), problem, detail);
-        self.record_status(conversation, site, status).await
-    }
-
-    async fn record_status(
-        &self,
-        conversation: ConversationId,
-        site: &SiteId,
-        status: MailStatus,
-    ) -> Result<(), ApiError> {
-        let requester = Requester::of_mail(site.clone()).with_conversation(conversation);
-        if status.kind == MailKind::Incoming
-            && self.budgets.spend_budget(Resource::MailRefusalNotices, &requester, 1).is_err()
-        {
+        let Some(thread) = thread else { return Ok(()) };
+        let requester = Requester::of_mail(thread.site.clone()).with_conversation(thread.id);
+        if self.budgets.spend_budget(Resource::MailRefusalNotices, &requester, 1).is_err() {
             return Ok(());
         }
-        let command = Command::RecordMailStatus(Box::new(status));
-        let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
-        let call = self.context.sessions.submit_command(envelope);
-        match with_deadline(CALL_DEADLINE, "sessions", call).await {
-            Err(error) if error.is_retryable() => Err(error),
-            // An erased conversation accepts no more events.
-            Ok(_) | Err(_) => Ok(()),
-        }
+        // A sender's words must not be stored in the conversation of another person.
+        let is_senders_own = thread.is_address_proven && problem != MailProblem::OtherSender;
+        let detail = if is_senders_own { mail.subject.as_str() } else { "" };
+        let status = MailStatus::of_refused_mail(mail.mail_id()).with_problem(problem, detail);
+        record_activity(&self.context, thread.id, status.to_activity()).await
     }
 }

@@ -1,16 +1,17 @@
 //! Finds the site of a mail and the conversations to which it refers. Finding one gives the sender
-//! no right: `frontdesk_core::mail::incoming` decides that.
+//! no right: `threads.rs` decides that.
 
+use super::automatic_mail::MailAuthor;
 use super::mail_identity::mail_id_of_sender;
 use super::parsed_mail::ParsedMail;
 use super::receiver::{CALL_DEADLINE, MailReceiver};
+use super::threads::{ThreadCandidate, ThreadEvidence};
 use crate::context::store_error_to_api_error;
 use crate::mail::outgoing::{MailKey, MailRecipient};
 use crate::search::find_conversations_by_reference;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
-use frontdesk_core::mail::incoming::{MailAuthor, ThreadCandidate, ThreadEvidence};
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use std::sync::Arc;
@@ -29,6 +30,7 @@ impl FoundThread {
             evidence: self.evidence,
             visitor: VisitorId::from_uuid(self.summary.visitor.id),
             mail_address: self.summary.mail_address.as_deref(),
+            is_address_proven: self.summary.is_address_proven,
         }
     }
 }
@@ -46,7 +48,7 @@ impl MailReceiver {
         }
     }
 
-    async fn load_threads(
+    pub(super) async fn load_threads(
         &self,
         conversations: Vec<ConversationId>,
         evidence: ThreadEvidence,

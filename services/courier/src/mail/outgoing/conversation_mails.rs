@@ -5,18 +5,18 @@ use super::layout::{MailLink, ShownMessage};
 use super::mail_key::{MailRecipient, MailReference};
 use super::mailer::{MailDraft, MailFailure, Mailer, sender_address};
 use super::mime::{MailAuthor, reply_subject};
+use super::plan::{PlannedContent, PlannedMail, is_reply_to_mail};
 use super::texts::{MailTexts, fill_in_site, texts_for_language};
 use super::{CALL_DEADLINE, read_events};
+use crate::mail::MAIL_CHANNEL;
+use crate::mail::status::{MailKind, MailProblem};
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::mail::{
-    MailAddress, MailClass, MailKind, MailProblem, PlannedContent, PlannedMail,
-};
+use frontdesk_core::mail::{MailAddress, MailClass};
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::fill_in_name;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::site::opening_hours::NamedTimeZone;
-use frontdesk_core::tickets::ConversationReference;
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
 
 /// A page has at most 200 events and about 256 KiB.
@@ -71,14 +71,10 @@ impl ConversationMails<'_> {
             PlannedContent::Transcript(_) => self.draft_transcript(mail.seq).await?,
             PlannedContent::Template(name) => self.draft_template(name)?,
         };
-        let (texts, reference) = (self.texts(), self.reference());
+        let (texts, reference) = (self.texts(), self.summary.reference);
         draft.content.footer_lines.push(format!("{} {reference}", texts.reference));
         draft.content.footer_lines.push(fill_in_site(texts.why_sent, &self.site.title));
         Ok(draft)
-    }
-
-    fn reference(&self) -> ConversationReference {
-        ConversationReference::of_conversation(self.summary.id)
     }
 
     async fn draft_answers(
@@ -88,7 +84,8 @@ impl ConversationMails<'_> {
     ) -> Result<MailDraft, MailFailure> {
         let texts = self.texts();
         let subject = fill_in_site(texts.answers_subject, &self.site.title);
-        let mut draft = MailDraft::from_program(texts, format!("{subject} [{}]", self.reference()));
+        let mut draft =
+            MailDraft::from_program(texts, format!("{subject} [{}]", self.summary.reference));
         draft.content.heading = texts.answers_heading.into();
         draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
         // No mail has this id. All answers refer to it, so mail programs show one thread.
@@ -96,18 +93,20 @@ impl ConversationMails<'_> {
         draft.references.push(thread_id.await?);
         let (earlier, _) = self.read_events_before(mail.first_seq).await?;
         let last_mail = earlier.iter().rev().find_map(|event| match &event.body {
-            EventBody::Message { mail, .. } => mail.as_deref(),
+            EventBody::Message { origin, .. } => {
+                origin.as_ref().filter(|o| &*o.channel == MAIL_CHANNEL)
+            }
             _ => None,
         });
         if let Some(last_mail) = last_mail {
-            draft.references.push(last_mail.message_id.to_string());
-            if !last_mail.subject.trim().is_empty() {
-                draft.subject = reply_subject(&last_mail.subject);
+            draft.references.push(last_mail.external_id.to_string());
+            if let Some(subject) = last_mail.data.get("subject") {
+                draft.subject = reply_subject(subject);
             }
         }
         if mail.class == MailClass::Answer {
             draft.author = MailAuthor::Person;
-        } else if self.summary.visitor_wrote_by_mail {
+        } else if events.iter().any(is_reply_to_mail) {
             draft.author = MailAuthor::AutoReply;
         }
         Ok(draft)

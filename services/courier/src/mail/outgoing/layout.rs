@@ -2,7 +2,7 @@
 //! people never becomes markup or a link.
 
 use super::texts::MailTexts;
-use frontdesk_core::mail::reply_marker_line;
+use crate::mail::reply_marker_line;
 use frontdesk_core::site::SiteConfig;
 use maud::{DOCTYPE, Markup, html};
 

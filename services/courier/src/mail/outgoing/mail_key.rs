@@ -2,8 +2,9 @@
 //! All are in lower case, because mail servers may change the case of an address.
 
 use crate::context::store_error_to_api_error;
+use crate::mail::status::MailKind;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_core::mail::{MailAddress, MailAddressHash, MailKind};
+use frontdesk_core::mail::{MailAddress, MailAddressHash};
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::DeskStore;
 use ring::hmac;
@@ -74,7 +75,7 @@ impl MailKey {
         let (kind, seq, conversation) = (parts.next()?, parts.next()?, parts.next()?);
         Some(MailReference {
             conversation: conversation.parse().ok()?,
-            kind: MailKind::ALL.into_iter().find(|known| known.as_str() == kind)?,
+            kind: MailKind::from_name(kind)?,
             seq: Seq::new(seq.parse().ok()?),
             recipient: MailRecipient::ALL.into_iter().find(|known| known.id_prefix() == prefix)?,
         })

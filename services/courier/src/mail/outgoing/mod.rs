@@ -1,4 +1,4 @@
-//! Sends mail: unread answers, transcripts, mails of rules, and links for the staff. `core::mail`
+//! Sends mail: unread answers, transcripts, mails of rules, and links for the staff. `plan.rs`
 //! decides what is sent.
 
 mod conversation_mails;
@@ -7,6 +7,9 @@ mod layout;
 mod mail_key;
 mod mailer;
 mod mime;
+mod plan;
+#[cfg(test)]
+mod plan_tests;
 mod service;
 mod smtp;
 mod staff_mails;

@@ -3,20 +3,17 @@
 
 use super::conversation_mails::ConversationMails;
 use super::mailer::{MailFailure, MailTransport, Mailer, count_mail};
+use super::plan::{MAIL_PATIENCE, PlannedMail, mail_retry_delay, plan_mails};
 use super::{CALL_DEADLINE, read_events};
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
+use crate::mail::record_activity;
+use crate::mail::status::{MailProblem, MailState, MailStatus, mail_status_activity};
 use async_trait::async_trait;
-use frontdesk_core::conversation::{
-    Command, CommandEnvelope, ConversationSummary, Event, EventBody,
-};
+use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::mail::{
-    MAIL_PATIENCE, MailClass, MailProblem, MailState, MailStatus, PlannedMail, mail_retry_delay,
-    plan_mails,
-};
-use frontdesk_core::principal::Origin;
+use frontdesk_core::mail::MailClass;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
 use std::sync::Arc;
@@ -119,8 +116,7 @@ impl MailSubscriber {
             };
             let (newest, _) = read_events(context, query).await?;
             events.extend(newest.into_iter().filter(|event| {
-                event.seq > batch.last_seq()
-                    && matches!(event.body, EventBody::MailStatusChanged(_))
+                event.seq > batch.last_seq() && mail_status_activity(event).is_some()
             }));
         }
         Ok((summary, events))
@@ -133,11 +129,7 @@ impl MailSubscriber {
         events: &[Event],
     ) -> Result<(), ApiError> {
         count_mail(status.kind.as_str(), status.state.as_str());
-        let is_recorded = |event: &Event| match &event.body {
-            EventBody::MailStatusChanged(recorded) => recorded.id == status.id,
-            _ => false,
-        };
-        if events.iter().any(is_recorded) {
+        if events.iter().filter_map(mail_status_activity).any(|known| known.id == status.id) {
             return Ok(());
         }
         if let Some(problem @ (MailProblem::ServerAway | MailProblem::Rejected)) = status.problem {
@@ -150,11 +142,7 @@ impl MailSubscriber {
                 "failed to send a mail, the conversation shows the reason"
             );
         }
-        let command = Command::RecordMailStatus(Box::new(status));
-        let envelope =
-            CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
-        let call = self.0.context.sessions.submit_command(envelope);
-        with_deadline(CALL_DEADLINE, "sessions", call).await.map(drop)
+        record_activity(&self.0.context, summary.id, status.to_activity()).await
     }
 }
 

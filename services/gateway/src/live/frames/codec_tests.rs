@@ -18,7 +18,8 @@ fn test_event(seq: u32) -> v1::Event {
             attachments: Vec::new(),
             ask: None,
             answer: None,
-            mail: None,
+            origin: None,
+            delivery: None,
         })),
         ..Default::default()
     }

@@ -1,16 +1,18 @@
 //! The request to mail a conversation's transcript. The courier sends the mail, and limits how
 //! many an address gets.
 
-use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command};
+use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command_envelope};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
 use crate::live::requests::audit::record_action_unless_own;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::Command;
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::conversation::{Command, CommandEnvelope, Event};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::principal::UserRole;
+use frontdesk_core::mail::transcript::{decide_transcript_request, transcript_recipient};
+use frontdesk_core::principal::{Audience, Origin, UserRole};
+use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -36,7 +38,7 @@ async fn submit_transcript_request(
         check_visitor_not_blocked(shared, principal).await?;
     }
     // A caller who may not read the conversation gets the same answer as for every other request.
-    client.load_conversation_summary(id).await?;
+    let summary = client.load_conversation_summary(id).await?;
     record_action_unless_own(client, AuditAction::MAIL_TRANSCRIPT, id, serde_json::json!({}))
         .await?;
     let call = shared.deps.desk.find_site_config(&principal.site);
@@ -44,6 +46,33 @@ async fn submit_transcript_request(
     if !site.is_some_and(|site| site.mail.sends_mail()) {
         return Err(ApiError::InvalidState("the site sends no mail".into()));
     }
-    submit_command(client, id, Command::RequestTranscript { email: email.trim().into() }).await?;
+    let earlier = if summary.has_activities { load_requests(client, id).await? } else { vec![] };
+    if let Some(request) =
+        decide_transcript_request(&summary, &earlier, principal.role, email.trim())?
+    {
+        // The visitor is never the author of an event that the visitor may not see.
+        let origin = match principal.role {
+            UserRole::Visitor => Origin::System,
+            UserRole::Agent | UserRole::Supervisor => Origin::Client(principal.clone()),
+        };
+        let command = Command::RecordActivity(Box::new(request));
+        submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })
+            .await?;
+    }
     Ok(Some(Frame::Done(v1::Done {})))
+}
+
+async fn load_requests(
+    client: &ConnectedClient,
+    id: ConversationId,
+) -> Result<Vec<Event>, ApiError> {
+    let (mut requests, mut next_page) = (Vec::new(), Some(Seq::ZERO));
+    while let Some(after) = next_page {
+        let call = client.shared.deps.sessions.scan_event_page(id, Audience::Internal, after);
+        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let events = page.events.into_iter().flat_map(|event| event_from_proto(event, Seq::ZERO));
+        requests.extend(events.filter(|event| transcript_recipient(event).is_some()));
+        next_page = page.next_page;
+    }
+    Ok(requests)
 }

@@ -1,31 +1,31 @@
 // Labels on messages that came by mail or went out by mail, and the hint above the composer.
 
-import type { ConversationEvent } from "@frontdesk/client/staff";
+import type { MessageOrigin } from "@frontdesk/client";
 import { AlertIcon } from "../../ui/icons";
 import type { StaffChat } from "../staff-chat";
 import type { StaffStore } from "../staff-store";
-import { getMailOutcome, listAnswerMails, type MailOutcome } from "./mail-status";
+import { listAnswerMails, type MailOutcome } from "./mail-status";
 import { t } from "./texts";
 import { EnvelopeIcon } from "./ticket-icons";
 
-type MailOrigin = NonNullable<NonNullable<ConversationEvent["message"]>["mail"]>;
-
-export function IncomingMailHeading({ mail }: { mail: MailOrigin }) {
+export function IncomingMailHeading({ origin }: { origin: MessageOrigin }) {
+  const subject = origin.data?.subject;
   return (
-    <span class="message-kind-label mail-heading" title={mail.from}>
+    <span class="message-kind-label mail-heading" title={origin.sender}>
       <EnvelopeIcon />
-      {mail.subject && <span class="visually-hidden">{t("byMail")}: </span>}
-      <span dir="auto">{mail.subject || t("byMail")}</span>
+      {subject && <span class="visually-hidden">{t("byMail")}: </span>}
+      <span dir="auto">{subject || t("byMail")}</span>
     </span>
   );
 }
 
-export function IncomingMailWarnings({ mail }: { mail: MailOrigin }) {
-  const senderText = t.optional(`sender.${mail.senderCheck}`, { address: mail.from ?? "" });
-  const omissions = (mail.omissions ?? []).flatMap((one) => t.optional(`omission.${one}`) ?? []);
-  const hints = new Set(mail.mayBeRobot ? [t("mayBeRobot"), ...omissions] : omissions);
+export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
+  const senderText = t.optional(`sender.${origin.senderCheck}`, { address: origin.sender ?? "" });
+  const omitted = origin.data?.omissions?.split(" ") ?? [];
+  const omissions = omitted.flatMap((one) => t.optional(`omission.${one}`) ?? []);
+  const hints = new Set(origin.mayBeRobot ? [t("mayBeRobot"), ...omissions] : omissions);
   if (!senderText && hints.size === 0) return null;
-  const isForged = mail.senderCheck === "SENDER_CHECK_FAILED";
+  const isForged = origin.senderCheck === "SENDER_CHECK_FAILED";
   return (
     <ul class="mail-warnings">
       {senderText && (
@@ -56,8 +56,7 @@ export function replyByMailText(store: StaffStore, chat: StaffChat): string | un
   const hasLeft = chat.hasVisitorLeft(store.serverTimeMs());
   if (!wroteByMail && !hasLeft && !chat.ticket.parking) return undefined;
   const values = { name: chat.visitorName, address };
-  if (getMailOutcome(listAnswerMails(chat.events).at(-1)) === "failed")
-    return t("lastMailFailed", values);
+  if (listAnswerMails(chat.events).at(-1)?.outcome === "failed") return t("lastMailFailed", values);
   if (wroteByMail) return t("replyGoesByMail", values);
   return t(hasLeft ? "leftReplyGoesByMail" : "unreadReplyGoesByMail", values);
 }

@@ -4,13 +4,7 @@ import { ada, alex } from "../fake-browser";
 import { StaffChat } from "../staff-chat";
 import type { StaffStore } from "../staff-store";
 import { replyByMailText } from "./mail-labels";
-import {
-  findMailOfMessage,
-  getMailOutcome,
-  listAnswerMails,
-  type MailStatus,
-  mailNoticeText,
-} from "./mail-status";
+import { activityText, findMailOfMessage, listAnswerMails } from "./mail-status";
 
 const NOW = Date.parse("2026-03-02T12:00:00Z");
 const LEFT_AT = "2026-03-02T11:00:00Z";
@@ -23,45 +17,40 @@ const createEvents = (...bodies: Partial<ConversationEvent>[]): ConversationEven
     ...body,
   }));
 
-const answerMail = (state: MailStatus["state"], firstSeq: number, seq: number) => ({
-  mailStatusChanged: { kind: "MAIL_KIND_ANSWERS", state, firstSeq, seq } satisfies MailStatus,
+const mailStatus = (data: Record<string, string>) => ({
+  activity: { kind: "delivery", data: { channel: "email", ...data } },
 });
+
+const answerMail = (state: string, firstSeq: number, seq: number) =>
+  mailStatus({ content: "answers", state, first_seq: `${firstSeq}`, seq: `${seq}` });
 
 it("gives each message the latest state of its mail, also after a bounce", () => {
   const mails = listAnswerMails(
     createEvents(
-      answerMail("MAIL_STATE_SENT", 2, 4),
-      answerMail("MAIL_STATE_DELAYED", 6, 6),
-      answerMail("MAIL_STATE_BOUNCED", 4, 4),
-      answerMail("MAIL_STATE_SENT", 6, 7),
-      answerMail("MAIL_STATE_DELAYED", 8, 8),
-      { mailStatusChanged: { kind: "MAIL_KIND_TRANSCRIPT", state: "MAIL_STATE_SENT", seq: 5 } },
+      answerMail("sent", 2, 4),
+      answerMail("delayed", 6, 6),
+      answerMail("bounced", 4, 4),
+      answerMail("sent", 6, 7),
+      answerMail("delayed", 8, 8),
+      mailStatus({ content: "transcript", state: "sent", first_seq: "5", seq: "5" }),
     ),
   );
-  const outcomes = [1, 2, 4, 5, 6, 8].map((seq) => getMailOutcome(findMailOfMessage(mails, seq)));
+  const outcomes = [1, 2, 4, 5, 6, 8].map((seq) => findMailOfMessage(mails, seq)?.outcome);
   expect(outcomes).toEqual([undefined, "failed", "failed", undefined, "sent", "delayed"]);
 });
 
-it("gives the reason of a mail that was refused or delayed", () => {
+it("describes known activities in its own words, and others in the server's", () => {
   const texts = createEvents(
-    {
-      mailStatusChanged: {
-        kind: "MAIL_KIND_INCOMING",
-        state: "MAIL_STATE_REFUSED",
-        problem: "MAIL_PROBLEM_AUTOMATIC_REPLY",
-      },
-    },
-    {
-      mailStatusChanged: {
-        kind: "MAIL_KIND_ANSWERS",
-        state: "MAIL_STATE_DELAYED",
-        problem: "MAIL_PROBLEM_SERVER_AWAY",
-      },
-    },
-  ).map(mailNoticeText);
+    mailStatus({ content: "incoming", state: "refused", problem: "automatic_reply" }),
+    mailStatus({ content: "answers", state: "delayed", problem: "server_away" }),
+    { activity: { kind: "transcript_requested", data: { email: "a@b.example" }, text: "x" } },
+    { activity: { kind: "call", text: "a call began" } },
+  ).map(activityText);
   expect(texts).toEqual([
     "An incoming mail was refused: it was an automatic reply",
     "The mail with the answer is not delivered yet: the mail server does not answer",
+    "The transcript was requested for a@b.example",
+    "a call began",
   ]);
 });
 
@@ -95,9 +84,11 @@ describe("the hint above the composer", () => {
     expect(hintFor({ mailAddress, visitorLeftAt: LEFT_AT })).toBe(
       "Ada has left. Your reply goes out by mail to ada@example.com.",
     );
-    expect(hintFor({ mailAddress }, [{ by: ada, message: { text: "Hi", mail: {} } }])).toMatch(
-      /^Ada wrote by mail/,
-    );
+    expect(
+      hintFor({ mailAddress }, [
+        { by: ada, message: { text: "Hi", origin: { channel: "email" } } },
+      ]),
+    ).toMatch(/^Ada wrote by mail/);
     expect(
       hintFor({ visitorLeftAt: LEFT_AT }, [{ contactProvided: { email: "new@example.com" } }]),
     ).toContain("new@example.com");
@@ -107,8 +98,8 @@ describe("the hint above the composer", () => {
     expect(hintFor({ mailAddress })).toBeUndefined();
     expect(hintFor({ visitorLeftAt: LEFT_AT })).toBeUndefined();
     expect(hintFor({ mailAddress, visitorLeftAt: LEFT_AT }, [], false)).toBeUndefined();
-    expect(
-      hintFor({ mailAddress, visitorLeftAt: LEFT_AT }, [answerMail("MAIL_STATE_BOUNCED", 1, 1)]),
-    ).toMatch(/did not arrive/);
+    expect(hintFor({ mailAddress, visitorLeftAt: LEFT_AT }, [answerMail("bounced", 1, 1)])).toMatch(
+      /did not arrive/,
+    );
   });
 });

@@ -1,53 +1,62 @@
-// Finds out what became of the mails of a conversation, and describes it. Pure.
+// Finds out what became of the mails of a conversation, and describes activities. Pure.
 
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { t } from "./texts";
 
-export type MailStatus = NonNullable<ConversationEvent["mailStatusChanged"]>;
 export type MailOutcome = "sent" | "delayed" | "failed";
 
-const OUTCOMES: Record<string, MailOutcome> = {
-  MAIL_STATE_SENT: "sent",
-  MAIL_STATE_DELAYED: "delayed",
-  MAIL_STATE_FAILED: "failed",
-  MAIL_STATE_BOUNCED: "failed",
-  MAIL_STATE_REFUSED: "failed",
-};
-
-export function getMailOutcome(status: MailStatus | undefined): MailOutcome | undefined {
-  const state = status?.state ?? "";
-  return Object.hasOwn(OUTCOMES, state) ? OUTCOMES[state] : undefined;
+/** A mail with the staff's messages from `firstSeq` to `seq`. */
+export interface AnswerMail {
+  firstSeq: number;
+  seq: number;
+  outcome: MailOutcome | undefined;
 }
 
-/** The mails with the staff's answers, each in its latest state. The newest comes last. */
-export function listAnswerMails(events: readonly ConversationEvent[]): MailStatus[] {
-  const mails = new Map<number | undefined, MailStatus>();
-  for (const { mailStatusChanged: status } of events) {
-    if (status?.kind !== "MAIL_KIND_ANSWERS") continue;
+const OUTCOMES = new Map<string | undefined, MailOutcome>([
+  ["sent", "sent"],
+  ["delayed", "delayed"],
+  ["failed", "failed"],
+  ["bounced", "failed"],
+  ["refused", "failed"],
+]);
+
+/** Undefined for other events. */
+export function getMailStatus({ activity }: ConversationEvent) {
+  const isStatus = activity?.kind === "delivery" && activity.data?.channel === "email";
+  return isStatus ? activity.data : undefined;
+}
+
+export function getMailOutcome(event: ConversationEvent): MailOutcome | undefined {
+  return OUTCOMES.get(getMailStatus(event)?.state);
+}
+
+/** Each in its latest state. The newest comes last. */
+export function listAnswerMails(events: readonly ConversationEvent[]): AnswerMail[] {
+  const mails = new Map<number, AnswerMail>();
+  for (const event of events) {
+    const status = getMailStatus(event);
+    if (status?.content !== "answers") continue;
+    const seq = Number(status.seq);
     // A bounce names only the last message of its mail.
-    const firstSeq = mails.get(status.seq)?.firstSeq ?? status.firstSeq;
-    mails.set(status.seq, { ...status, firstSeq });
+    const firstSeq = mails.get(seq)?.firstSeq ?? Number(status.first_seq);
+    mails.set(seq, { firstSeq, seq, outcome: getMailOutcome(event) });
   }
   return [...mails.values()];
 }
 
 /** A delayed mail is replaced by a later one that also carries its messages. */
-export function findMailOfMessage(mails: readonly MailStatus[], messageSeq: number) {
-  return mails.findLast(
-    ({ seq = 0, firstSeq = seq }) => firstSeq <= messageSeq && messageSeq <= seq,
-  );
+export function findMailOfMessage(mails: readonly AnswerMail[], messageSeq: number) {
+  return mails.findLast(({ seq, firstSeq }) => firstSeq <= messageSeq && messageSeq <= seq);
 }
 
-/** Undefined for events that are not about mails. */
-export function mailNoticeText(event: ConversationEvent): string | undefined {
-  if (event.transcriptRequested) {
-    const address = event.transcriptRequested.email;
-    return address ? t("transcriptRequestedFor", { address }) : t("transcriptRequested");
-  }
-  if (!event.mailStatusChanged) return undefined;
-  const { kind, state, problem } = event.mailStatusChanged;
-  const mail = t.optional(`mailKind.${kind}`) ?? t("mail");
-  const text = t.optional(`mailState.${state}`, { mail }) ?? mail;
-  const reason = t.optional(`mailProblem.${problem}`);
+/** A kind needs only the text `activity.KIND`, whose placeholders are the keys of its data. */
+export function activityText(event: ConversationEvent): string | undefined {
+  const { activity } = event;
+  const status = getMailStatus(event);
+  if (!status)
+    return activity && (t.optional(`activity.${activity.kind}`, activity.data) ?? activity.text);
+  const mail = t.optional(`mailKind.${status.content}`) ?? t("mail");
+  const text = t.optional(`mailState.${status.state}`, { mail }) ?? mail;
+  const reason = t.optional(`mailProblem.${status.problem}`);
   return reason ? t("withReason", { text, reason }) : text;
 }

@@ -3,8 +3,8 @@
 //! A sender can write `Authentication-Results` too. Only the topmost field may therefore speak for
 //! the sender, and only if the operator says that their server always adds one.
 
-use super::MailHeaders;
-use crate::conversation::SenderCheck;
+use super::mail_headers::MailHeaders;
+use frontdesk_core::conversation::SenderCheck;
 
 /// The results of one field in lower case, such as `dmarc=pass header.from=example.org`. Comments
 /// and quoted strings are left out, because they repeat the sender's words.
@@ -30,7 +30,11 @@ fn has_verdict(result: &str, verdict: &str) -> bool {
 }
 
 /// `domain` is that of the `From` address, in lower case.
-pub fn check_sender(headers: &MailHeaders, domain: &str, trusts_server: bool) -> SenderCheck {
+pub(super) fn check_sender(
+    headers: &MailHeaders,
+    domain: &str,
+    trusts_server: bool,
+) -> SenderCheck {
     // The server and Frontdesk might look at different ones.
     if headers.values_of("from").count() > 1 {
         return SenderCheck::Failed;

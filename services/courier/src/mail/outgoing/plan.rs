@@ -1,13 +1,14 @@
 //! Decides which mails the new events of a conversation cause, and when. The same events always
 //! give the same mails, so a repeated mail has the same Message-ID.
 
-use super::limits::MailClass;
-use super::settings::MailSettings;
-use super::status::{MailKind, MailState, MailStatus};
-use crate::conversation::{ConversationSummary, Customer, Event, EventBody};
-use crate::ids::Seq;
-use crate::principal::{Participant, ParticipantKind};
-use crate::time::{Millis, Timestamp};
+use crate::mail::MAIL_CHANNEL;
+use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::transcript::{may_mail_transcript, transcript_recipient};
+use frontdesk_core::mail::{MailClass, MailSettings};
+use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
 
 /// Collects the lines of one answer to a visitor who has written by mail.
@@ -15,10 +16,10 @@ const REPLY_DELAY: Millis = Millis::from_secs(3);
 const FIRST_RETRY_DELAY: Millis = Millis::from_secs(5);
 const LONGEST_RETRY_DELAY: Millis = Millis::from_mins(10);
 /// A mail fails for good if it cannot be sent for this long.
-pub const MAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
+pub(super) const MAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum PlannedContent {
+pub(super) enum PlannedContent {
     /// Events with a message, in their order.
     Messages(Vec<Event>),
     /// `None`: to the conversation's address.
@@ -28,25 +29,25 @@ pub enum PlannedContent {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PlannedMail {
-    pub kind: MailKind,
-    pub class: MailClass,
+pub(super) struct PlannedMail {
+    pub(super) kind: MailKind,
+    pub(super) class: MailClass,
     /// As in `MailStatus`.
-    pub first_seq: Seq,
-    pub seq: Seq,
-    pub due_at: Timestamp,
-    pub content: PlannedContent,
+    pub(super) first_seq: Seq,
+    pub(super) seq: Seq,
+    pub(super) due_at: Timestamp,
+    pub(super) content: PlannedContent,
 }
 
 impl PlannedMail {
-    pub fn status_with_state(&self, state: MailState) -> MailStatus {
+    pub(super) fn status_with_state(&self, state: MailState) -> MailStatus {
         let status = MailStatus::of_outgoing_mail(self.kind, self.seq, state);
         MailStatus { first_seq: self.first_seq, ..status }
     }
 }
 
 /// The mails that `events` cause and do not show as finished, ordered by `first_seq`.
-pub fn plan_mails(
+pub(super) fn plan_mails(
     settings: &MailSettings,
     summary: &ConversationSummary,
     events: &[Event],
@@ -56,43 +57,27 @@ pub fn plan_mails(
     }
     let mut mails: Vec<PlannedMail> =
         events.iter().flat_map(|event| plan_mails_of_event(summary, event)).collect();
-    mails.retain(|mail| !finished_mails(events).any(|s| (s.kind, s.seq) == (mail.kind, mail.seq)));
+    mails.retain(|mail| !events.iter().any(|e| finished_mail(e) == Some((mail.kind, mail.seq))));
     if summary.mail_address.is_some() {
-        let delay = if summary.visitor_wrote_by_mail { REPLY_DELAY } else { settings.unread_after };
-        mails.extend(collect_messages(summary, &unseen_messages(summary, events), delay));
+        mails.extend(collect_messages(&unseen_messages(summary, events), settings.unread_after));
     }
     mails.sort_by_key(|mail| mail.first_seq);
     mails
 }
 
 /// The time after `attempts` earlier failures. `jitter` is a random number.
-pub fn mail_retry_delay(attempts: u32, jitter: u64) -> Millis {
+pub(super) fn mail_retry_delay(attempts: u32, jitter: u64) -> Millis {
     let delay = (FIRST_RETRY_DELAY.get() << attempts.min(16)).min(LONGEST_RETRY_DELAY.get());
     Millis::new(delay - jitter % (delay / 4))
 }
 
-/// A transcript contains the visitor's own words. It goes to an unverified address only if a person
-/// has had the conversation, so that nobody can mail advertising unseen.
-pub(crate) fn may_mail_transcript(
-    last_agent: Option<&Participant>,
-    customer: Option<&Customer>,
-    to: &str,
-) -> bool {
-    last_agent.is_some_and(is_person_of_staff)
-        || customer.is_some_and(|customer| customer.email.eq_ignore_ascii_case(to))
+/// Whether the event is an answer to a message that came by mail.
+pub(super) fn is_reply_to_mail(event: &Event) -> bool {
+    matches!(&event.body, EventBody::Message { delivery: Some(d), .. } if &*d.channel == MAIL_CHANNEL)
 }
 
 fn is_person_of_staff(participant: &Participant) -> bool {
     matches!(participant.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
-}
-
-fn finished_mails(events: &[Event]) -> impl Iterator<Item = &MailStatus> {
-    events.iter().filter_map(|event| match &event.body {
-        EventBody::MailStatusChanged(status) if status.state != MailState::Delayed => {
-            Some(&**status)
-        }
-        _ => None,
-    })
 }
 
 fn plan_mails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<PlannedMail> {
@@ -106,29 +91,25 @@ fn plan_mails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Plan
         mail(MailKind::Transcript, class, PlannedContent::Transcript(to))
     };
     match &event.body {
-        EventBody::TranscriptRequested { email } => vec![transcript(Some(email.clone()))],
         EventBody::RuleFired(fired) => {
             let class = class_unless_by_agent(MailClass::Unrequested);
             let template = fired.mail_template.clone().map(PlannedContent::Template);
             let template = template.map(|content| mail(MailKind::Rule, class, content));
             let to = summary.mail_address.as_deref().unwrap_or_default();
-            let has_transcript = fired.sends_transcript()
-                && may_mail_transcript(
-                    summary.last_agent.as_ref(),
-                    summary.customer.as_deref(),
-                    to,
-                );
+            let has_transcript = fired.sends_transcript() && may_mail_transcript(summary, to);
             template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
         }
-        _ => Vec::new(),
+        _ => Vec::from_iter(transcript_recipient(event).map(|to| transcript(Some(to.into())))),
     }
 }
 
 /// Messages of the staff and of rules that the visitor has neither read nor got by mail.
 fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Vec<&'e Event> {
-    let with_messages = finished_mails(events)
-        .filter(|status| matches!(status.kind, MailKind::Answers | MailKind::AutoReply));
-    let seen_seq = with_messages.map(|status| status.seq).fold(summary.visitor_read_seq, Seq::max);
+    let with_messages = events
+        .iter()
+        .filter_map(finished_mail)
+        .filter(|(kind, _)| matches!(kind, MailKind::Answers | MailKind::AutoReply));
+    let seen_seq = with_messages.map(|(_, seq)| seq).fold(summary.visitor_read_seq, Seq::max);
     let (mut messages, mut follow_up_time) = (Vec::new(), None);
     for event in events {
         let is_by_staff = event.by.agent_id().is_some();
@@ -138,10 +119,12 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
                 follow_up_time = Some(event.at);
             }
             // A visitor who writes in the chat has its messages on the screen.
-            EventBody::Message { mail: None, .. } if event.by.kind == ParticipantKind::Visitor => {
+            EventBody::Message { origin: None, .. }
+                if event.by.kind == ParticipantKind::Visitor =>
+            {
                 messages.clear();
             }
-            EventBody::Message { mail: Some(_), .. } => {}
+            EventBody::Message { origin: Some(_), .. } => {}
             EventBody::Message { .. }
                 if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>
             {
@@ -153,19 +136,16 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
     messages
 }
 
-/// One mail contains the messages of `delay` after its first one.
-fn collect_messages(
-    summary: &ConversationSummary,
-    mut messages: &[&Event],
-    delay: Millis,
-) -> Vec<PlannedMail> {
+/// A mail is due when the first of its messages is, and contains all messages until then.
+fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<PlannedMail> {
     // A visitor could otherwise make rules write to any address, without a person noticing.
-    let may_begin = |event: &&Event| summary.visitor_wrote_by_mail || event.by.agent_id().is_some();
+    let may_begin = |event: &&Event| is_reply_to_mail(event) || event.by.agent_id().is_some();
+    let due_time = |e: &Event| e.at + if is_reply_to_mail(e) { REPLY_DELAY } else { unread_after };
     let mut mails = Vec::new();
     while let Some(start) = messages.iter().position(may_begin) {
         let (first, rest) = (messages[start], &messages[start..]);
-        let due_at = first.at + delay;
-        let count = rest.iter().take_while(|event| event.at <= due_at).count();
+        let due_at = rest.iter().copied().map(due_time).fold(due_time(first), Timestamp::min);
+        let count = rest.iter().take_while(|event| event.at <= due_at).count().max(1);
         let (collected, later) = rest.split_at(count);
         let (kind, class) = if collected.iter().any(|event| is_person_of_staff(&event.by)) {
             (MailKind::Answers, MailClass::Answer)

@@ -1,17 +1,16 @@
-//! Decides whether a mail may continue a conversation. It must never let a sender into the
-//! conversation of another address, whatever the mail refers to.
+//! Decides whether a mail may continue a conversation. Whatever the mail refers to, it must never
+//! land in the conversation of another address, or of somebody who has only claimed its address.
 
-use super::MAX_UNANSWERED_MAILS;
-use crate::conversation::{ConversationSummary, SenderCheck};
-use crate::ids::VisitorId;
-use crate::time::{Millis, Timestamp};
+use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
+use frontdesk_core::ids::VisitorId;
+use frontdesk_core::time::{Millis, Timestamp};
 
 /// Conversations that began earlier than this do not make a sender suspicious.
 const UNANSWERED_START_MEMORY: Millis = Millis::from_mins(30 * 24 * 60);
 
 /// How a mail refers to a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ThreadEvidence {
+pub(super) enum ThreadEvidence {
     /// A Message-ID or plus-address with our MAC. Only a reader of our mail knows it.
     Signed,
     /// The sender's earlier mail, or the reference in the subject. A stranger may know these.
@@ -19,27 +18,31 @@ pub enum ThreadEvidence {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub struct MailSender<'a> {
-    pub address: &'a str,
-    pub check: SenderCheck,
+pub(super) struct MailSender<'a> {
+    pub(super) address: &'a str,
+    pub(super) check: SenderCheck,
     /// The visitor of the conversations that this sender starts. A sender who fails the check is
     /// another visitor than the address's owner.
-    pub visitor: VisitorId,
+    pub(super) visitor: VisitorId,
 }
 
 /// A conversation of the right site to which a mail refers.
 #[derive(Debug, Clone, Copy)]
-pub struct ThreadCandidate<'a> {
-    pub evidence: ThreadEvidence,
-    pub visitor: VisitorId,
+pub(super) struct ThreadCandidate<'a> {
+    pub(super) evidence: ThreadEvidence,
+    pub(super) visitor: VisitorId,
     /// The address to which its mails go. An erased conversation has none.
-    pub mail_address: Option<&'a str>,
+    pub(super) mail_address: Option<&'a str>,
+    pub(super) is_address_proven: bool,
 }
 
 impl MailSender<'_> {
     /// The check that the message shows. `None` if the mail may not continue the conversation.
-    pub fn check_for_continuing(&self, candidate: &ThreadCandidate<'_>) -> Option<SenderCheck> {
-        if !candidate.mail_address?.eq_ignore_ascii_case(self.address) {
+    pub(super) fn check_for_continuing(
+        &self,
+        candidate: &ThreadCandidate<'_>,
+    ) -> Option<SenderCheck> {
+        if !(candidate.is_address_proven && self.has_address_of(candidate)) {
             return None;
         }
         match (self.check, candidate.evidence) {
@@ -48,22 +51,33 @@ impl MailSender<'_> {
                 Some(SenderCheck::Failed)
             }
             (SenderCheck::Failed, _) => None,
-            // A visitor of the widget can claim any address and have a transcript sent to another.
+            // A signed-in customer may have had our mails sent to another address before.
             (_, ThreadEvidence::Signed) if candidate.visitor == self.visitor => {
                 Some(SenderCheck::Verified)
             }
             (check, _) => Some(check),
         }
     }
+
+    /// Whether the mail must continue in a conversation that is linked to this one.
+    pub(super) fn needs_linked_conversation(&self, candidate: &ThreadCandidate<'_>) -> bool {
+        !candidate.is_address_proven
+            && self.has_address_of(candidate)
+            && self.check != SenderCheck::Failed
+    }
+
+    fn has_address_of(&self, candidate: &ThreadCandidate<'_>) -> bool {
+        candidate.mail_address.is_some_and(|address| address.eq_ignore_ascii_case(self.address))
+    }
 }
 
 /// Whether no agent has taken any of a sender's latest conversations, which come newest first. A
 /// robot that answers each of our mails in a new thread looks like this.
-pub fn has_unanswered_starts(conversations: &[ConversationSummary], now: Timestamp) -> bool {
+pub(super) fn has_unanswered_starts(conversations: &[ConversationSummary], now: Timestamp) -> bool {
     let is_unanswered = |summary: &ConversationSummary| {
         summary.last_agent.is_none() && now.since(summary.started_at) < UNANSWERED_START_MEMORY
     };
-    let latest = conversations.get(..usize::from(MAX_UNANSWERED_MAILS));
+    let latest = conversations.get(..usize::from(MAX_UNANSWERED_MESSAGES));
     latest.is_some_and(|latest| latest.iter().all(is_unanswered))
 }
 
@@ -75,7 +89,7 @@ mod tests {
     use uuid::Uuid;
 
     #[test]
-    fn only_the_address_of_the_conversation_continues_it() {
+    fn only_the_proven_address_of_the_conversation_continues_it() {
         let visitor = |number| VisitorId::from_uuid(Uuid::from_u128(number));
         for (check, evidence, mail_address, owner, expected) in [
             (Unverified, Signed, Some("Ada@x"), 1, Some(Verified)),
@@ -89,12 +103,21 @@ mod tests {
             (Failed, Signed, Some("ada@x"), 1, Some(Failed)),
         ] {
             let sender = MailSender { address: "ada@x", check, visitor: visitor(1) };
-            let candidate = ThreadCandidate { evidence, visitor: visitor(owner), mail_address };
+            let candidate = ThreadCandidate {
+                evidence,
+                visitor: visitor(owner),
+                mail_address,
+                is_address_proven: true,
+            };
             assert_eq!(
                 sender.check_for_continuing(&candidate),
                 expected,
                 "{check:?} {candidate:?}"
             );
+            let claimed = ThreadCandidate { is_address_proven: false, ..candidate };
+            assert_eq!(sender.check_for_continuing(&claimed), None, "{check:?} {claimed:?}");
+            let is_linked = check != Failed && expected.is_some();
+            assert_eq!(sender.needs_linked_conversation(&claimed), is_linked, "{claimed:?}");
         }
     }
 }

@@ -1,28 +1,33 @@
-//! Mails start, continue and reopen conversations.
+//! Messages from other channels start, continue and reopen conversations.
 
 use super::rule_fixture::*;
 use super::*;
 use crate::rules::{Rule, RuleTrigger};
 
-fn received_mail(id: &str) -> ReceivedMail {
-    ReceivedMail {
+fn received_mail(id: &str) -> ReceivedMessage {
+    ReceivedMessage {
         client_msg_id: id.parse().unwrap(),
         text: "Where is my parcel?".into(),
         attachments: vec![],
-        origin: MailOrigin {
-            from: "ada@customer.example".into(),
-            subject: "Order 7".into(),
-            message_id: "1@customer.example".into(),
+        origin: MessageOrigin {
+            channel: "email".into(),
+            sender: "ada@customer.example".into(),
+            external_id: "1@customer.example".into(),
             sender_check: SenderCheck::Unverified,
-            omissions: vec![],
+            data: [("subject".into(), "Order 7".into())].into(),
             may_be_robot: false,
         },
         start: None,
+        contact: Some(ContactDetails {
+            email: "ada@customer.example".into(),
+            phone: "".into(),
+            text: "".into(),
+        }),
     }
 }
 
 fn mail_command(id: &str) -> Command {
-    Command::ReceiveMail(Box::new(received_mail(id)))
+    Command::ReceiveMessage(Box::new(received_mail(id)))
 }
 
 fn thanking_rule() -> Rule {
@@ -33,7 +38,8 @@ fn thanking_rule() -> Rule {
 fn first_mail_starts_a_conversation_once() {
     let Command::Start(start) = start_command() else { unreachable!() };
     let start = Some(StartRequest { first_message: None, ..start });
-    let command = Command::ReceiveMail(Box::new(ReceivedMail { start, ..received_mail("m1") }));
+    let command =
+        Command::ReceiveMessage(Box::new(ReceivedMessage { start, ..received_mail("m1") }));
     let (id, visitor) = (ConversationId::from_uuid(Uuid::from_u128(100)), visitor_origin());
     let reply = Conversation::start_conversation(id, &visitor, &mail_command("m1"), at_secs(1));
     assert_eq!(reply.err(), Some(CommandError::NotFound));
@@ -42,8 +48,40 @@ fn first_mail_starts_a_conversation_once() {
         Conversation::start_conversation(id, &visitor, &command, at_secs(1)).unwrap();
     let described: Vec<_> = applied.events.iter().map(describe_event).collect();
     assert_eq!(described[..3], ["Started", "Where is my parcel?", "ContactProvided"]);
-    assert_eq!(conversation.summary().contact_status, ContactStatus::Provided);
+    assert!(conversation.summary().is_address_proven);
     assert_eq!(conversation.apply_command(&visitor, &command, at_secs(2)).unwrap().events, []);
+    events_of_command(&mut conversation, &visitor, &contact_command("bob@customer.example"), 3);
+    assert!(!conversation.summary().is_address_proven);
+}
+
+#[test]
+fn typed_address_is_proven_only_by_a_jwt_that_names_it() {
+    let Command::Start(start) = start_command() else { unreachable!() };
+    for (signed, is_proven) in [(None, false), (Some("eve"), false), (Some("Ada"), true)] {
+        let email = signed.map(|name| format!("{name}@customer.example").into());
+        let customer = email.map(|email| Arc::new(Customer { email, ..Customer::default() }));
+        let start = StartRequest { customer, channel: Some("email".into()), ..start.clone() };
+        let mut chat = ChatWithRules::start_with_request(vec![], start);
+        chat.run_command(&visitor_origin(), &contact_command("a@b"));
+        assert_ne!(chat.conversation.summary().mail_address.as_deref(), Some("a@b"));
+        chat.run_command(&visitor_origin(), &contact_command("ada@customer.example"));
+        chat.run_command(&visitor_origin(), &mail_command("m1"));
+        assert_eq!(chat.conversation.summary().is_address_proven, is_proven, "{signed:?}");
+    }
+}
+
+#[test]
+fn answer_goes_to_the_channel_of_the_last_message() {
+    let mut chat = ChatWithRules::start(vec![thanking_rule()], None);
+    for (command, expected) in [(mail_command("a"), Some("email")), (send_command("b", "Hi"), None)]
+    {
+        let events = chat.try_command(&visitor_origin(), &command).unwrap().events;
+        let channels = events.iter().filter_map(|event| match &event.body {
+            EventBody::Message { delivery, .. } => Some(delivery.as_ref().map(|d| &*d.channel)),
+            _ => None,
+        });
+        assert_eq!(channels.collect::<Vec<_>>(), [None, expected]);
+    }
 }
 
 #[test]
@@ -76,7 +114,7 @@ fn rules_answer_neither_a_suspected_robot_nor_a_forged_address() {
         let mut chat = ChatWithRules::start(vec![thanking_rule()], None);
         let mut mail = received_mail("m1");
         (mail.origin.may_be_robot, mail.origin.sender_check) = (may_be_robot, check);
-        let events = chat.run_command(&visitor_origin(), &Command::ReceiveMail(Box::new(mail)));
+        let events = chat.run_command(&visitor_origin(), &Command::ReceiveMessage(Box::new(mail)));
         assert_eq!(events, ["Where is my parcel?"]);
     }
 }
@@ -85,6 +123,9 @@ fn rules_answer_neither_a_suspected_robot_nor_a_forged_address() {
 fn erasure_removes_address_and_subject() {
     let mut chat = ChatWithRules::start(vec![], None);
     let applied = chat.try_command(&visitor_origin(), &mail_command("m1")).unwrap();
-    let erased = format!("{:?}", applied.events[0].clone().with_content_erased());
+    chat.run_command(&visitor_origin(), &contact_command("ada@customer.example"));
+    chat.run_command(&Origin::System, &Command::Erase { reason: ErasedReason::Request });
+    let erased = (applied.events[0].clone().with_content_erased(), &chat.conversation);
+    let erased = format!("{erased:?}");
     assert!(!erased.contains("customer.example") && !erased.contains("Order"), "{erased}");
 }

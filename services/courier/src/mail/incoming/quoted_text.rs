@@ -1,7 +1,7 @@
 //! Cuts the quoted history and the signature from a reply. In doubt it keeps a line, because a
 //! lost question costs more than a repeated answer.
 
-use crate::files::file_name::changes_text_direction;
+use frontdesk_core::files::file_name::changes_text_direction;
 
 /// One of these is in the line with which a mail program introduces a quotation.
 const ATTRIBUTION_WORDS: [&str; 14] = [
@@ -62,7 +62,7 @@ const MAX_QUOTED_HEADER_LINES: usize = 10;
 const PORTAL_LINK_PATHS: [&str; 3] = ["/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
 
 /// Removes control characters, and the secrets of quoted links, which the staff must not get.
-pub fn clean_mail_text(text: &str) -> String {
+pub(super) fn clean_mail_text(text: &str) -> String {
     let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
     let text: String = text.chars().filter(is_kept).collect();
     PORTAL_LINK_PATHS.into_iter().fold(text, remove_secrets_after).trim().to_owned()
@@ -79,7 +79,7 @@ fn remove_secrets_after(text: String, path: &str) -> String {
 }
 
 /// One line of at most `max_bytes`, for a name or a subject.
-pub fn clean_mail_line(text: &str, max_bytes: usize) -> String {
+pub(super) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
     let words = text.split(|c: char| c.is_control() || c.is_whitespace());
     let mut line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
     line.retain(|c| !changes_text_direction(c));
@@ -88,7 +88,7 @@ pub fn clean_mail_line(text: &str, max_bytes: usize) -> String {
 
 /// The new words of a reply, or all of it if none would remain. `is_marker` recognises the first
 /// line of our own mails.
-pub fn cut_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> String {
+pub(super) fn cut_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> String {
     let lines: Vec<&str> = text.lines().collect();
     let own_lines = &lines[..find_unprefixed_history(&lines, is_marker).unwrap_or(lines.len())];
     // Thunderbird puts the signature below the quotation, the others above it.

@@ -1,6 +1,6 @@
 //! Recognises the mails of robots (RFC 3834) and reports about deliveries (RFC 3464).
 
-use super::MailHeaders;
+use super::mail_headers::MailHeaders;
 
 /// Any value of these fields marks a robot.
 const ROBOT_FIELDS: [&str; 5] =
@@ -8,7 +8,7 @@ const ROBOT_FIELDS: [&str; 5] =
 const ROBOT_PRECEDENCES: [&str; 4] = ["bulk", "junk", "list", "auto_reply"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MailAuthor {
+pub(super) enum MailAuthor {
     Person,
     /// An automatic reply, a newsletter or a notification.
     Robot,
@@ -22,7 +22,7 @@ fn first_word(value: &str) -> String {
 }
 
 /// `from` is the sender's address in lower case, or empty.
-pub fn classify_mail_author(headers: &MailHeaders, from: &str) -> MailAuthor {
+pub(super) fn classify_mail_author(headers: &MailHeaders, from: &str) -> MailAuthor {
     let is_report = |value: &str| first_word(value) == "multipart/report";
     let is_delivery_report =
         |value: &str| is_report(value) && value.to_ascii_lowercase().contains("delivery-status");
@@ -42,7 +42,7 @@ pub fn classify_mail_author(headers: &MailHeaders, from: &str) -> MailAuthor {
 
 /// The reason why a delivery has failed for good. `report` is the part `message/delivery-status`,
 /// and empty if the mail has none. `None` for a delay or a success.
-pub fn find_permanent_failure(headers: &MailHeaders, report: &str) -> Option<String> {
+pub(super) fn find_permanent_failure(headers: &MailHeaders, report: &str) -> Option<String> {
     let unfolded = report.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
     let fields: MailHeaders = unfolded.lines().filter_map(|line| line.split_once(':')).collect();
     let has_failed = fields.values_of("action").any(|action| first_word(action) == "failed")

@@ -1,0 +1,33 @@
+//! Things that happened and change no state. The conversation stores an activity without looking at
+//! its kind, so a new kind needs no code here.
+
+use crate::ids::ClientMsgId;
+use crate::principal::Audience;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Activity {
+    /// The journal stores an activity once for each author and id. An erasure keeps the id.
+    pub id: ClientMsgId,
+    /// Such as `delivery`. An erasure keeps it.
+    pub kind: Arc<str>,
+    pub audience: Audience,
+    pub data: BTreeMap<Arc<str>, Arc<str>>,
+    /// One line in English, for readers that do not know the kind.
+    pub text: Arc<str>,
+}
+
+impl Activity {
+    /// An activity that only the staff sees. Empty values are left out of `data`.
+    pub fn for_staff(id: ClientMsgId, kind: &str, data: &[(&str, &str)], text: &str) -> Self {
+        let data = data.iter().filter(|(_, value)| !value.is_empty());
+        let data = data.map(|&(key, value)| (key.into(), value.into())).collect();
+        Self { id, kind: kind.into(), audience: Audience::Internal, data, text: text.into() }
+    }
+
+    /// Empty if the key is absent.
+    pub fn value(&self, key: &str) -> &str {
+        self.data.get(key).map_or("", |value| value)
+    }
+}

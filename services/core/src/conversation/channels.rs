@@ -1,0 +1,159 @@
+//! Messages that the courier brings from a channel outside Frontdesk, and the answers that go back
+//! there. Rules must never keep answering a robot.
+
+use super::command::{CommandError, StartRequest};
+use super::event::{Attachment, ContactDetails, Event, EventBody};
+use super::input_checks::{check_contact_details, check_message_content};
+use super::limits::MAX_UNANSWERED_MESSAGES;
+use super::state::Conversation;
+use crate::ids::{ClientMsgId, Seq};
+use crate::principal::ParticipantKind;
+use crate::rules::RuleAction;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Directly after `Started`, so it belongs to the command that has started the conversation.
+const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
+
+/// The evidence that a message comes from the sender that it names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SenderCheck {
+    Verified,
+    Unverified,
+    /// The channel says that the sender is forged.
+    Failed,
+}
+
+/// Where a message came from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MessageOrigin {
+    pub channel: Arc<str>,
+    /// The channel's own id of the message. May be empty.
+    pub external_id: Arc<str>,
+    /// The sender's address on the channel.
+    pub sender: Arc<str>,
+    pub sender_check: SenderCheck,
+    /// The sender has started several conversations in a row that no agent has taken.
+    pub may_be_robot: bool,
+    /// Facts that only this channel has.
+    pub data: BTreeMap<Arc<str>, Arc<str>>,
+}
+
+/// Where a message must go. An event never changes, so activities say whether it has arrived.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MessageDelivery {
+    pub channel: Arc<str>,
+}
+
+/// A message of the conversation's visitor.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReceivedMessage {
+    pub client_msg_id: ClientMsgId,
+    pub text: Arc<str>,
+    /// Already stored.
+    pub attachments: Vec<Attachment>,
+    pub origin: MessageOrigin,
+    /// Set for the first message of a conversation. It has no first message of its own.
+    pub start: Option<StartRequest>,
+    /// What the channel knows about the sender. Used only with `start`.
+    pub contact: Option<ContactDetails>,
+}
+
+/// Only a conversation that has received a message has this state.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ChannelState {
+    /// The sender of the message that has started the conversation. Nobody else can read it.
+    pub(super) opening_sender: Option<Arc<str>>,
+    /// The channel of the visitor's last message. `None` after a message in the chat.
+    reply_channel: Option<Arc<str>>,
+    /// Received messages since the staff last wrote.
+    unanswered_messages: u8,
+}
+
+impl ReceivedMessage {
+    fn to_message_event(&self) -> Result<EventBody, CommandError> {
+        check_message_content(&self.text, &self.attachments)?;
+        Ok(EventBody::Message {
+            client_msg_id: self.client_msg_id.clone(),
+            text: self.text.clone(),
+            attachments: self.attachments.clone(),
+            question: None,
+            origin: Some(Box::new(self.origin.clone())),
+            delivery: None,
+        })
+    }
+
+    /// The events between `Started` and `Queued`.
+    pub(super) fn events_for_opening(&self) -> Result<Vec<EventBody>, CommandError> {
+        self.contact.iter().try_for_each(check_contact_details)?;
+        let mut bodies = vec![self.to_message_event()?];
+        bodies.extend(self.contact.clone().map(EventBody::ContactProvided));
+        Ok(bodies)
+    }
+}
+
+impl Conversation {
+    pub(super) fn events_for_received_message(
+        &self,
+        received: &ReceivedMessage,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        if self.is_closed() {
+            let mut bodies = self.events_for_reopen();
+            bodies.push(received.to_message_event()?);
+            return Ok(bodies);
+        }
+        let ReceivedMessage { client_msg_id, text, attachments, .. } = received;
+        let mut bodies =
+            self.events_for_message(&self.visitor, client_msg_id, text, attachments)?;
+        for body in &mut bodies {
+            if let EventBody::Message { origin, .. } = body {
+                *origin = Some(Box::new(received.origin.clone()));
+            }
+        }
+        Ok(bodies)
+    }
+
+    /// An answer goes where the visitor's last message came from.
+    pub(super) fn delivery_for_answer(&self) -> Option<MessageDelivery> {
+        let channel = self.channel_state.as_ref()?.reply_channel.clone()?;
+        Some(MessageDelivery { channel })
+    }
+
+    /// Whether the courier must learn of this event at once, because the visitor has probably left
+    /// and waits for it elsewhere. It finds other unread answers with its periodic check.
+    pub fn is_answer_for_absent_visitor(&self, event: &Event) -> bool {
+        let EventBody::Message { delivery, .. } = &event.body else { return false };
+        delivery.is_some() || self.contact_details.is_some() && event.by.id != self.visitor.id
+    }
+
+    pub(super) fn update_channel_state(&mut self, event: &Event) {
+        let EventBody::Message { origin, .. } = &event.body else { return };
+        if let Some(origin) = origin {
+            let state = self.channel_state.get_or_insert_default();
+            if event.seq == OPENING_MESSAGE_SEQ {
+                state.opening_sender = Some(origin.sender.clone());
+            }
+            state.reply_channel = Some(origin.channel.clone());
+            // An automatic answer to a forged message would reach somebody who has not written.
+            let is_suspect = origin.may_be_robot || origin.sender_check == SenderCheck::Failed;
+            let added = if is_suspect { u8::MAX } else { 1 };
+            state.unanswered_messages = state.unanswered_messages.saturating_add(added);
+        } else if let Some(state) = &mut self.channel_state {
+            match event.by.kind {
+                ParticipantKind::Visitor => state.reply_channel = None,
+                ParticipantKind::Agent | ParticipantKind::Supervisor => {
+                    state.unanswered_messages = 0;
+                }
+                ParticipantKind::Bot | ParticipantKind::System => {}
+            }
+        }
+    }
+
+    /// A robot that does not declare itself can be recognised only by its persistence.
+    pub(super) fn must_not_write_automatically(&self, action: &RuleAction) -> bool {
+        let unanswered = self.channel_state.as_ref().map_or(0, |state| state.unanswered_messages);
+        unanswered > MAX_UNANSWERED_MESSAGES
+            && matches!(action, RuleAction::Message(_) | RuleAction::Ask(_))
+    }
+}

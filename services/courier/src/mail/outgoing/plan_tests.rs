@@ -1,0 +1,161 @@
+//! Tests which mails the events of a conversation cause.
+
+use super::plan::{PlannedMail, mail_retry_delay, plan_mails};
+use crate::mail::status::{MailKind, MailProblem, MailState};
+use frontdesk_core::conversation::{
+    Command, Conversation, ConversationSummary, Event, EventBody, FiredRule, MessageDelivery,
+    StartRequest,
+};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::mail::transcript::decide_transcript_request;
+use frontdesk_core::mail::{MailClass, MailSettings};
+use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
+use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
+use frontdesk_core::rules::{RuleAction, RuleTrigger};
+use frontdesk_core::time::Timestamp;
+use uuid::Uuid;
+
+fn at_secs(secs: u64) -> Timestamp {
+    Timestamp::from_millis(secs * 1_000)
+}
+
+/// A conversation whose visitor has left an address.
+struct MailedChat {
+    summary: ConversationSummary,
+    events: Vec<Event>,
+    /// For the next messages.
+    delivery: Option<MessageDelivery>,
+}
+
+impl MailedChat {
+    fn new() -> Self {
+        let start = Command::Start(StartRequest {
+            queue: "sales".parse().unwrap(),
+            attributes: [("email".into(), "ada@customer.example".into())].into(),
+            page: "".into(),
+            language: "".into(),
+            channel: None,
+            time_zone: None,
+            extra_priority_minutes: 0,
+            consent_version: None,
+            first_message: None,
+            customer: None,
+            invitation: None,
+        });
+        let (site, role, id) = ("shop".parse().unwrap(), UserRole::Visitor, Uuid::max());
+        let visitor = Origin::Client(Principal { site, role, id, name: "".into(), is_bot: false });
+        let (conversation, applied) = Conversation::start_conversation(
+            ConversationId::from_uuid(id),
+            &visitor,
+            &start,
+            at_secs(100),
+        )
+        .unwrap();
+        Self { summary: conversation.summary(), events: applied.events, delivery: None }
+    }
+
+    fn append_event(&mut self, kind: ParticipantKind, body: EventBody, secs: u64) -> Seq {
+        let last = self.events[self.events.len() - 1].clone();
+        let (seq, by) = (last.seq.next(), Participant { kind, ..last.by });
+        self.events.push(Event { seq, at: at_secs(secs), by, body, ..last });
+        seq
+    }
+
+    fn write_at(&mut self, author: ParticipantKind, secs: u64) -> Seq {
+        let message = EventBody::Message {
+            client_msg_id: "m".parse().unwrap(),
+            text: "hello".into(),
+            attachments: vec![],
+            question: None,
+            origin: None,
+            delivery: self.delivery.clone(),
+        };
+        self.append_event(author, message, secs)
+    }
+
+    fn receive_mail(&mut self) {
+        self.delivery = Some(MessageDelivery { channel: "email".into() });
+    }
+
+    fn planned_mails(&self) -> Vec<PlannedMail> {
+        plan_mails(&MailSettings::default(), &self.summary, &self.events)
+    }
+
+    fn planned_ranges(&self) -> Vec<(Seq, Seq, Timestamp)> {
+        self.planned_mails().iter().map(|m| (m.first_seq, m.seq, m.due_at)).collect()
+    }
+}
+
+#[test]
+fn unread_answers_of_ten_minutes_become_one_mail_without_notes() {
+    let mut chat = MailedChat::new();
+    let first = chat.write_at(Agent, 200);
+    let (client_msg_id, text) = ("n".parse().unwrap(), "psst".into());
+    chat.append_event(Agent, EventBody::Note { client_msg_id, text, mentions: vec![] }, 210);
+    let (second, late) = (chat.write_at(Agent, 800), chat.write_at(Agent, 801));
+    let expected = [(first, second, at_secs(800)), (late, late, at_secs(1_401))];
+    assert_eq!(chat.planned_ranges(), expected);
+    assert!(!format!("{:?}", chat.planned_mails()).contains("psst"));
+    chat.receive_mail();
+    let reply = chat.write_at(Agent, 900);
+    assert_eq!(chat.planned_ranges()[1], (late, reply, at_secs(903)));
+}
+
+#[test]
+fn answers_that_the_visitor_has_seen_are_not_mailed() {
+    let mut chat = MailedChat::new();
+    chat.summary.visitor_read_seq = chat.write_at(Agent, 200);
+    let unread = chat.write_at(Agent, 300);
+    assert_eq!(chat.planned_ranges(), [(unread, unread, at_secs(900))]);
+    chat.write_at(Visitor, 302);
+    assert_eq!(chat.planned_ranges(), []);
+}
+
+#[test]
+fn mail_stays_the_same_until_its_status_is_final() {
+    let mut chat = MailedChat::new();
+    chat.write_at(Agent, 200);
+    let request = decide_transcript_request(&chat.summary, &[], UserRole::Agent, "");
+    chat.append_event(Agent, EventBody::Activity(request.unwrap().unwrap().into()), 201);
+    let planned = chat.planned_mails();
+    assert_eq!(planned.len(), 2);
+    for (state, remaining) in [(MailState::Delayed, &planned[..]), (MailState::Failed, &[])] {
+        for mail in &planned {
+            let status = mail.status_with_state(state);
+            let activity = status.with_problem(MailProblem::Rejected, "550\r\nno").to_activity();
+            assert_eq!(activity.value("reason"), "550  no");
+            chat.append_event(System, EventBody::Activity(activity.into()), 900);
+        }
+        assert_eq!(chat.planned_mails(), remaining);
+    }
+}
+
+#[test]
+fn messages_of_rules_are_mailed_only_in_reply_to_a_mail() {
+    let mut chat = MailedChat::new();
+    chat.write_at(System, 200);
+    assert_eq!(chat.planned_mails(), []);
+    chat.receive_mail();
+    chat.write_at(System, 300);
+    let actions = [RuleAction::Mail("come-back".into())];
+    let fired = FiredRule::new("follow up".into(), RuleTrigger::Closed, &actions);
+    chat.append_event(System, EventBody::RuleFired(Box::new(fired)), 900);
+    chat.write_at(System, 900);
+    let kinds: Vec<_> = chat.planned_mails().iter().map(|m| (m.kind, m.class)).collect();
+    let auto_reply = (MailKind::AutoReply, MailClass::AutoReply);
+    assert_eq!(kinds, [auto_reply, (MailKind::Rule, MailClass::Unrequested)]);
+}
+
+#[test]
+fn answers_of_a_bot_have_their_own_limits() {
+    let mut chat = MailedChat::new();
+    chat.write_at(Bot, 200);
+    assert_eq!(chat.planned_mails()[0].class, MailClass::BotAnswer);
+}
+
+#[test]
+fn retry_delay_doubles_up_to_ten_minutes() {
+    let delays = [0, 1, 7, u32::MAX].map(|attempts| mail_retry_delay(attempts, 0).get() / 1_000);
+    assert_eq!(delays, [5, 10, 600, 600]);
+    assert_eq!(mail_retry_delay(0, 1_249).get(), 3_751);
+}

@@ -1,0 +1,160 @@
+//! What has happened to a mail, as an activity for the staff.
+
+use super::MAIL_CHANNEL;
+use frontdesk_core::conversation::{Activity, Event, EventBody};
+use frontdesk_core::ids::{ClientMsgId, Seq};
+
+const ACTIVITY_KIND: &str = "delivery";
+const MAX_REASON_BYTES: usize = 500;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MailKind {
+    /// Messages of the staff that the visitor has not read.
+    Answers,
+    Transcript,
+    /// A template, sent by the rule action `mail`.
+    Rule,
+    /// Messages of rules to a visitor who has written by mail.
+    AutoReply,
+    Incoming,
+}
+
+impl MailKind {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
+        let all = [Self::Answers, Self::Transcript, Self::Rule, Self::AutoReply, Self::Incoming];
+        all.into_iter().find(|kind| kind.as_str() == name)
+    }
+
+    /// The name in activities, Message-IDs and metrics.
+    pub(super) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Answers => "answers",
+            Self::Transcript => "transcript",
+            Self::Rule => "rule",
+            Self::AutoReply => "auto-reply",
+            Self::Incoming => "incoming",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum MailState {
+    /// The SMTP server has accepted the mail.
+    Sent,
+    /// Not delivered yet. Frontdesk tries again.
+    Delayed,
+    /// Not sent. Frontdesk does not try again.
+    Failed,
+    /// The mail was sent and has come back.
+    Bounced,
+    /// An incoming mail did not become a message.
+    Refused,
+}
+
+impl MailState {
+    pub(super) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Sent => "sent",
+            Self::Delayed => "delayed",
+            Self::Failed => "failed",
+            Self::Bounced => "bounced",
+            Self::Refused => "refused",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum MailProblem {
+    /// The SMTP server is not set or cannot be reached, or has asked to try later.
+    ServerAway,
+    /// A mail server has refused the mail for good.
+    Rejected,
+    TooManyMails,
+    Unsubscribed,
+    NoAddress,
+    TemplateMissing,
+    /// An incoming mail was written by a robot.
+    AutomaticReply,
+    /// An incoming mail is not from the conversation's visitor.
+    OtherSender,
+}
+
+impl MailProblem {
+    const fn as_str(self) -> &'static str {
+        match self {
+            Self::ServerAway => "server_away",
+            Self::Rejected => "rejected",
+            Self::TooManyMails => "too_many_mails",
+            Self::Unsubscribed => "unsubscribed",
+            Self::NoAddress => "no_address",
+            Self::TemplateMissing => "template_missing",
+            Self::AutomaticReply => "automatic_reply",
+            Self::OtherSender => "other_sender",
+        }
+    }
+}
+
+/// `kind` and `seq` identify an outgoing mail within its conversation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct MailStatus {
+    /// A status is recorded only once for each id.
+    pub(super) id: ClientMsgId,
+    pub(super) kind: MailKind,
+    pub(super) state: MailState,
+    pub(super) problem: Option<MailProblem>,
+    /// The first message in the mail, if known; otherwise `seq`.
+    pub(super) first_seq: Seq,
+    /// The last message in the mail, or the event that has caused it. 0 for an incoming mail.
+    pub(super) seq: Seq,
+    /// Details, such as the words of a mail server. May contain an address.
+    pub(super) reason: String,
+}
+
+impl MailStatus {
+    pub(super) fn of_outgoing_mail(kind: MailKind, seq: Seq, state: MailState) -> Self {
+        let id = format!("mail:{}.{seq}.{}", kind.as_str(), state.as_str());
+        let id = id.parse().expect("three words and a number are a valid id");
+        Self { id, kind, state, problem: None, first_seq: seq, seq, reason: String::new() }
+    }
+
+    pub(super) fn of_refused_mail(mail: ClientMsgId) -> Self {
+        let status = Self::of_outgoing_mail(MailKind::Incoming, Seq::ZERO, MailState::Refused);
+        Self { id: mail, ..status }
+    }
+
+    /// Makes one short line of `reason`, which may come from a hostile server.
+    pub(super) fn with_problem(self, problem: MailProblem, reason: &str) -> Self {
+        let mut reason = reason.trim().replace(char::is_control, " ");
+        reason.truncate(reason.floor_char_boundary(MAX_REASON_BYTES));
+        Self { problem: Some(problem), reason, ..self }
+    }
+
+    pub(super) fn to_activity(&self) -> Activity {
+        let data = [
+            ("channel", MAIL_CHANNEL),
+            ("content", self.kind.as_str()),
+            ("state", self.state.as_str()),
+            ("problem", self.problem.map_or("", MailProblem::as_str)),
+            ("first_seq", &self.first_seq.to_string()),
+            ("seq", &self.seq.to_string()),
+            ("reason", &self.reason),
+        ];
+        let text = format!("mail {} {}", self.state.as_str(), self.reason);
+        Activity::for_staff(self.id.clone(), ACTIVITY_KIND, &data, text.trim_end())
+    }
+}
+
+/// `None` unless the event is the status of a mail.
+pub(super) fn mail_status_activity(event: &Event) -> Option<&Activity> {
+    let EventBody::Activity(activity) = &event.body else { return None };
+    let is_status = &*activity.kind == ACTIVITY_KIND && activity.value("channel") == MAIL_CHANNEL;
+    is_status.then_some(activity)
+}
+
+/// The kind and the `seq` of the mail that the event shows as sent or as given up.
+pub(super) fn finished_mail(event: &Event) -> Option<(MailKind, Seq)> {
+    let is_final = |status: &&Activity| status.value("state") != MailState::Delayed.as_str();
+    let status = mail_status_activity(event).filter(is_final)?;
+    let seq = Seq::new(status.value("seq").parse().ok()?);
+    Some((MailKind::from_name(status.value("content"))?, seq))
+}
