@@ -29,7 +29,6 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".google.protobuf.Duration", "crate::protobuf_time::ProtoDuration")
         .extern_path(".frontdesk.v1", "crate::v1")
         .bytes(".frontdesk.internal.v1")
-        .boxed(".frontdesk.internal.v1.CommandEnvelope.command.receive_message")
         .compile_fds(descriptors)?;
     Ok(())
 }

@@ -1,8 +1,7 @@
 //! Activities, in both directions. On the wire, the audience stands beside the activity.
 
-use super::ConvertError;
-use super::command::{string_map_from_proto, string_map_to_proto};
 use super::event::parse_field;
+use super::{ConvertError, string_map_from_proto, string_map_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::Activity;
 use frontdesk_core::principal::Audience;

@@ -1,17 +1,16 @@
 //! Commands with their conversation and on whose behalf they come, as bytes.
 
-use super::ConvertError;
-use super::command::{command_from_proto, command_to_proto};
 use super::event::parse_field;
 use super::field_encoding::{
     bytes_field_len, message_field_len, number_field_len, write_bytes_field, write_message_header,
     write_number_field,
 };
-
-use crate::internal::{self, command_envelope::Origin as ProtoOrigin};
+use super::{ConvertError, decode_json, encode_json};
+use crate::internal;
+use crate::internal::command_envelope::{Command as ProtoCommand, Origin as ProtoOrigin};
 use bytes::{Bytes, BytesMut};
 use frontdesk_core::conversation::{Command, CommandEnvelope};
-use frontdesk_core::ids::{ClientMsgId, ConversationId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use prost::Message as _;
 use uuid::Uuid;
@@ -65,7 +64,7 @@ fn encode_message_envelope(
     out.freeze()
 }
 
-pub(super) fn command_envelope_to_proto(envelope: &CommandEnvelope) -> internal::CommandEnvelope {
+fn command_envelope_to_proto(envelope: &CommandEnvelope) -> internal::CommandEnvelope {
     internal::CommandEnvelope {
         conversation_id: id_to_proto(envelope.conversation.as_bytes()),
         origin: Some(match &envelope.origin {
@@ -74,6 +73,37 @@ pub(super) fn command_envelope_to_proto(envelope: &CommandEnvelope) -> internal:
         }),
         command: Some(command_to_proto(&envelope.command)),
     }
+}
+
+fn command_to_proto(command: &Command) -> ProtoCommand {
+    match command {
+        Command::MarkRead { seq } => ProtoCommand::MarkRead(seq.get()),
+        Command::Typing { typing, text } => {
+            let text = text.as_deref().map(str::to_owned);
+            ProtoCommand::Typing(internal::TypingState { typing: *typing, text })
+        }
+        _ => ProtoCommand::Json(encode_json(command)),
+    }
+}
+
+fn command_from_proto(command: ProtoCommand) -> Result<Command, ConvertError> {
+    let parse_id = |id: &[u8], field| parse_field(parse_utf8(id, field)?, field);
+    Ok(match command {
+        ProtoCommand::Send(message) => Command::Send {
+            client_msg_id: parse_id(&message.client_msg_id, "message.client_msg_id")?,
+            text: parse_utf8(&message.text, "message.text")?.into(),
+            attachments: Vec::new(),
+            previous_message: match &*message.previous_client_msg_id {
+                [] => None,
+                id => Some(parse_id(id, "message.previous_client_msg_id")?),
+            },
+        },
+        ProtoCommand::MarkRead(seq) => Command::MarkRead { seq: Seq::new(seq) },
+        ProtoCommand::Typing(internal::TypingState { typing, text }) => {
+            Command::Typing { typing, text: text.map(Into::into) }
+        }
+        ProtoCommand::Json(json) => decode_json(&json, "envelope.json")?,
+    })
 }
 
 /// Decodes what `encode_command_envelope` returned.
@@ -146,10 +176,83 @@ pub fn id_from_proto<T>(
     Uuid::from_slice(id).map(from_uuid).map_err(|_| ConvertError::InvalidField(field))
 }
 
-pub(super) fn utf8_to_bytes(text: &str) -> Bytes {
+fn utf8_to_bytes(text: &str) -> Bytes {
     Bytes::copy_from_slice(text.as_bytes())
 }
 
-pub(super) fn parse_utf8<'a>(text: &'a [u8], field: &'static str) -> Result<&'a str, ConvertError> {
+fn parse_utf8<'a>(text: &'a [u8], field: &'static str) -> Result<&'a str, ConvertError> {
     str::from_utf8(text).map_err(|_| ConvertError::InvalidField(field))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::conversation::{Activity, Attachment};
+    use frontdesk_core::ids::AttachmentId;
+    use proptest::prelude::*;
+
+    fn arbitrary_origin() -> impl Strategy<Value = Origin> {
+        use UserRole::{Agent, Supervisor, Visitor};
+        let roles = vec![(Visitor, false), (Agent, false), (Agent, true), (Supervisor, false)];
+        let client = (prop::sample::select(roles), any::<u128>(), ".{0,12}");
+        let client = client.prop_map(|((role, is_bot), id, name)| {
+            let (site, id) = ("demo".parse().unwrap(), Uuid::from_u128(id));
+            Origin::Client(Principal { site, role, id, name: name.into(), is_bot })
+        });
+        prop_oneof![4 => client, 1 => Just(Origin::System)]
+    }
+
+    proptest! {
+        /// The commands with a form of their own, and some for the JSON that serde derives.
+        #[test]
+        fn command_envelopes_round_trip(origin in arbitrary_origin(), text in ".{0,200}", number: u32) {
+            let [id, previous]: [ClientMsgId; 2] =
+                ["é", "p"].map(|start| format!("{start}{number}").parse().unwrap());
+            let send = |attachments, previous_message| {
+                let (client_msg_id, text) = (id.clone(), text.as_str().into());
+                Command::Send { client_msg_id, text, attachments, previous_message }
+            };
+            let (uuid, name) = (Uuid::from_u128(number.into()), text.as_str().into());
+            let file_id = AttachmentId::from_uuid(uuid);
+            let file = Attachment { id: file_id, name, media_type: "a/b".into(), size: number };
+            let activity = Activity::for_staff(id.clone(), "call", &[(&text, &text)], &text);
+            for command in [
+                send(vec![], None),
+                send(vec![], Some(previous)),
+                send(vec![file], None),
+                Command::MarkRead { seq: Seq::new(number) },
+                Command::Typing { typing: false, text: None },
+                Command::Typing { typing: true, text: Some(text.as_str().into()) },
+                Command::RecordActivity(Box::new(activity)),
+                Command::Close,
+            ] {
+                let conversation = ConversationId::from_uuid(uuid);
+                let envelope = CommandEnvelope { conversation, origin: origin.clone(), command };
+                let decoded = decode_command_envelope(encode_command_envelope(&envelope));
+                prop_assert_eq!(decoded, Ok(envelope));
+            }
+        }
+    }
+
+    #[test]
+    fn malformed_envelopes_are_rejected() {
+        use internal::CommandEnvelope as Envelope;
+        let (conversation, origin) = (ConversationId::from_uuid(Uuid::max()), Origin::System);
+        let whole = command_envelope_to_proto(&CommandEnvelope {
+            conversation,
+            origin,
+            command: Command::Close,
+        });
+        let short_id = Bytes::from_static(&[7; 15]);
+        let empty_id = ProtoCommand::Json(r#"{"whisper":{"client_msg_id":"","text":"a"}}"#.into());
+        for (broken, field) in [
+            (Envelope { conversation_id: short_id, ..whole.clone() }, "envelope.conversation_id"),
+            (Envelope { origin: None, ..whole.clone() }, "envelope.origin"),
+            (Envelope { command: None, ..whole.clone() }, "envelope.command"),
+            (Envelope { command: Some(empty_id), ..whole }, "envelope.json"),
+        ] {
+            let decoded = decode_command_envelope(broken.encode_to_vec().into());
+            assert_eq!(decoded, Err(ConvertError::InvalidField(field)));
+        }
+    }
 }

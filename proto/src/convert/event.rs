@@ -3,7 +3,6 @@
 use super::activity::{activity_from_proto, activity_to_proto, audience_to_proto};
 use super::alarm;
 use super::channels::{origin_from_proto, origin_to_proto};
-use super::command::{string_map_from_proto, string_map_to_proto};
 use super::consent_and_erasure;
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::fast_encoding::encode_event_into;
@@ -14,8 +13,8 @@ use super::skills_and_invitations::{
 use super::tickets;
 use super::unserved_reason;
 use super::{
-    ConvertError, participant_from_proto, participant_to_proto, timestamp_from_proto,
-    timestamp_to_proto,
+    ConvertError, participant_from_proto, participant_to_proto, string_map_from_proto,
+    string_map_to_proto, timestamp_from_proto, timestamp_to_proto,
 };
 use crate::protobuf_time;
 use crate::v1::{self, event::Body as ProtoEventBody};
@@ -372,7 +371,7 @@ fn event_body_from_proto(
     })
 }
 
-pub(super) fn queued_reason_to_proto(reason: QueuedReason) -> v1::QueuedReason {
+fn queued_reason_to_proto(reason: QueuedReason) -> v1::QueuedReason {
     match reason {
         QueuedReason::Started => v1::QueuedReason::Started,
         QueuedReason::Reopened => v1::QueuedReason::Reopened,
@@ -393,9 +392,7 @@ pub(super) fn queued_reason_to_proto(reason: QueuedReason) -> v1::QueuedReason {
     }
 }
 
-pub(super) fn queued_reason_from_proto(
-    reason: v1::QueuedReason,
-) -> Result<QueuedReason, ConvertError> {
+fn queued_reason_from_proto(reason: v1::QueuedReason) -> Result<QueuedReason, ConvertError> {
     match reason {
         v1::QueuedReason::Started => Ok(QueuedReason::Started),
         v1::QueuedReason::Reopened => Ok(QueuedReason::Reopened),
@@ -414,8 +411,7 @@ pub(super) fn queued_reason_from_proto(
     }
 }
 
-/// To the wire.
-pub(crate) fn offer_outcome_to_proto(outcome: OfferOutcome) -> v1::OfferOutcome {
+fn offer_outcome_to_proto(outcome: OfferOutcome) -> v1::OfferOutcome {
     match outcome {
         OfferOutcome::Declined => v1::OfferOutcome::Declined,
         OfferOutcome::Expired => v1::OfferOutcome::Expired,
@@ -423,10 +419,7 @@ pub(crate) fn offer_outcome_to_proto(outcome: OfferOutcome) -> v1::OfferOutcome 
     }
 }
 
-/// From the wire.
-pub(super) fn offer_outcome_from_proto(
-    outcome: v1::OfferOutcome,
-) -> Result<OfferOutcome, ConvertError> {
+fn offer_outcome_from_proto(outcome: v1::OfferOutcome) -> Result<OfferOutcome, ConvertError> {
     match outcome {
         v1::OfferOutcome::Declined => Ok(OfferOutcome::Declined),
         v1::OfferOutcome::Expired => Ok(OfferOutcome::Expired),
@@ -435,7 +428,7 @@ pub(super) fn offer_outcome_from_proto(
     }
 }
 
-pub(super) fn contact_to_proto(contact: &ContactDetails) -> v1::ContactProvided {
+fn contact_to_proto(contact: &ContactDetails) -> v1::ContactProvided {
     let ContactDetails { email, phone, text } = contact;
     v1::ContactProvided {
         email: email.to_string(),
@@ -444,11 +437,11 @@ pub(super) fn contact_to_proto(contact: &ContactDetails) -> v1::ContactProvided 
     }
 }
 
-pub(super) fn contact_from_proto(c: v1::ContactProvided) -> ContactDetails {
+fn contact_from_proto(c: v1::ContactProvided) -> ContactDetails {
     ContactDetails { email: c.email.into(), phone: c.phone.into(), text: c.text.into() }
 }
 
-pub(super) fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
+fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
     v1::Attachment {
         id: a.id.to_string(),
         name: a.name.to_string(),
@@ -457,7 +450,7 @@ pub(super) fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
     }
 }
 
-pub(super) fn attachment_from_proto(a: v1::Attachment) -> Result<Attachment, ConvertError> {
+fn attachment_from_proto(a: v1::Attachment) -> Result<Attachment, ConvertError> {
     Ok(Attachment {
         id: parse_field(&a.id, "attachment.id")?,
         name: a.name.into(),

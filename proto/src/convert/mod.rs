@@ -7,9 +7,6 @@ mod activity;
 mod alarm;
 mod channels;
 mod client_views;
-mod command;
-#[cfg(test)]
-mod command_tests;
 mod consent_and_erasure;
 mod conversation_record;
 mod customer;
@@ -20,7 +17,6 @@ mod fast_encoding;
 mod field_encoding;
 mod rules;
 mod skills_and_invitations;
-mod summary;
 mod tickets;
 mod trace;
 mod unserved_reason;
@@ -46,7 +42,6 @@ pub use fast_encoding::{
 };
 pub use rules::{accepted_invitation_from_proto, answer_input_from_proto};
 pub use skills_and_invitations::{build_invitation_push, build_mention_push, skills_from_proto};
-pub use summary::{conversation_summary_from_proto, conversation_summary_to_proto};
 pub use tickets::{
     field_definition_to_proto, field_values_from_proto, named_priorities_to_proto,
     park_request_from_proto,
@@ -54,8 +49,13 @@ pub use tickets::{
 pub use trace::{trace_context_from_proto, trace_context_to_proto};
 
 use crate::{protobuf_time, v1};
+use bytes::Bytes;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -68,6 +68,27 @@ pub enum ConvertError {
     /// A field is absent or breaks its documented form.
     #[error("{0} is absent or malformed")]
     InvalidField(&'static str),
+}
+
+/// A type of `core` for another process.
+pub fn encode_json(value: &impl Serialize) -> Bytes {
+    serde_json::to_vec(value).expect("the types of `core` have only texts as keys").into()
+}
+
+/// The error names only the field, because that of serde may quote personal data.
+pub fn decode_json<T: DeserializeOwned>(
+    json: &[u8],
+    field: &'static str,
+) -> Result<T, ConvertError> {
+    serde_json::from_slice(json).map_err(|_| ConvertError::InvalidField(field))
+}
+
+fn string_map_to_proto(map: &BTreeMap<Arc<str>, Arc<str>>) -> HashMap<String, String> {
+    map.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect()
+}
+
+fn string_map_from_proto(map: HashMap<String, String>) -> BTreeMap<Arc<str>, Arc<str>> {
+    map.into_iter().map(|(key, value)| (key.into(), value.into())).collect()
 }
 
 /// To the wire.

@@ -1,17 +1,14 @@
-//! Questions, answers, actions and fired rules, in both directions.
+//! Questions, answers and fired rules, in both directions.
 
-use super::command::string_map_from_proto;
 use super::event::parse_field;
 use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
-use crate::internal::{self, rule_action};
 use crate::v1;
 use frontdesk_core::conversation::{
-    AcceptedInvitation, AnswerInput, AskedQuestion, FiredRule, GivenAnswer, LocalizedText,
-    OfferedChoice, QuestionPart,
+    AcceptedInvitation, AnswerInput, AskedQuestion, FiredRule, GivenAnswer, OfferedChoice,
+    QuestionPart,
 };
 use frontdesk_core::ids::{ClientMsgId, Seq};
-use frontdesk_core::rules::{QuestionKind, RuleAction, RuleActionKind, RuleTrigger};
-use frontdesk_core::time::Millis;
+use frontdesk_core::rules::{QuestionKind, RuleActionKind, RuleTrigger};
 
 fn question_kind_to_proto(kind: QuestionKind) -> v1::QuestionKind {
     match kind {
@@ -92,7 +89,7 @@ pub(super) fn question_part_from_proto(
     Ok(Some(Box::new(part)))
 }
 
-pub(super) fn answer_input_to_proto(input: &AnswerInput) -> v1::Answer {
+fn answer_input_to_proto(input: &AnswerInput) -> v1::Answer {
     v1::Answer {
         ask_seq: input.ask_seq.get(),
         value: input.value.to_string(),
@@ -107,15 +104,6 @@ pub fn answer_input_from_proto(answer: &v1::Answer) -> AnswerInput {
         ask_seq: Seq::new(answer.ask_seq),
         value: answer.value.as_str().into(),
         comment: answer.comment.as_str().into(),
-    }
-}
-
-pub(super) fn accepted_invitation_to_proto(
-    accepted: &AcceptedInvitation,
-) -> v1::AcceptedInvitation {
-    v1::AcceptedInvitation {
-        rule: accepted.rule.to_string(),
-        variant: accepted.variant.to_string(),
     }
 }
 
@@ -160,54 +148,6 @@ pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRul
 pub(super) fn action_kinds_from_proto(names: &[String]) -> Vec<RuleActionKind> {
     let by_name = |name: &String| RuleActionKind::ALL.into_iter().find(|a| a.as_str() == name);
     names.iter().filter_map(by_name).collect()
-}
-
-pub(super) fn rule_action_to_proto(action: &RuleAction) -> internal::RuleAction {
-    let action = match action {
-        RuleAction::RaisePriority(minutes) => rule_action::Action::RaisePriority(*minutes),
-        RuleAction::SetPriority(name) => rule_action::Action::SetPriority(name.to_string()),
-        RuleAction::MoveToQueue(queue) => rule_action::Action::MoveToQueue(queue.to_string()),
-        RuleAction::Notify => rule_action::Action::Notify(true),
-        RuleAction::Message(texts) => {
-            let texts =
-                texts.iter_translations().map(|(tag, text)| (tag.to_owned(), text.to_owned()));
-            rule_action::Action::Message(internal::LocalizedText { texts: texts.collect() })
-        }
-        RuleAction::Close => rule_action::Action::Close(true),
-        RuleAction::Ask(question) => rule_action::Action::Ask(question.to_string()),
-        RuleAction::Tag(tag) => rule_action::Action::Tag(tag.to_string()),
-        RuleAction::Mail(template) => rule_action::Action::Mail(template.to_string()),
-        RuleAction::Transcript => rule_action::Action::Transcript(true),
-        RuleAction::Webhook(name) => rule_action::Action::Webhook(name.to_string()),
-        RuleAction::Park(time) => rule_action::Action::ParkMs(time.map_or(0, Millis::get)),
-    };
-    internal::RuleAction { action: Some(action) }
-}
-
-pub(super) fn rule_action_from_proto(
-    action: internal::RuleAction,
-) -> Result<RuleAction, ConvertError> {
-    Ok(match action.action.ok_or(ConvertError::InvalidField("alarm.action"))? {
-        rule_action::Action::RaisePriority(minutes) => RuleAction::RaisePriority(minutes),
-        rule_action::Action::SetPriority(name) => {
-            RuleAction::SetPriority(parse_field(&name, "alarm.priority")?)
-        }
-        rule_action::Action::MoveToQueue(queue) => {
-            RuleAction::MoveToQueue(parse_field(&queue, "alarm.queue")?)
-        }
-        rule_action::Action::Notify(_) => RuleAction::Notify,
-        rule_action::Action::Message(message) => {
-            let texts = LocalizedText::new(string_map_from_proto(message.texts));
-            RuleAction::Message(texts.ok_or(ConvertError::InvalidField("alarm.message"))?)
-        }
-        rule_action::Action::Close(_) => RuleAction::Close,
-        rule_action::Action::Ask(name) => RuleAction::Ask(parse_field(&name, "alarm.ask")?),
-        rule_action::Action::Tag(tag) => RuleAction::Tag(tag.into()),
-        rule_action::Action::Mail(template) => RuleAction::Mail(template.into()),
-        rule_action::Action::Transcript(_) => RuleAction::Transcript,
-        rule_action::Action::Webhook(name) => RuleAction::Webhook(name.into()),
-        rule_action::Action::ParkMs(ms) => RuleAction::Park((ms > 0).then_some(Millis::new(ms))),
-    })
 }
 
 #[cfg(test)]

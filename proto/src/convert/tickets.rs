@@ -1,16 +1,13 @@
 //! Parking, targets, fields and priorities, in both directions.
 
 use super::alarm::millis_from_proto;
-use super::command::convert_list;
 use super::event::{parse_field, required_timestamp};
 use super::{
     ConvertError, millis_to_proto, participant_from_proto, participant_to_proto, timestamp_to_proto,
 };
 use crate::protobuf_time::ProtoTimestamp;
-use crate::{internal, v1};
-use frontdesk_core::conversation::{
-    CustomerState, EventBody, ParkRequest, Parking, TicketState, WakesOn,
-};
+use crate::v1;
+use frontdesk_core::conversation::{CustomerState, EventBody, ParkRequest, WakesOn};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::tickets::{
@@ -38,15 +35,6 @@ fn wake_time_from_proto(until: Option<&ProtoTimestamp>) -> Result<Option<Timesta
     until.map(|until| required_timestamp(Some(until), "until")).transpose()
 }
 
-pub(super) fn park_request_to_proto(request: &ParkRequest) -> v1::ParkConversation {
-    v1::ParkConversation {
-        conversation_id: String::new(),
-        wakes_on: wakes_on_to_proto(request.wakes_on).into(),
-        until: request.until.map(timestamp_to_proto),
-        seen_seq: request.seen_seq.map_or(0, Seq::get),
-    }
-}
-
 /// From the wire, without the conversation's id.
 pub fn park_request_from_proto(park: &v1::ParkConversation) -> Result<ParkRequest, ConvertError> {
     Ok(ParkRequest {
@@ -68,28 +56,12 @@ pub(super) fn parked_to_proto(
     }
 }
 
-fn parked_from_proto(parked: v1::Parked, since: Timestamp) -> Result<Parking, ConvertError> {
-    Ok(Parking {
+pub(super) fn parked_event_from_proto(parked: v1::Parked) -> Result<EventBody, ConvertError> {
+    Ok(EventBody::Parked {
         wakes_on: wakes_on_from_proto(parked.wakes_on())?,
         until: wake_time_from_proto(parked.until.as_ref())?,
         owner: parked.owner.map(participant_from_proto).transpose()?,
-        since,
     })
-}
-
-pub(super) fn parked_event_from_proto(parked: v1::Parked) -> Result<EventBody, ConvertError> {
-    let Parking { owner, until, wakes_on, .. } = parked_from_proto(parked, Timestamp::ZERO)?;
-    Ok(EventBody::Parked { owner, until, wakes_on })
-}
-
-pub(super) fn parking_to_proto(parking: &Parking) -> internal::Parking {
-    let parked = parked_to_proto(parking.owner.as_ref(), parking.until, parking.wakes_on);
-    internal::Parking { parked: Some(parked), since_ms: parking.since.as_millis() }
-}
-
-pub(super) fn parking_from_proto(parking: internal::Parking) -> Result<Box<Parking>, ConvertError> {
-    let since = Timestamp::from_millis(parking.since_ms);
-    parked_from_proto(parking.parked.unwrap_or_default(), since).map(Box::new)
 }
 
 pub(super) fn customer_state_to_proto(state: CustomerState) -> v1::CustomerState {
@@ -128,10 +100,11 @@ pub(super) fn due_times_from_proto(
     changed: v1::DueTimesChanged,
 ) -> Result<(Vec<DueTime>, Millis), ConvertError> {
     let paused_for = changed.paused_for.as_ref().and_then(millis_from_proto);
-    let due_times = convert_list(changed.due_times, |due| {
+    let due_times = changed.due_times.into_iter().map(|due| {
         let at = required_timestamp(due.at.as_ref(), "due_time.at")?;
         Ok(DueTime { at, target: target_from_proto(due.target())? })
-    })?;
+    });
+    let due_times = due_times.collect::<Result<_, ConvertError>>()?;
     Ok((due_times, paused_for.ok_or(ConvertError::InvalidField("paused_for"))?))
 }
 
@@ -147,29 +120,6 @@ pub fn field_values_from_proto(
     let to_entry =
         |(name, value): (String, String)| Ok((parse_field(&name, "a field's name")?, value.into()));
     values.into_iter().map(to_entry).collect()
-}
-
-pub(super) fn ticket_state_to_proto(ticket: &TicketState) -> internal::TicketState {
-    let missed = |target: &Target| v1::TargetMissed { target: target_to_proto(*target).into() };
-    internal::TicketState {
-        opened_at_ms: ticket.opened_at.as_millis(),
-        due: Some(due_times_to_proto(&ticket.due_times, ticket.paused_for)),
-        missed_targets: ticket.missed_targets.iter().map(missed).collect(),
-        fields: Some(field_values_to_proto(&ticket.fields)),
-    }
-}
-
-pub(super) fn ticket_state_from_proto(
-    ticket: internal::TicketState,
-) -> Result<TicketState, ConvertError> {
-    let (due_times, paused_for) = due_times_from_proto(ticket.due.unwrap_or_default())?;
-    Ok(TicketState {
-        opened_at: Timestamp::from_millis(ticket.opened_at_ms),
-        due_times,
-        paused_for,
-        missed_targets: convert_list(ticket.missed_targets, |m| target_from_proto(m.target()))?,
-        fields: field_values_from_proto(ticket.fields.unwrap_or_default().values)?,
-    })
 }
 
 /// To the wire, the highest first.

@@ -3,10 +3,11 @@
 
 use crate::ids::ClientMsgId;
 use crate::principal::Audience;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Activity {
     /// The journal stores an activity once for each author and id. An erasure keeps the id.
     pub id: ClientMsgId,

@@ -68,7 +68,7 @@ impl LocalizedText {
 }
 
 /// An alarm that is due, reported by the role `queueing`.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DueQueueAlarm {
     pub kind: AlarmKind,
     /// The queue that has the rule. Nothing happens if the conversation has left it.

@@ -17,7 +17,8 @@ use std::sync::Arc;
 const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
 
 /// The evidence that a message comes from the sender that it names.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum SenderCheck {
     Verified,
     Unverified,
@@ -26,7 +27,7 @@ pub enum SenderCheck {
 }
 
 /// Where a message came from.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageOrigin {
     pub channel: Arc<str>,
     /// The channel's own id of the message. May be empty.
@@ -47,7 +48,7 @@ pub struct MessageDelivery {
 }
 
 /// A message of the conversation's visitor.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceivedMessage {
     pub client_msg_id: ClientMsgId,
     pub text: Arc<str>,

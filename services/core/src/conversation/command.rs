@@ -12,10 +12,11 @@ use crate::matching::skills::Skills;
 use crate::principal::{Origin, Participant};
 use crate::tickets::FieldValues;
 use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartRequest {
     /// The gateway fills in the site's default queue.
     pub queue: QueueId,
@@ -40,14 +41,15 @@ pub struct StartRequest {
 }
 
 /// The invitation that a visitor has clicked. One that the site does not have is ignored.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcceptedInvitation {
     pub rule: Arc<str>,
     pub variant: Arc<str>,
 }
 
 /// The destination of a transfer.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum TransferTarget {
     Queue(QueueId),
     /// One agent, for whom it is reserved at first. Later any agent of the current queue may take
@@ -58,7 +60,8 @@ pub enum TransferTarget {
 }
 
 /// What happens to a conversation that its queue does not serve.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum UnservedAction {
     /// It moves to another queue and keeps its waiting time.
     MoveToQueue(QueueId),
@@ -68,8 +71,10 @@ pub enum UnservedAction {
     OfferCallback,
 }
 
-/// A request from a client or from another role. Every command may be repeated safely.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// A request from a client or from another role. Every command may be repeated safely. Between
+/// processes, it travels as the JSON of this type.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Command {
     /// Visitors only. Opens the conversation.
     Start(StartRequest),

@@ -26,7 +26,7 @@ pub struct Customer {
 }
 
 /// An anonymous visitor has signed in. The gateway has verified both identities.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerSignIn {
     pub anonymous_visitor: VisitorId,
     /// The customer's id as a visitor.

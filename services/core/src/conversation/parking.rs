@@ -41,7 +41,7 @@ pub struct Parking {
     pub wakes_on: WakesOn,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ParkRequest {
     pub wakes_on: WakesOn,
     pub until: Option<Timestamp>,

@@ -36,7 +36,7 @@ pub struct OfferedChoice {
 }
 
 /// An answer as the visitor sends it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnswerInput {
     /// The event with the question.
     pub ask_seq: Seq,

@@ -6,8 +6,8 @@ use crate::{
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::{
-    ConvertError, conversation_summary_from_proto, conversation_summary_to_proto, id_from_proto,
-    id_to_proto, principal_from_proto, principal_to_proto,
+    ConvertError, decode_json, encode_json, id_from_proto, id_to_proto, principal_from_proto,
+    principal_to_proto,
 };
 use frontdesk_proto::internal;
 
@@ -45,7 +45,7 @@ pub(super) fn attach_request_from_proto(
 
 pub(super) fn attach_reply_to_proto(attached: &GatewayAttachReply) -> internal::GatewayAttachReply {
     internal::GatewayAttachReply {
-        summary: Some(conversation_summary_to_proto(&attached.summary)),
+        summary_json: encode_json(&attached.summary),
         reader_is_staff: attached.audience == Audience::Internal,
         visible_head_seq: attached.visible_head.get(),
     }
@@ -54,9 +54,8 @@ pub(super) fn attach_reply_to_proto(attached: &GatewayAttachReply) -> internal::
 pub(super) fn attach_reply_from_proto(
     attached: internal::GatewayAttachReply,
 ) -> Result<GatewayAttachReply, ApiError> {
-    let summary = attached.summary.ok_or(ConvertError::InvalidField("summary"));
     Ok(GatewayAttachReply {
-        summary: summary.and_then(conversation_summary_from_proto).map_err(decoding_error)?,
+        summary: decode_json(&attached.summary_json, "summary").map_err(decoding_error)?,
         audience: if attached.reader_is_staff { Audience::Internal } else { Audience::Public },
         visible_head: Seq::new(attached.visible_head_seq),
     })
