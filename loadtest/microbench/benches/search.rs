@@ -11,10 +11,11 @@ use frontdesk_core::search::{
     EntryTerms, IndexEntry, IndexPosition, IndexQuery, SearchFilter, SearchedState,
 };
 use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::test_server::TestPostgresServer;
-use frontdesk_store::postgres::{PostgresDesk, PostgresSettings};
 use frontdesk_store::search_index::SearchIndexStore;
-use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+use frontdesk_store::sqlite::DataFolder;
 use rand::random_range;
 use std::error::Error;
 use std::time::Duration;
@@ -137,12 +138,12 @@ async fn fill_sqlite(
     folder: &std::path::Path,
     site: &SiteId,
     count: u64,
-) -> BenchResult<SqliteDesk> {
-    let store = SqliteDesk::open(&DataFolder::lock(folder)?)?;
+) -> BenchResult<DeskDatabase> {
+    let store = DeskDatabase::open_sqlite(&DataFolder::lock(folder)?, &[])?;
     // Larger first segments save merges while the index is filled.
     rusqlite::Connection::open(folder.join("search.db"))?
         .execute("INSERT INTO postings (postings, rank) VALUES ('hashsize', 67108864)", [])?;
-    fill_index(&store, site, count).await?;
+    fill_index(store.search_index(), site, count).await?;
     Ok(store)
 }
 
@@ -150,7 +151,7 @@ async fn fill_postgres(
     server: &TestPostgresServer,
     site: &SiteId,
     count: u64,
-) -> BenchResult<PostgresDesk> {
+) -> BenchResult<DeskDatabase> {
     let url = server.database_url("postgres");
     // The server listens a moment before it accepts connections.
     let (client, connection) = loop {
@@ -161,13 +162,13 @@ async fn fill_postgres(
     };
     let connection_task = frontdesk_telemetry::tasks::spawn("postgres.connection", connection);
     let settings = PostgresSettings { url, statement_timeout_ms: 60_000, ..Default::default() };
-    let store = PostgresDesk::open(&settings).await?;
+    let store = DeskDatabase::open_postgres(&settings, &[]).await?;
     // Filling is fastest without a log, and with the GIN index built at the end.
     let select_index = "SELECT pg_get_indexdef('search_entries_by_terms'::regclass)";
     let create_index: String = client.query_one(select_index, &[]).await?.get(0);
     let prepare = "DROP INDEX search_entries_by_terms; ALTER TABLE search_entries SET UNLOGGED";
     client.batch_execute(prepare).await?;
-    fill_index(&store, site, count).await?;
+    fill_index(store.search_index(), site, count).await?;
     client.batch_execute(&format!("SET maintenance_work_mem = '1GB'; {create_index}")).await?;
     client.batch_execute("VACUUM ANALYZE search_entries").await?;
     connection_task.abort();
@@ -179,12 +180,12 @@ fn measure_searches(criterion: &mut Criterion) {
     let count =
         std::env::var("CONVERSATIONS").map_or(100_000, |text| text.parse().expect("a number"));
     let site: SiteId = "shop".parse().expect("a valid id");
-    let mut measure = |database: &str, store: &dyn SearchIndexStore| {
+    let mut measure = |database: &str, store: &DeskDatabase| {
         for kind in SEARCH_KINDS {
             criterion.bench_function(&format!("search/{database}/{kind}"), |bencher| {
                 let search = |query| {
                     runtime
-                        .block_on(store.find_index_matches(&query, PAGE_LIMIT))
+                        .block_on(store.search_index().find_index_matches(&query, PAGE_LIMIT))
                         .expect("the search failed")
                 };
                 bencher.iter_batched(

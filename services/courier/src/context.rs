@@ -2,16 +2,17 @@
 
 use crate::follow::Cursors;
 use crate::settings::CourierSettings;
+use crate::store::CourierStore;
 use frontdesk_rpc::{ApiError, Clock, Desk, Sessions, ShardOwnership};
 use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::{DeskStore, DeskStoreError};
+use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
 use std::sync::Arc;
 
 pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
     pub desk: Arc<dyn Desk>,
     /// The desk's database, which also has the courier's tables.
-    pub store: Arc<dyn DeskStore>,
+    pub store: DeskDatabase,
     pub files: Arc<dyn AttachmentStore>,
     pub clock: Arc<dyn Clock>,
     pub owned_shards: ShardOwnership,
@@ -21,7 +22,7 @@ pub struct CourierDeps {
 pub(crate) struct CourierContext {
     pub(crate) sessions: Arc<dyn Sessions>,
     pub(crate) desk: Arc<dyn Desk>,
-    pub(crate) store: Arc<dyn DeskStore>,
+    pub(crate) store: CourierStore,
     pub(crate) files: Arc<dyn AttachmentStore>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) settings: Arc<CourierSettings>,
@@ -31,6 +32,7 @@ pub(crate) struct CourierContext {
 impl CourierContext {
     pub(crate) fn new(deps: CourierDeps, settings: CourierSettings) -> Self {
         let CourierDeps { sessions, desk, store, files, clock, .. } = deps;
+        let store = CourierStore::from(store);
         let cursors = Cursors::new(store.clone(), clock.clone());
         Self { sessions, desk, store, files, clock, settings: Arc::new(settings), cursors }
     }

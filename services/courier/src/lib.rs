@@ -12,6 +12,7 @@ mod mail;
 mod search;
 mod service;
 mod settings;
+mod store;
 mod webhooks;
 
 pub(crate) use context::CourierContext;
@@ -20,3 +21,10 @@ pub use mail::incoming::{examine_mailbox, fuzz_incoming_mail};
 pub use mail::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};
 pub use settings::CourierSettings;
+
+use frontdesk_store::desk::Schema;
+use frontdesk_store::schema;
+
+/// The tables of the subjects. A schema comes after those that it refers to.
+pub const COURIER_SCHEMAS: &[Schema] =
+    &[schema!("follow"), schema!("mail/incoming"), schema!("mail/outgoing")];

@@ -7,6 +7,7 @@ mod api_keys;
 mod attachments;
 mod audit;
 mod blocks;
+mod config_history;
 mod configuration;
 mod conversation_links;
 mod error;
@@ -16,11 +17,13 @@ mod fake_sessions;
 mod identity_secrets;
 mod images;
 mod metrics;
+mod seen_origins;
 mod service;
 mod service_state;
 mod settings;
 mod sign_in;
 mod statistics;
+mod store;
 #[cfg(test)]
 mod tests;
 mod validate;
@@ -37,3 +40,20 @@ pub use service::DeskService;
 pub use settings::{DeskSettings, PasswordCost};
 pub use statistics::StatisticsService;
 pub use visitor_data::VisitorDataService;
+
+use frontdesk_store::desk::Schema;
+use frontdesk_store::schema;
+
+/// The tables of the features. A schema comes after those that it refers to.
+pub const DESK_SCHEMAS: &[Schema] = &[
+    schema!("accounts"),
+    schema!("attachments"),
+    schema!("audit"),
+    schema!("blocks"),
+    schema!("config_history"),
+    schema!("conversation_links"),
+    schema!("images"),
+    schema!("seen_origins"),
+    schema!("sign_in"),
+    schema!("statistics"),
+];

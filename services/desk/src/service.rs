@@ -2,6 +2,7 @@
 
 pub use crate::service_state::DeskService;
 
+use crate::attachments::store::AttachmentListQuery;
 use crate::blocks::MAX_LISTED_BLOCKS;
 use crate::error::DeskError;
 use crate::validate;
@@ -25,7 +26,6 @@ use frontdesk_rpc::{
     TokenRevocationResult, UnbindIdentitiesResult,
 };
 use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
-use frontdesk_store::desk::AttachmentListQuery;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

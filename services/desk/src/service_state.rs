@@ -9,10 +9,11 @@ use crate::sign_in::known_networks::KnownNetworks;
 use crate::sign_in::refusals::RefusedSignInLog;
 use crate::sign_in::throttle::AccountLoginThrottle;
 use crate::sign_in::without_site::SiteTitles;
+use crate::store::DeskStore;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_rpc::{AgentAccount, SiteConfig};
-use frontdesk_store::desk::{DeskStore, Versioned};
+use frontdesk_store::desk::{DeskDatabase, Versioned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +23,7 @@ use std::time::Duration;
 const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 
 pub struct DeskService {
-    pub(crate) store: Arc<dyn DeskStore>,
+    pub(crate) store: DeskStore,
     pub(crate) password_checker: PasswordChecker,
     pub(crate) document_worker: DocumentWorker,
     pub(crate) sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
@@ -37,17 +38,15 @@ pub struct DeskService {
 }
 
 impl DeskService {
-    /// Creates the role on `store`. This takes as long as hashing one password.
+    /// Creates the role on a database with `DESK_SCHEMAS`. This takes as long as hashing one
+    /// password.
     ///
     /// # Errors
     /// `Invalid` if the settings are out of range.
-    pub async fn new(
-        store: Arc<dyn DeskStore>,
-        settings: &DeskSettings,
-    ) -> Result<Self, DeskError> {
+    pub async fn new(database: DeskDatabase, settings: &DeskSettings) -> Result<Self, DeskError> {
         let keep_for = settings.cache_for_ms.to_duration();
         Ok(Self {
-            store,
+            store: database.into(),
             password_checker: PasswordChecker::new(settings).await?,
             document_worker: DocumentWorker::default(),
             sites_by_id: ExpiringCache::new(keep_for),

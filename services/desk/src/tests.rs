@@ -10,20 +10,21 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{
     AgentAccount, ApiError, AttachmentRecord, Desk, PasswordSignIn, SignInTimeAndAddress,
 };
-use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::sqlite::DataFolder;
 use serde_json::json;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
 pub(crate) async fn start_desk(folder: &Path) -> DeskService {
-    let store = SqliteDesk::open(&DataFolder::lock(folder).unwrap()).unwrap();
+    let store =
+        DeskDatabase::open_sqlite(&DataFolder::lock(folder).unwrap(), crate::DESK_SCHEMAS).unwrap();
     let settings = DeskSettings {
         password_cost: PasswordCost { memory_kib: 64, passes: 1 },
         ..DeskSettings::default()
     };
-    DeskService::new(Arc::new(store), &settings).await.unwrap()
+    DeskService::new(store, &settings).await.unwrap()
 }
 
 pub(crate) fn demo_site_id() -> SiteId {

@@ -9,6 +9,7 @@ mod closed_output;
 mod cluster;
 mod ctl;
 mod demo_accounts;
+mod desk_schemas;
 mod dev;
 mod doctor;
 mod gateway_attachments;

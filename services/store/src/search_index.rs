@@ -1,5 +1,5 @@
 //! The interface of the search index. It stores numbers that `core` computes, and no text. It can
-//! be rebuilt from the journal at any time. `erase_courier_data` removes entries.
+//! be rebuilt from the journal at any time.
 
 use crate::desk::DeskStoreError;
 use async_trait::async_trait;
@@ -16,7 +16,7 @@ pub struct IndexMatch {
 
 /// These calls have connections of their own, so they delay no other call of the store.
 #[async_trait]
-pub trait SearchIndexStore {
+pub trait SearchIndexStore: Send + Sync {
     /// Sorted. Empty if the conversation has no entry.
     async fn load_index_terms(
         &self,
@@ -30,6 +30,13 @@ pub trait SearchIndexStore {
         &self,
         site: &SiteId,
         entries: Vec<IndexEntry>,
+    ) -> Result<(), DeskStoreError>;
+
+    /// Repeating it is harmless.
+    async fn erase_index_entry(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
     ) -> Result<(), DeskStoreError>;
 
     /// At most `limit` matches, the highest position first.

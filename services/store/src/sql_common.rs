@@ -1,10 +1,8 @@
-//! The parts that all databases have in common: the check of an append, and the codes of columns.
+//! The parts that the journals have in common: the check of an append, and the codes of columns.
 //! The codes belong to the stored format.
 
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, ErasedReason};
-use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::AttachmentState;
 use frontdesk_core::tickets::{NO_TIMER, TicketPosition};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
@@ -35,10 +33,6 @@ pub(crate) fn time_to_column(time: Timestamp) -> i64 {
     i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
-pub(crate) fn time_from_column(millis: i64) -> Timestamp {
-    Timestamp::from_millis(millis.cast_unsigned())
-}
-
 /// The columns `timer_at` and `due_at`.
 pub(crate) fn ticket_columns(summary: &ConversationSummary) -> (i64, Option<i64>) {
     let timer_at = time_column(summary.next_timer_at().unwrap_or(NO_TIMER));
@@ -67,42 +61,6 @@ pub(crate) fn erased_reason_from_name(name: &str) -> ErasedReason {
     match name == erased_reason_name(ErasedReason::Retention) {
         true => ErasedReason::Retention,
         false => ErasedReason::Request,
-    }
-}
-
-/// The name of a role in its column. The column accepts no other names.
-pub(crate) fn role_name(role: UserRole) -> &'static str {
-    match role {
-        UserRole::Supervisor => "supervisor",
-        UserRole::Agent => "agent",
-        // The column refuses this name, because visitors have no accounts.
-        UserRole::Visitor => "visitor",
-    }
-}
-
-/// The role with this name in its column.
-pub(crate) fn role_from_name(name: &str) -> UserRole {
-    if name == role_name(UserRole::Supervisor) { UserRole::Supervisor } else { UserRole::Agent }
-}
-
-/// The name of a file's state in its column. The column accepts no other names.
-pub(crate) fn attachment_state_name(state: AttachmentState) -> &'static str {
-    match state {
-        AttachmentState::Pending => "pending",
-        AttachmentState::Uploaded => "uploaded",
-        AttachmentState::Sending => "sending",
-        AttachmentState::Sent => "sent",
-        AttachmentState::Discarded => "discarded",
-    }
-}
-
-pub(crate) fn attachment_state_from_name(name: &str) -> AttachmentState {
-    match name {
-        "pending" => AttachmentState::Pending,
-        "uploaded" => AttachmentState::Uploaded,
-        "sending" => AttachmentState::Sending,
-        "discarded" => AttachmentState::Discarded,
-        _ => AttachmentState::Sent,
     }
 }
 

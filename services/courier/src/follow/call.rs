@@ -4,13 +4,13 @@ use super::followed_site::FollowedSite;
 use super::lane::LaneHandle;
 use super::metrics::count_batch;
 use super::pages::{ConversationPage, PageKey};
+use super::records::{CursorUpdate, SubscriberCursor, Subscription};
 use super::stoppable_task::with_jitter;
 use super::{BatchOutcome, EventBatch, NextCall};
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::subscribers::{CursorUpdate, SubscriberCursor, Subscription};
 use std::sync::Arc;
 use std::time::Duration;
 

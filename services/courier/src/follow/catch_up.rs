@@ -4,10 +4,10 @@
 use super::checks::{CONVERSATIONS_PER_PAGE, LATE_COMMIT_MARGIN};
 use super::followed_site::FollowedSite;
 use super::lane::LaneHandle;
+use super::records::{CatchUp, CatchUpStage, Subscription};
 use crate::context::store_error_to_api_error;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
-use frontdesk_store::subscribers::{CatchUp, CatchUpStage, Subscription};
 use std::sync::Arc;
 
 /// Takes one step and stores the new position. Returns whether there was progress.

@@ -1,11 +1,11 @@
 //! Lets subjects inspect and move the cursors of their subscribers.
 
+use super::records::{CursorCounts, SkipExtent, SubscriberCursor};
 use crate::context::store_error_to_api_error;
+use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Clock};
-use frontdesk_store::desk::DeskStore;
-use frontdesk_store::subscribers::{CursorCounts, SkipExtent, SubscriberCursor};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -15,13 +15,13 @@ use tokio::sync::watch;
 /// check.
 #[derive(Clone)]
 pub(crate) struct Cursors {
-    store: Arc<dyn DeskStore>,
+    store: CourierStore,
     clock: Arc<dyn Clock>,
     change_signals: Arc<Mutex<HashMap<SiteId, Weak<watch::Sender<()>>>>>,
 }
 
 impl Cursors {
-    pub(crate) fn new(store: Arc<dyn DeskStore>, clock: Arc<dyn Clock>) -> Self {
+    pub(crate) fn new(store: CourierStore, clock: Arc<dyn Clock>) -> Self {
         Self { store, clock, change_signals: Arc::default() }
     }
 

@@ -2,8 +2,8 @@
 //! is unlimited.
 
 use super::followed_site::FollowedSite;
+use super::records::CursorCounts;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::subscribers::CursorCounts;
 use metrics::{counter, gauge};
 use std::sync::Arc;
 

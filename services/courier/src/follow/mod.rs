@@ -13,7 +13,11 @@ mod follower;
 mod lane;
 mod metrics;
 mod pages;
+pub(crate) mod records;
 mod stoppable_task;
+mod store;
+#[cfg(test)]
+mod store_tests;
 mod subscriber;
 mod subscriptions;
 #[cfg(test)]

@@ -4,13 +4,13 @@
 use super::checks::run_checks;
 use super::followed_site::FollowedSite;
 use super::lane::{LaneHandle, run_lane};
+use super::records::Subscription;
 use super::stoppable_task::{FailureStreak, StoppableTask};
 use super::{Subject, Subscriber, SubscriberStart};
 use crate::context::store_error_to_api_error;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_store::desk::DeskStoreError;
-use frontdesk_store::subscribers::Subscription;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::watch;

@@ -47,7 +47,12 @@ impl HitReader<'_> {
         limit: u32,
     ) -> Result<Vec<IndexMatch>, ApiError> {
         let query = query.readable_by(self.reader);
-        self.context.store.find_index_matches(&query, limit).await.map_err(store_error_to_api_error)
+        self.context
+            .store
+            .search_index()
+            .find_index_matches(&query, limit)
+            .await
+            .map_err(store_error_to_api_error)
     }
 
     pub(super) async fn find_page(

@@ -31,7 +31,12 @@ impl SearchIndexer {
     /// Existing entries stay until they are replaced, so searches keep working.
     pub(super) async fn begin_rebuild(&self, site: &SiteId) -> Result<(), ApiError> {
         self.context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await?;
-        self.context.store.mark_site_as_indexed(site).await.map_err(store_error_to_api_error)
+        self.context
+            .store
+            .search_index()
+            .mark_site_as_indexed(site)
+            .await
+            .map_err(store_error_to_api_error)
     }
 
     pub(super) async fn is_index_incomplete(&self, site: &SiteId) -> Result<bool, ApiError> {
@@ -50,17 +55,24 @@ impl SearchIndexer {
 
     /// The cursors may outlive the index, for example in a restored backup.
     async fn rebuild_if_lost(&self, site: &SiteId) -> Result<(), ApiError> {
-        if self.context.store.is_site_indexed(site).await.map_err(store_error_to_api_error)? {
+        if self
+            .context
+            .store
+            .search_index()
+            .is_site_indexed(site)
+            .await
+            .map_err(store_error_to_api_error)?
+        {
             return Ok(());
         }
         self.begin_rebuild(site).await
     }
 
     async fn index_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
-        let (store, summary) = (&self.context.store, &*batch.summary);
+        let (index, summary) = (self.context.store.search_index(), &*batch.summary);
         let site = &summary.site;
         let stored =
-            store.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?;
+            index.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?;
         if stored.is_empty() {
             self.rebuild_if_lost(site).await?;
         }
@@ -72,7 +84,7 @@ impl SearchIndexer {
         if entry.terms == stored {
             return Ok(());
         }
-        store.put_index_entries(site, vec![entry]).await.map_err(store_error_to_api_error)
+        index.put_index_entries(site, vec![entry]).await.map_err(store_error_to_api_error)
     }
 }
 

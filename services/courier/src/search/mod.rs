@@ -99,6 +99,7 @@ pub(crate) async fn find_conversations_by_reference(
 ) -> Result<Vec<ConversationId>, ApiError> {
     let filter = SearchFilter { reference: reference.to_string(), ..SearchFilter::default() };
     let query = IndexQuery::from_filter(site, &filter);
-    let matches = context.store.find_index_matches(&query, MAX_REFERENCE_MATCHES).await;
+    let matches =
+        context.store.search_index().find_index_matches(&query, MAX_REFERENCE_MATCHES).await;
     Ok(matches.map_err(store_error_to_api_error)?.iter().map(|found| found.conversation).collect())
 }

@@ -7,6 +7,7 @@ mod subscriber;
 #[cfg(test)]
 mod tests;
 
+use crate::follow::records::SkipExtent;
 use crate::follow::{Subject, Subscriber};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
@@ -16,7 +17,6 @@ use frontdesk_core::webhooks::WebhookConfig;
 use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
-use frontdesk_store::subscribers::SkipExtent;
 use request::WebhookRequest;
 use sender::WebhookSender;
 use std::sync::Arc;

@@ -3,6 +3,9 @@
 pub(crate) mod own_account;
 pub(crate) mod password;
 pub(crate) mod password_links;
+pub(crate) mod store;
+#[cfg(test)]
+pub(crate) mod store_tests;
 
 use crate::accounts::password::Password;
 use crate::audit;

@@ -1,6 +1,7 @@
 //! Removes failed uploads, and files that no message names, after an hour. It must never remove a
 //! file that was sent. Every desk process sweeps, and repeating a step is harmless.
 
+use crate::attachments::store::AttachmentListQuery;
 use crate::metrics;
 use crate::service::DeskService;
 use frontdesk_core::ids::SiteId;
@@ -8,7 +9,7 @@ use frontdesk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::Clock;
 use frontdesk_store::attachments::{AttachmentStore, measure_file_operation};
-use frontdesk_store::desk::{AttachmentListQuery, DeskStoreError};
+use frontdesk_store::desk::DeskStoreError;
 use std::sync::Arc;
 use std::time::Duration;
 

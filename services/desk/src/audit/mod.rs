@@ -1,6 +1,10 @@
 //! Creates, checks and reads entries of the audit log. An entry records an action that is about to
 //! happen, not whether it succeeded.
 
+mod store;
+#[cfg(test)]
+mod store_tests;
+
 use crate::error::DeskError;
 use crate::service::DeskService;
 use crate::sign_in::refusals::SignInRefusalReason;

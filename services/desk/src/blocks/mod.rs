@@ -1,13 +1,17 @@
 //! Keeps the blocks of visitors. The audit log cannot be erased, so it never gets a block's reason
 //! or the visitor's name.
 
+pub(crate) mod store;
+#[cfg(test)]
+mod store_tests;
+
 use crate::audit::site_change_audit_entry;
+use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
-use frontdesk_store::people::VisitorBlockRemoval;
 use serde_json::json;
 
 /// At about 1.5 KiB each at most, a list stays below 1 MiB.

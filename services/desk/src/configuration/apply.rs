@@ -7,6 +7,7 @@ use super::mail::TakenMailAddresses;
 use super::{describe_config_changes, export, finish_problems, merge, parse_config_document};
 use crate::accounts::password::Password;
 use crate::audit;
+use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
@@ -16,7 +17,6 @@ use frontdesk_rpc::{
     SiteConfig, SiteConfigProblem, SystemClock,
 };
 use frontdesk_store::desk::Versioned;
-use frontdesk_store::site_setup::{ConfigChange, StoredConfigVersion};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;

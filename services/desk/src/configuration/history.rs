@@ -5,6 +5,7 @@
 
 use super::yaml_format::{YamlAgent, to_yaml_agent};
 use super::{change_lines, export};
+use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::ids::SiteId;
@@ -14,7 +15,6 @@ use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, Clock as _, SiteConfig, SystemClock};
 use frontdesk_store::desk::{DeskStoreError, Versioned};
-use frontdesk_store::site_setup::{ConfigChange, StoredConfigVersion};
 use serde_json::{Map, Value};
 use std::collections::{BTreeSet, HashMap};
 

@@ -1,5 +1,9 @@
 //! Links that open one conversation.
 
+mod store;
+#[cfg(test)]
+mod store_tests;
+
 use crate::accounts::password::random_characters;
 use crate::error::DeskError;
 use crate::service::DeskService;

@@ -1,5 +1,9 @@
 //! Stores the public images of a site, and removes those that its document no longer names.
 
+mod store;
+#[cfg(test)]
+mod store_tests;
+
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::ids::{AgentId, SiteId};

@@ -3,11 +3,12 @@
 //! and through other processes.
 
 use crate::sign_in::throttle::typed_account_name;
+use crate::store::DeskStore;
 use frontdesk_core::audit::{AuditAction, AuditQuery, MAX_PAGE_ENTRIES};
 use frontdesk_core::limits::Network;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::AgentAccount;
-use frontdesk_store::desk::{DeskStore, DeskStoreError};
+use frontdesk_store::desk::DeskStoreError;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -40,7 +41,7 @@ impl KnownNetworks {
 
     pub(crate) async fn restore_from_audit_log(
         &self,
-        store: &dyn DeskStore,
+        store: &DeskStore,
         account: &AgentAccount,
         now: Timestamp,
     ) -> Result<(), DeskStoreError> {

@@ -3,6 +3,9 @@
 pub(crate) mod known_networks;
 pub(crate) mod refusals;
 pub(crate) mod settings;
+mod store;
+#[cfg(test)]
+mod store_tests;
 pub(crate) mod throttle;
 pub(crate) mod with_password;
 pub(crate) mod with_provider;

@@ -7,11 +7,12 @@
 use crate::audit::{self, SignInMethod};
 use crate::service::DeskService;
 use crate::sign_in::throttle;
+use crate::store::DeskStore;
 use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::limits::repeat_filter::RepeatFilter;
 use frontdesk_rpc::{AgentAccount, SignInTimeAndAddress};
-use frontdesk_store::desk::{DeskStore, DeskStoreError};
+use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::tasks;
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -118,7 +119,7 @@ impl DeskService {
             match store.find_account_by_email(&site, &email).await {
                 Ok(Some(account)) => {
                     let restored =
-                        known_networks.restore_from_audit_log(&*store, &account, origin.at);
+                        known_networks.restore_from_audit_log(&store, &account, origin.at);
                     if let Err(error) = restored.await {
                         tracing::warn!(
                             event = "sign_in.known_networks_failed",
@@ -145,7 +146,7 @@ impl DeskService {
 
 /// A refusal that may be the first of its series.
 struct RefusalEntryWriter {
-    store: Arc<dyn DeskStore>,
+    store: DeskStore,
     series_filter: Arc<Mutex<RepeatFilter<AgentId>>>,
     started_at: Instant,
     account: AgentId,

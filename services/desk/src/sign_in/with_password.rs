@@ -122,9 +122,8 @@ mod tests {
     use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_desk};
     use crate::{DeskService, DeskSettings, PasswordCost};
     use frontdesk_rpc::{ApiError, Desk as _};
-    use frontdesk_store::desk::DeskStore as _;
-    use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
-    use std::sync::Arc;
+    use frontdesk_store::desk::DeskDatabase;
+    use frontdesk_store::sqlite::DataFolder;
 
     #[tokio::test(start_paused = true)]
     async fn stranger_cannot_lock_out_known_networks_and_browsers() {
@@ -156,7 +155,7 @@ mod tests {
             password_cost: PasswordCost { memory_kib: 64, passes: 1 },
             ..DeskSettings::default()
         };
-        let other_desk = DeskService::new(desk.store.clone(), &settings).await.unwrap();
+        let other_desk = DeskService::new((*desk.store).clone(), &settings).await.unwrap();
         for desk in [&desk, &other_desk] {
             guess_until_throttled(desk, STRANGER).await;
             assert_eq!(sign_in(desk, "2001:db8::2", false, "correct horse").await, Ok(()));
@@ -191,7 +190,9 @@ mod tests {
     #[tokio::test]
     async fn unchecked_passwords_do_not_delay_sign_ins() {
         let temp = tempfile::tempdir().unwrap();
-        let store = Arc::new(SqliteDesk::open(&DataFolder::lock(temp.path()).unwrap()).unwrap());
+        let store =
+            DeskDatabase::open_sqlite(&DataFolder::lock(temp.path()).unwrap(), crate::DESK_SCHEMAS)
+                .unwrap();
         let settings = DeskSettings {
             password_cost: PasswordCost { memory_kib: 64, passes: 1 },
             ..DeskSettings::default()
@@ -202,7 +203,7 @@ mod tests {
             let sign_in = password_sign_in("demo", &account.email, "correct horse");
             desk.sign_in_with_password(sign_in).await.unwrap_err()
         };
-        store.set_password_hash(&demo_site_id(), account.id, "damaged".into()).await.unwrap();
+        desk.store.set_password_hash(&demo_site_id(), account.id, "damaged".into()).await.unwrap();
         for _ in 0..20 {
             let error = fail_sign_in().await;
             assert!(matches!(error, ApiError::Internal(_)), "{error}");

@@ -6,6 +6,9 @@ mod report;
 mod rule_counts;
 mod rule_trial;
 mod statistics_config;
+mod store;
+#[cfg(test)]
+mod store_tests;
 #[cfg(test)]
 mod tests;
 mod today_counts;

@@ -2,6 +2,7 @@
 
 use super::{MAX_FAILURES, VisitorDataService};
 use crate::audit;
+use crate::blocks::store::VisitorBlockRemoval;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
@@ -9,7 +10,6 @@ use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
 use frontdesk_store::attachments::measure_file_operation;
-use frontdesk_store::people::VisitorBlockRemoval;
 
 impl VisitorDataService {
     /// Erases a visitor's data, after writing `author` to the audit log. Without `author` it

@@ -2,13 +2,13 @@
 //! an erasure is harmless.
 
 use super::VisitorDataService;
+use crate::blocks::store::VisitorBlockRemoval;
 use crate::metrics;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::privacy::{PendingErasure, RetentionPeriods};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _, SiteConfig};
-use frontdesk_store::people::VisitorBlockRemoval;
 use rand::RngExt as _;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;

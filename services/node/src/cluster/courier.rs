@@ -4,16 +4,18 @@ use super::ClusterRoleError;
 use super::backends::{open_attachment_store, open_when_postgres_is_reachable};
 use super::queueing_and_routing::{ClusterMembership, cluster_joined_readiness_check};
 use super::role_process::RoleProcess;
+use crate::desk_schemas::all_desk_schemas;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{CourierDeps, start_courier};
 use frontdesk_rpc::{LocalRoles, RemoteDesk, RemoteSessions, ShardOwnership};
-use frontdesk_store::postgres::PostgresDesk;
+use frontdesk_store::desk::DeskDatabase;
 use std::sync::Arc;
 
 pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let listener = process.bind_internal_listener().await?;
-    let open = async |settings: &_| PostgresDesk::open(settings).await;
+    let open =
+        async |settings: &_| DeskDatabase::open_postgres(settings, &all_desk_schemas()).await;
     let Some(store) = open_when_postgres_is_reachable(&mut process, open).await? else {
         return Ok(());
     };
@@ -23,7 +25,7 @@ pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterR
     let deps = CourierDeps {
         sessions,
         desk: Arc::new(RemoteDesk::new(cluster.clone())),
-        store: Arc::new(store),
+        store,
         files,
         clock: cluster.cluster_clock(),
         owned_shards: ShardOwnership::owning_no_shards(),

@@ -5,23 +5,25 @@ use super::backends::{
     check_cluster_joined, open_attachment_store, open_when_postgres_is_reachable,
 };
 use super::role_process::{RoleProcess, leave_cluster};
+use crate::desk_schemas::all_desk_schemas;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk::{AttachmentSweep, DeskService, StatisticsService, VisitorDataService};
 use frontdesk_rpc::{LocalRoles, RemoteSessions};
-use frontdesk_store::postgres::PostgresDesk;
+use frontdesk_store::desk::DeskDatabase;
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
 use std::sync::Arc;
 
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let listener = process.bind_internal_listener().await?;
-    let open = async |settings: &_| PostgresDesk::open(settings).await;
+    let open =
+        async |settings: &_| DeskDatabase::open_postgres(settings, &all_desk_schemas()).await;
     let Some(store) = open_when_postgres_is_reachable(&mut process, open).await? else {
         return Ok(());
     };
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
-    let desk = Arc::new(DeskService::new(Arc::new(store), &process.settings.desk).await?);
+    let desk = Arc::new(DeskService::new(store, &process.settings.desk).await?);
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Desk])?;
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
     let clock = cluster.cluster_clock();

@@ -5,6 +5,7 @@ mod observer_relay;
 
 use crate::announcement::DevAnnouncement;
 use crate::cli::{DemoAccountsArgs, DevArgs};
+use crate::desk_schemas::all_desk_schemas;
 use crate::gateway_attachments::GatewayAttachments;
 use crate::health_listener::{
     self, AdminToken, AdminTokenTooShort, DebugPages, GatewayInspectorCell, HealthListenerState,
@@ -30,8 +31,9 @@ use frontdesk_rpc::{
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
+use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::journal::Journal;
-use frontdesk_store::sqlite::{DataFolder, SqliteDesk, SqliteJournal, SqliteOpenError};
+use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
 use frontdesk_telemetry::traces::{ProcessIdentity, TracesError, init_traces};
 use frontdesk_telemetry::{LogError, MetricsError, tasks};
 use futures::FutureExt as _;
@@ -88,7 +90,7 @@ pub(crate) enum DevError {
 struct EmbeddedStorage {
     folder: DataFolder,
     journal: Arc<SqliteJournal>,
-    desk_store: Arc<SqliteDesk>,
+    desk_store: DeskDatabase,
     files: Arc<dyn AttachmentStore>,
     bus: Arc<LocalBus>,
     clock: Arc<SteadyClock>,
@@ -264,7 +266,7 @@ fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, DevErro
     let folder = DataFolder::lock(&settings.data)?;
     Ok(EmbeddedStorage {
         journal: Arc::new(SqliteJournal::open(&folder)?),
-        desk_store: Arc::new(SqliteDesk::open(&folder)?),
+        desk_store: DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?,
         files: Arc::new(LocalAttachments::open(folder.path().join("attachments"))?),
         bus: Arc::new(LocalBus::new()),
         clock: Arc::default(),

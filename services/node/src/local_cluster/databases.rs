@@ -6,7 +6,8 @@ use super::cluster_files::{ClusterFiles, replace_private_file};
 use super::layout::ClusterLayout;
 use super::postgres_settings;
 use super::supervised_process::ProcessSpec;
-use frontdesk_store::postgres::PostgresDesk;
+use crate::desk_schemas::all_desk_schemas;
+use frontdesk_store::desk::DeskDatabase;
 use rustix::process::Signal;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -131,11 +132,11 @@ pub(super) async fn open_desk_store(
     layout: &ClusterLayout,
     files: &ClusterFiles,
     time_limit: Duration,
-) -> Result<PostgresDesk, LocalClusterError> {
+) -> Result<DeskDatabase, LocalClusterError> {
     let settings = postgres_settings(files.postgres_url(layout));
     let deadline = Instant::now() + time_limit;
     loop {
-        match PostgresDesk::open(&settings).await {
+        match DeskDatabase::open_postgres(&settings, &all_desk_schemas()).await {
             Ok(desk) => return Ok(desk),
             Err(error) if Instant::now() >= deadline => return Err(error.into()),
             Err(_) => sleep(DATABASE_RETRY_DELAY).await,

@@ -7,14 +7,14 @@ use super::cluster_files::write_private_file;
 use crate::announcement::DemoAccount;
 use crate::cli::{DemoSiteArgs, OutputFormat};
 use crate::demo_accounts;
+use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskService, DeskSettings};
-use frontdesk_store::postgres::PostgresDesk;
+use frontdesk_store::desk::DeskDatabase;
 use serde::Serialize;
 use std::io::{self, Write as _};
-use std::sync::Arc;
 
 /// The default name of the site.
 pub(super) const DEFAULT_SITE_NAME: &str = "demo";
@@ -38,10 +38,10 @@ struct DemoAccountsOutput<'a> {
 }
 
 pub(super) async fn create_demo_site(
-    store: PostgresDesk,
+    store: DeskDatabase,
     spec: DemoSiteSpec<'_>,
 ) -> Result<(DemoSite, Vec<DemoAccount>), LocalClusterError> {
-    let desk = DeskService::new(Arc::new(store), &DeskSettings::default()).await?;
+    let desk = DeskService::new(store, &DeskSettings::default()).await?;
     let site = desk.ensure_example_site(spec.site, spec.origins).await?;
     let (id, key) = (site.site.id.to_string(), site.site.widget_key.clone());
     let DemoSiteSpec { reset_passwords, extra_agents, .. } = spec;
@@ -56,7 +56,7 @@ pub(crate) async fn create_and_print_demo_site(
     settings: &FrontdeskSettings,
     args: &DemoSiteArgs,
 ) -> Result<(), LocalClusterError> {
-    let store = PostgresDesk::open(&settings.postgres).await?;
+    let store = DeskDatabase::open_postgres(&settings.postgres, &all_desk_schemas()).await?;
     let spec = DemoSiteSpec {
         site: &args.site,
         origins: &args.origin,

@@ -7,7 +7,9 @@ use super::settings::PostgresSettings;
 use super::tls::PostgresTls;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use frontdesk_telemetry::tasks;
+use futures::TryStreamExt as _;
 use std::collections::HashMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -114,7 +116,7 @@ impl PostgresPool {
     /// Returns the connection of a slot if it is open and not locked.
     fn get_connection_if_open(&self, slot_index: usize) -> Option<Arc<PostgresConnection>> {
         let slot = self.state.slots[slot_index].try_lock().ok()?;
-        slot.connection.clone().filter(|connection| !connection.client.is_closed())
+        slot.connection.clone().filter(|connection| connection.is_open())
     }
 
     /// Returns the connection of a slot, and opens it if necessary. `slot_index` must be below
@@ -124,8 +126,7 @@ impl PostgresPool {
         slot_index: usize,
     ) -> Result<Arc<PostgresConnection>, StatementError> {
         let mut slot = self.state.slots[slot_index].lock().await;
-        if let Some(connection) =
-            slot.connection.as_ref().filter(|connection| !connection.client.is_closed())
+        if let Some(connection) = slot.connection.as_ref().filter(|connection| connection.is_open())
         {
             return Ok(connection.clone());
         }
@@ -133,8 +134,7 @@ impl PostgresPool {
         if slot.retry_after.is_some_and(|until| Instant::now() < until) {
             return Err(StatementError::NotApplied("the database is unreachable".into()));
         }
-        match PostgresConnection::connect(&self.state.connection_target, &self.state.settings).await
-        {
+        match self.open_separate_connection().await {
             Ok(connection) => {
                 let connection = Arc::new(connection);
                 *slot = ConnectionSlot {
@@ -150,6 +150,13 @@ impl PostgresPool {
                 Err(StatementError::NotApplied(error.to_string()))
             }
         }
+    }
+
+    /// Opens a connection to the same database that no other caller gets.
+    pub(super) async fn open_separate_connection(
+        &self,
+    ) -> Result<PostgresConnection, PostgresOpenError> {
+        PostgresConnection::connect(&self.state.connection_target, &self.state.settings).await
     }
 
     /// Runs a statement on any connection.
@@ -198,20 +205,38 @@ impl PostgresConnection {
         }
     }
 
+    pub(super) fn is_open(&self) -> bool {
+        !self.client.is_closed()
+    }
+
     /// Runs a statement, which is prepared once for each connection.
     pub(super) async fn query_rows(
         &self,
         sql: &'static str,
         params: QueryParams<'_>,
     ) -> Result<Vec<Row>, StatementError> {
+        Ok(self.query_rows_and_count(sql, params).await?.0)
+    }
+
+    /// Also returns the number of rows that the statement has changed or found.
+    pub(super) async fn query_rows_and_count(
+        &self,
+        sql: &'static str,
+        params: QueryParams<'_>,
+    ) -> Result<(Vec<Row>, u64), StatementError> {
         // Nothing has happened in the database before the statement itself is sent.
         let prepared = timeout(self.answer_timeout, self.prepare_statement(sql)).await;
         let statement =
             prepared.map_err(|_| StatementError::NotApplied("no answer in time".into()))?;
         let statement =
             statement.map_err(|e| StatementError::NotApplied(describe_postgres_error(&e)))?;
-        match timeout(self.answer_timeout, self.client.query(&statement, params)).await {
-            Ok(Ok(rows)) => Ok(rows),
+        let query = async {
+            let mut stream = pin!(self.client.query_raw(&statement, params.to_vec()).await?);
+            let rows = stream.as_mut().try_collect().await?;
+            Ok((rows, stream.rows_affected().unwrap_or(0)))
+        };
+        match timeout(self.answer_timeout, query).await {
+            Ok(Ok(answer)) => Ok(answer),
             Ok(Err(error)) => Err(StatementError::from_postgres_error(&error)),
             Err(_) => {
                 // A late answer would belong to nobody, so the connection is closed.

@@ -148,11 +148,11 @@ async fn erased_text_is_in_no_table() {
     let sampled_columns = connection.query_rows(SELECT_SAMPLED_COLUMNS, &[]).await.unwrap();
     let sampled_columns: Vec<&str> = sampled_columns.iter().map(|row| row.get(0)).collect();
     assert!(sampled_columns.contains(&"site"), "{sampled_columns:?}");
-    for column in ["summary", "payload", "records", "name", "bytes"] {
+    for column in ["summary", "payload", "records", "bytes"] {
         assert!(!sampled_columns.contains(&column), "values of {column} are kept");
     }
 }
 
 /// Columns whose values are copied into the planner's statistics.
-const SELECT_SAMPLED_COLUMNS: &str = "SELECT DISTINCT attname::text FROM pg_stats
-    WHERE schemaname = 'public' AND tablename NOT IN ('sites', 'accounts', 'audit')";
+const SELECT_SAMPLED_COLUMNS: &str =
+    "SELECT DISTINCT attname::text FROM pg_stats WHERE schemaname = 'public'";

@@ -1,5 +1,6 @@
 //! The errors of the database, and their meaning.
 
+use crate::desk::SchemaError;
 use tokio_postgres::Error;
 use tokio_postgres::error::{Severity, SqlState};
 
@@ -58,6 +59,8 @@ pub enum PostgresOpenError {
     /// The tables could not be created or changed.
     #[error("cannot create or update the database tables: {0}")]
     MigrationFailed(String),
+    #[error(transparent)]
+    DeskSchema(#[from] SchemaError),
 }
 
 impl PostgresOpenError {

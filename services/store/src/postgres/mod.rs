@@ -13,8 +13,9 @@ mod examination;
 mod journal;
 mod pooler_check;
 mod schema_migration;
+mod search_index;
 mod settings;
-#[cfg(test)]
+#[cfg(any(test, feature = "conformance"))]
 pub(crate) mod test_database;
 #[cfg(any(test, feature = "conformance"))]
 pub mod test_server;
@@ -23,7 +24,7 @@ mod tls;
 mod tls_tests;
 
 pub use attachments::PostgresAttachments;
-pub use desk::PostgresDesk;
+pub(crate) use desk::PostgresDesk;
 pub use error::PostgresOpenError;
 pub use examination::{PostgresExamination, examine_postgres};
 pub use journal::PostgresJournal;

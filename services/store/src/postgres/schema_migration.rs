@@ -1,9 +1,13 @@
 //! Creates and updates the tables. The first process does the work and the others wait for it, so
 //! any number of processes may call this at once.
 
+use super::connection_pool::PostgresConnection;
 use super::error::{PostgresOpenError, StatementError};
 use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
+use crate::desk::{
+    Dialect, SELECT_APPLIED_SCHEMAS, Schema, SchemaError, script_for_missing_schemas,
+};
 
 /// Each is run once, in this order. A migration never changes after a release.
 const MIGRATIONS: [&str; 1] =
@@ -18,11 +22,33 @@ pub(super) fn newest_schema_version() -> i32 {
     i32::try_from(MIGRATIONS.len()).unwrap_or(i32::MAX)
 }
 
-/// Updates the database to the schema of this program.
+/// Updates the tables of the journal, of the search index and of uploaded files.
 pub(super) async fn migrate_schema(settings: &PostgresSettings) -> Result<(), PostgresOpenError> {
+    begin_migration(settings).await?.execute_sql_batch("COMMIT").await.map_err(to_migration_error)
+}
+
+/// Like `migrate_schema`, and also creates the desk's missing tables.
+pub(super) async fn migrate_schema_with_desk(
+    settings: &PostgresSettings,
+    schemas: &[Schema],
+) -> Result<(), PostgresOpenError> {
+    let connection = begin_migration(settings).await?;
+    let to_error = |failure: StatementError| SchemaError(failure.to_string());
+    let rows = connection.query_rows(SELECT_APPLIED_SCHEMAS, &[]).await.map_err(to_error)?;
+    let applied: Vec<_> = rows.iter().map(|row| (row.get(0), row.get(1))).collect();
+    let script = script_for_missing_schemas(Dialect::Postgres, schemas, &applied)?;
+    Ok(connection.execute_sql_batch(&(script + "COMMIT")).await.map_err(to_error)?)
+}
+
+fn to_migration_error(failure: StatementError) -> PostgresOpenError {
+    PostgresOpenError::MigrationFailed(failure.to_string())
+}
+
+/// Runs the missing `MIGRATIONS` in a transaction that holds the lock. The caller commits it.
+async fn begin_migration(
+    settings: &PostgresSettings,
+) -> Result<PostgresConnection, PostgresOpenError> {
     let connection = connect_with_own_session(settings).await?;
-    let to_migration_error =
-        |failure: StatementError| PostgresOpenError::MigrationFailed(failure.to_string());
     connection
         .execute_sql_batch(&format!(
             "BEGIN; {SET_MIGRATION_TIMEOUTS}; SELECT pg_advisory_xact_lock({MIGRATION_LOCK_ID})"
@@ -49,5 +75,5 @@ pub(super) async fn migrate_schema(settings: &PostgresSettings) -> Result<(), Po
             .await
             .map_err(to_migration_error)?;
     }
-    connection.execute_sql_batch("COMMIT").await.map_err(to_migration_error)
+    Ok(connection)
 }

@@ -12,7 +12,7 @@ static SHARED_POSTGRES_SERVER: LazyLock<TestPostgresServer> = LazyLock::new(star
 static NEXT_DATABASE_NUMBER: AtomicU32 = AtomicU32::new(0);
 
 /// A separate server, for a test that stops it.
-pub(super) fn start_server() -> TestPostgresServer {
+pub(crate) fn start_server() -> TestPostgresServer {
     TestPostgresServer::start().expect("the tests need PostgreSQL's programs")
 }
 
@@ -32,7 +32,7 @@ fn settings_with_long_timeouts(url: String) -> PostgresSettings {
 }
 
 /// An empty database on `server`.
-pub(super) async fn create_empty_database_on(server: &TestPostgresServer) -> PostgresSettings {
+pub(crate) async fn create_empty_database_on(server: &TestPostgresServer) -> PostgresSettings {
     let name = format!("fresh_{}", NEXT_DATABASE_NUMBER.fetch_add(1, Ordering::Relaxed));
     let pool = PostgresPool::new(&settings_with_long_timeouts(server.database_url("postgres")), 1)
         .expect("a URL");
@@ -53,4 +53,11 @@ pub(super) async fn create_empty_database_on(server: &TestPostgresServer) -> Pos
         .await
         .expect("a database");
     settings_with_long_timeouts(server.database_url(&name))
+}
+
+/// Runs statements on a separate connection.
+pub(crate) async fn execute_sql(settings: &PostgresSettings, sql: &str) -> Result<(), String> {
+    let pool = PostgresPool::new(settings, 1).expect("a URL");
+    let connection = pool.open_separate_connection().await.expect("a connection");
+    connection.execute_sql_batch(sql).await.map_err(|error| error.to_string())
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 /// Longest wait for a lock of SQLite. Only a checkpoint holds one.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Prepared statements that each connection keeps. This is more than the code contains.
-const MAX_CACHED_STATEMENTS: usize = 64;
+const MAX_CACHED_STATEMENTS: usize = 256;
 /// Page cache of the connection that writes.
 const WRITER_CACHE_KIB: i64 = 64 * 1024;
 /// Page cache of each connection that reads.

@@ -1,5 +1,6 @@
 //! Errors of opening a file, and the meaning of SQLite's error codes.
 
+use crate::desk::SchemaError;
 use rusqlite::ErrorCode;
 use std::path::PathBuf;
 
@@ -29,6 +30,8 @@ pub enum SqliteOpenError {
         /// The newest format that this program knows.
         supported: u32,
     },
+    #[error("{path}: {source}")]
+    Schema { path: PathBuf, source: SchemaError },
     /// SQLite cannot use the file.
     #[error("cannot use database {path}: {source}")]
     Sqlite {

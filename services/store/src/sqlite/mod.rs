@@ -4,13 +4,13 @@
 pub mod backup;
 mod data_folder;
 mod database_file;
-mod desk;
+pub(crate) mod desk;
 mod error;
 mod journal;
+mod search_index;
 mod thread_pool;
 
 pub use data_folder::DataFolder;
-pub use desk::SqliteDesk;
 pub use error::SqliteOpenError;
 pub use journal::SqliteJournal;
 

@@ -6,17 +6,16 @@ use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
-use frontdesk_desk::{DeskService, DeskSettings, NewAgent, PasswordCost};
+use frontdesk_desk::{DESK_SCHEMAS, DeskService, DeskSettings, NewAgent, PasswordCost};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{AgentStatus, TakeOver, Token};
-use frontdesk_store::desk::DeskStore;
-use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::sqlite::DataFolder;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Arc;
 use tempfile::TempDir;
 
 const FIRST_SITE: &str = "first";
@@ -175,7 +174,7 @@ impl PermissionFixture {
 /// Creates two sites with accounts and returns their public keys.
 async fn create_sites_with_accounts(data: &Path) -> [String; 2] {
     let folder = DataFolder::lock(data).expect("cannot lock the data folder");
-    let store = Arc::new(SqliteDesk::open(&folder).expect("cannot create the desk's tables"));
+    let store = DeskDatabase::open_sqlite(&folder, DESK_SCHEMAS).expect("cannot create the tables");
     let settings = DeskSettings {
         password_cost: PasswordCost { memory_kib: 64, passes: 1 },
         ..DeskSettings::default()

@@ -42,24 +42,6 @@ pub enum CountedStep {
     Used,
 }
 
-impl CountedStep {
-    pub const ALL: [Self; 4] = [Self::Shown, Self::Clicked, Self::Started, Self::Used];
-
-    /// The name belongs to the stored format.
-    pub const fn stored_name(self) -> &'static str {
-        match self {
-            Self::Shown => "shown",
-            Self::Clicked => "clicked",
-            Self::Started => "started",
-            Self::Used => "used",
-        }
-    }
-
-    pub fn from_stored_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|step| step.stored_name() == name)
-    }
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RuleCountKey {
     /// The name of the rule.

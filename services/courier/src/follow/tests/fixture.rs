@@ -12,7 +12,8 @@ use frontdesk_core::site::{QueueConfig, SiteConfig};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{Courier as _, Desk, HeadNotice, ShardOwnership};
 use frontdesk_store::attachments::LocalAttachments;
-use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::sqlite::DataFolder;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -139,7 +140,11 @@ impl Fixture {
         let deps = CourierDeps {
             sessions: sessions.clone(),
             desk: Arc::new(UnusedDesk),
-            store: Arc::new(SqliteDesk::open(&DataFolder::lock(folder.path()).unwrap()).unwrap()),
+            store: DeskDatabase::open_sqlite(
+                &DataFolder::lock(folder.path()).unwrap(),
+                crate::COURIER_SCHEMAS,
+            )
+            .unwrap(),
             files: Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap()),
             clock: Arc::new(move || start_time + Millis::from(started.elapsed())),
             owned_shards: ShardOwnership::owning_all_shards(),

@@ -6,6 +6,7 @@ mod fixture;
 pub(crate) use fixture::test_site_config;
 
 use super::{BatchOutcome, NextCall, Pace, SubscriberStart};
+use crate::follow::records::SkipExtent;
 use fake_sessions::test_site_id;
 use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};
 use frontdesk_core::cluster::shard::ShardId;
@@ -13,7 +14,6 @@ use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, Courier as _, HeadNotice, ShardHost as _};
-use frontdesk_store::subscribers::SkipExtent;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;

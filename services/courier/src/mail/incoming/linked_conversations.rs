@@ -3,6 +3,7 @@
 
 use super::mail_identity::link_id_of_sender;
 use super::receiver::MailReceiver;
+use super::store::IncomingMailRecord;
 use super::thread_search::FoundThread;
 use super::threads::ThreadEvidence;
 use crate::context::store_error_to_api_error;
@@ -11,7 +12,6 @@ use frontdesk_core::conversation::{Activity, ConversationSummary};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::incoming_mail::IncomingMailRecord;
 
 impl MailReceiver {
     /// The evidence is never signed: the claimant may have got our mails at another address before.

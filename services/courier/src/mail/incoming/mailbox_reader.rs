@@ -7,13 +7,13 @@ use super::imap_connection::{ImapConnection, ImapError, ListedMail};
 use super::mail_files::FileNeed;
 use super::postponed_mails::{postpone_mail, rewind_to_postponed_mails};
 use super::receiver::{MailReceiver, ReceiveError};
+use super::store::PostponedMail;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::incoming::{
     MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES, MailboxCursor, reconnect_delay,
 };
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail};
 use frontdesk_store::desk::DeskStoreError;
-use frontdesk_store::incoming_mail::PostponedMail;
 use frontdesk_telemetry::LogLimit;
 use metrics::{counter, gauge};
 use std::collections::HashMap;
@@ -164,7 +164,7 @@ impl<'a> MailboxReader<'a> {
         let (validity, newest_uid) = (connection.uid_validity, connection.newest_uid);
         let mut stored = context.store.find_mailbox_cursor(&name).await?;
         if let Some(outdated) = stored.filter(|cursor| cursor.uid_validity != validity) {
-            stored = Some(rewind_to_postponed_mails(&*context.store, &name, outdated).await?);
+            stored = Some(rewind_to_postponed_mails(&context.store, &name, outdated).await?);
             self.attempts.clear();
         }
         let cursor =
@@ -228,7 +228,7 @@ impl<'a> MailboxReader<'a> {
                 let progress = self.read_mail(connection, uid, listed).await?;
                 if let MailProgress::WaitsForLimit(site) = progress {
                     let mail = PostponedMail { uid, site, handled_until: cursor.handled_until };
-                    postpone_mail(&*context.store, &name, mail).await?;
+                    postpone_mail(&context.store, &name, mail).await?;
                 }
                 self.report_progress();
             }

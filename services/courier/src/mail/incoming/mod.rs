@@ -20,6 +20,9 @@ mod postponed_mails;
 mod quoted_text;
 mod receiver;
 mod sender_check;
+mod store;
+#[cfg(test)]
+mod store_tests;
 mod thread_search;
 mod threads;
 

@@ -1,15 +1,16 @@
 //! Remembers the mails of the IMAP mailbox that a site's limit has held back. The cursor moves past
 //! such a mail only after it is stored here, and a renumbering must not lose it.
 
+use super::store::PostponedMail;
+use crate::store::CourierStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::incoming::MailboxCursor;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{DeskStore, DeskStoreError};
-use frontdesk_store::incoming_mail::PostponedMail;
+use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::LogLimit;
 
 pub(super) async fn postpone_mail(
-    store: &dyn DeskStore,
+    store: &CourierStore,
     mailbox: &str,
     mail: PostponedMail,
 ) -> Result<(), DeskStoreError> {
@@ -33,7 +34,7 @@ fn log_postponed_mail(site: &SiteId, uid: u32) {
 /// The UIDs of postponed mails mean nothing after a renumbering. This moves the cursor's time back
 /// before these mails, so that they count as new, and only then forgets them.
 pub(super) async fn rewind_to_postponed_mails(
-    store: &dyn DeskStore,
+    store: &CourierStore,
     mailbox: &str,
     cursor: MailboxCursor,
 ) -> Result<MailboxCursor, DeskStoreError> {
@@ -49,13 +50,11 @@ pub(super) async fn rewind_to_postponed_mails(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_store::sqlite::{DataFolder, SqliteDesk};
+    use crate::store::TestStore;
 
     #[tokio::test]
     async fn postponed_mail_counts_as_new_after_a_renumbering() {
-        let folder = tempfile::tempdir().unwrap();
-        let store: &dyn DeskStore =
-            &SqliteDesk::open(&DataFolder::lock(folder.path()).unwrap()).unwrap();
+        let store = &TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
         let at_day = |day: u64| Timestamp::from_millis(day * 86_400_000);
         let cursor = MailboxCursor::resume_reading(None, 7, 0, at_day(2));
         let (site, handled_until) = ("shop".parse().unwrap(), cursor.handled_until);

@@ -9,6 +9,7 @@ use super::mail_files::FileNeed;
 use super::mail_identity::sender_visitor_id;
 use super::parsed_mail::{ParsedMail, parse_mail};
 use super::sender_check::check_sender;
+use super::store::IncomingMailRecord;
 use super::thread_search::FoundThread;
 use super::threads::MailSender;
 use crate::CourierContext;
@@ -21,7 +22,6 @@ use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail, SiteConfig, with_deadline};
-use frontdesk_store::incoming_mail::IncomingMailRecord;
 use metrics::counter;
 use std::sync::Arc;
 use std::time::Duration;
@@ -107,7 +107,7 @@ impl MailReceiver {
         mail: &ParsedMail,
         file_need: FileNeed,
     ) -> Result<MailReceipt, ReceiveError> {
-        let load_key = || MailKey::load_from_store(&*self.context.store);
+        let load_key = || MailKey::load_from_store(&self.context.store);
         let key = self.mail_key.get_or_try_init(load_key).await?;
         let mut threads = self.find_signed_threads(mail, key).await?;
         let site = match site {

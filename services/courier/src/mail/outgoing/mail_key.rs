@@ -3,10 +3,10 @@
 
 use crate::context::store_error_to_api_error;
 use crate::mail::status::MailKind;
+use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::mail::{MailAddress, MailAddressHash};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::DeskStore;
 use ring::hmac;
 use uuid::Uuid;
 
@@ -51,7 +51,7 @@ impl MailKey {
         Self(hmac::Key::new(hmac::HMAC_SHA256, secret))
     }
 
-    pub(crate) async fn load_from_store(store: &dyn DeskStore) -> Result<Self, ApiError> {
+    pub(crate) async fn load_from_store(store: &CourierStore) -> Result<Self, ApiError> {
         let new_secret: [u8; 32] = rand::random();
         let secret =
             store.load_or_create_mail_key(new_secret).await.map_err(store_error_to_api_error)?;

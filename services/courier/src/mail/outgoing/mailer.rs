@@ -14,7 +14,7 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::mail::{MailAddress, MailClass, MailLimit};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::mail::SentMailRecord;
+use frontdesk_store::desk::SentMailRecord;
 use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
 
@@ -89,7 +89,7 @@ impl Mailer {
     }
 
     pub(super) async fn mail_key(&self) -> Result<&MailKey, ApiError> {
-        self.key.get_or_try_init(|| MailKey::load_from_store(&*self.context.store)).await
+        self.key.get_or_try_init(|| MailKey::load_from_store(&self.context.store)).await
     }
 
     /// A link to a page of the gateway. `path` does not begin with a slash.

@@ -13,6 +13,9 @@ mod plan_tests;
 mod service;
 mod smtp;
 mod staff_mails;
+mod store;
+#[cfg(test)]
+mod store_tests;
 mod subscriber;
 mod texts;
 

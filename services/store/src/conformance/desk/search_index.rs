@@ -1,12 +1,17 @@
-//! Tests the search index against the definition of a match in `core`.
+//! Tests both search indexes against the definition of a match in `core`.
 
-use super::{DeskSubject, site_id};
-use crate::desk::DeskStore;
+use super::{TestDatabase, site_id};
+use crate::desk::DeskDatabase;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::search::{EntryTerms, IndexEntry, IndexQuery, SearchFilter, SearchedState};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
+
+crate::test_on_both_databases!(&[];
+    index_pages_contain_exactly_the_matches,
+    index_entries_are_replaced_and_erased,
+);
 
 fn numbered_conversation(number: u64) -> ConversationId {
     ConversationId::from_uuid(Uuid::from_u128(u128::from(number) + 1))
@@ -28,11 +33,12 @@ fn text_query(site: &SiteId, text: &str) -> IndexQuery {
     IndexQuery::from_filter(site, &SearchFilter { text: text.into(), ..SearchFilter::default() })
 }
 
-async fn find_all_pages(desk: &dyn DeskStore, query: &IndexQuery) -> Vec<ConversationId> {
+async fn find_all_pages(desk: &DeskDatabase, query: &IndexQuery) -> Vec<ConversationId> {
     let (mut found, mut last_position) = (Vec::new(), None);
     loop {
         let query = query.clone().after_page(last_position);
-        let page = desk.find_index_matches(&query, 300).await.expect("cannot search");
+        let page =
+            desk.search_index().find_index_matches(&query, 300).await.expect("cannot search");
         found.extend(page.iter().map(|found| found.conversation));
         if page.len() < 300 {
             return found;
@@ -41,19 +47,19 @@ async fn find_all_pages(desk: &dyn DeskStore, query: &IndexQuery) -> Vec<Convers
     }
 }
 
-async fn put_entries(desk: &dyn DeskStore, site: &SiteId, entries: &[IndexEntry]) {
-    assert_eq!(desk.put_index_entries(site, entries.to_vec()).await, Ok(()));
+async fn put_entries(desk: &DeskDatabase, site: &SiteId, entries: &[IndexEntry]) {
+    assert_eq!(desk.search_index().put_index_entries(site, entries.to_vec()).await, Ok(()));
 }
 
 /// There are more entries than PostgreSQL reads in order, so both of its plans run.
-pub async fn index_pages_contain_exactly_the_matches(subject: &mut dyn DeskSubject) {
-    let (desk, site, other_site) = (subject.desk_store(), site_id("one"), site_id("two"));
+async fn index_pages_contain_exactly_the_matches(desk: &mut TestDatabase<DeskDatabase>) {
+    let (site, other_site) = (site_id("one"), site_id("two"));
     let entries: Vec<IndexEntry> = (0..4_400)
         .map(|n| numbered_entry(&site, n, &format!("all a{} b{} 退款{}", n % 2, n % 7, n % 1_100)))
         .collect();
-    put_entries(&*desk, &site, &entries).await;
+    put_entries(desk, &site, &entries).await;
     // An entry of another site must not be found even if it has the same terms.
-    put_entries(&*desk, &other_site, &[numbered_entry(&site, 9_001, "all a1")]).await;
+    put_entries(desk, &other_site, &[numbered_entry(&site, 9_001, "all a1")]).await;
 
     let texts = ["", "all", "a1 b3", "退款 17", "missing", "a0 a1", "all\" OR * NEAR(\0 '); --"];
     let mut queries = texts.map(|text| text_query(&site, text)).to_vec();
@@ -74,41 +80,63 @@ pub async fn index_pages_contain_exactly_the_matches(subject: &mut dyn DeskSubje
     for query in &queries {
         let matching = entries.iter().rev().filter(|entry| query.matches_entry(entry));
         let expected: Vec<_> = matching.map(|entry| entry.conversation).collect();
-        assert_eq!(find_all_pages(&*desk, query).await, expected, "{query:?}");
+        assert_eq!(find_all_pages(desk, query).await, expected, "{query:?}");
         counts.push(expected.len());
     }
     assert_eq!(counts, [4_400, 4_400, 315, 4, 0, 0, 0, 20, 472, 29]);
 }
 
-pub async fn index_entries_are_replaced_and_erased(subject: &mut dyn DeskSubject) {
-    let (desk, site) = (subject.desk_store(), site_id("one"));
+async fn index_entries_are_replaced_and_erased(desk: &mut TestDatabase<DeskDatabase>) {
+    let site = site_id("one");
     let [first, second] = [1, 2].map(numbered_conversation);
-    assert_eq!(desk.is_site_indexed(&site).await, Ok(false));
+    assert_eq!(desk.search_index().is_site_indexed(&site).await, Ok(false));
     for _ in 0..2 {
-        assert_eq!(desk.mark_site_as_indexed(&site).await, Ok(()));
+        assert_eq!(desk.search_index().mark_site_as_indexed(&site).await, Ok(()));
     }
-    put_entries(&*desk, &site, &[numbered_entry(&site, 2, "red old")]).await;
+    put_entries(desk, &site, &[numbered_entry(&site, 2, "red old")]).await;
     for text in ["red old", "red old new", "red", "red", "red old", "red new"] {
-        put_entries(&*desk, &site, &[numbered_entry(&site, 1, text)]).await;
+        put_entries(desk, &site, &[numbered_entry(&site, 1, text)]).await;
     }
-    drop(desk);
 
-    subject.crash_and_reopen_store().await;
-    let desk = subject.desk_store();
-    assert_eq!(desk.is_site_indexed(&site).await, Ok(true));
-    assert_eq!(desk.is_site_indexed(&site_id("two")).await, Ok(false));
+    desk.crash_and_reopen().await;
+    assert_eq!(desk.search_index().is_site_indexed(&site).await, Ok(true));
+    assert_eq!(desk.search_index().is_site_indexed(&site_id("two")).await, Ok(false));
     let stored_terms = numbered_entry(&site, 1, "red new").terms;
-    assert_eq!(desk.load_index_terms(&site, first).await, Ok(stored_terms));
-    assert_eq!(desk.load_index_terms(&site_id("two"), first).await, Ok(vec![]));
-    assert_eq!(find_all_pages(&*desk, &text_query(&site, "red")).await, [second, first]);
-    assert_eq!(find_all_pages(&*desk, &text_query(&site, "old")).await, [second]);
-    assert_eq!(find_all_pages(&*desk, &text_query(&site, "red new")).await, [first]);
+    assert_eq!(desk.search_index().load_index_terms(&site, first).await, Ok(stored_terms));
+    assert_eq!(desk.search_index().load_index_terms(&site_id("two"), first).await, Ok(vec![]));
+    assert_eq!(find_all_pages(desk, &text_query(&site, "red")).await, [second, first]);
+    assert_eq!(find_all_pages(desk, &text_query(&site, "old")).await, [second]);
+    assert_eq!(find_all_pages(desk, &text_query(&site, "red new")).await, [first]);
 
     for conversation in [first, first, second] {
         assert_eq!(desk.erase_courier_data(&site, conversation).await, Ok(()));
-        assert_eq!(desk.load_index_terms(&site, conversation).await, Ok(vec![]));
-        assert!(!find_all_pages(&*desk, &text_query(&site, "red")).await.contains(&conversation));
+        assert_eq!(desk.search_index().load_index_terms(&site, conversation).await, Ok(vec![]));
+        assert!(!find_all_pages(desk, &text_query(&site, "red")).await.contains(&conversation));
     }
-    put_entries(&*desk, &site, &[numbered_entry(&site, 1, "blue")]).await;
-    assert!(find_all_pages(&*desk, &text_query(&site, "new")).await.is_empty());
+    put_entries(desk, &site, &[numbered_entry(&site, 1, "blue")]).await;
+    assert!(find_all_pages(desk, &text_query(&site, "new")).await.is_empty());
+}
+
+#[tokio::test]
+async fn search_uses_gin_only_if_reading_in_order_would_not_fill_the_page() {
+    let desk = TestDatabase::<DeskDatabase>::on_postgres(&[]).await;
+    // Every nth entry has the term n. The term 0 is frequent only in the first window.
+    let fill = "INSERT INTO search_entries SELECT gen_random_uuid(), place, 'one', ARRAY(
+            SELECT n FROM unnest('{5, 40, 150}'::bigint[]) n WHERE place % n = 0
+            UNION ALL SELECT 0 WHERE place > 1995 OR place < 10
+        ) FROM generate_series(1, 2000) place; ANALYZE search_entries";
+    desk.execute_sql(fill).await.unwrap();
+    for (term, uses_gin) in [(5, false), (40, false), (150, true), (0, true)] {
+        let check = format!(
+            "DO $$ DECLARE page bigint[] := ARRAY(SELECT found_place FROM
+                find_search_matches('one', '{{{term}}}', '{{}}', '{{}}', 0, 9999, 10, 100));
+            BEGIN
+                ASSERT {uses_gin} = (pg_stat_get_xact_numscans(
+                    'search_entries_by_terms'::regclass) > 0), 'wrong plan';
+                ASSERT page = ARRAY(SELECT place FROM search_entries WHERE {term} = ANY (terms)
+                    ORDER BY place DESC LIMIT 10), 'wrong page';
+            END $$"
+        );
+        assert_eq!(desk.execute_sql(&check).await, Ok(()), "term {term}");
+    }
 }

@@ -150,21 +150,17 @@ fn copy_folder(from: &Path, to: &Path) -> Result<(), BackupError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sqlite::{DataFolder, SqliteDesk};
+    use crate::sqlite::DataFolder;
+    use crate::sqlite::backup::open_test_desk;
 
     #[test]
     fn backup_gets_the_earlier_cursors() {
         let folder = tempfile::tempdir().unwrap();
         let [early, late] = ["early", "late"].map(|name| folder.path().join(name));
         let create_desk_with_cursor = |data: &Path, seq: u32| {
-            SqliteDesk::open(&DataFolder::lock(data).unwrap()).unwrap().close();
+            open_test_desk(&DataFolder::lock(data).unwrap()).close();
             let file = data.join(desk::DESK_FILE_NAME);
-            let rows = format!(
-                "INSERT INTO sites (id, version, key, settings) VALUES ('shop', 1, 'key', '');
-                INSERT INTO subscriptions VALUES ('shop', 'mail', 0, 1, 0, 0, NULL);
-                INSERT INTO subscribers (site, subscriber, conversation, seq, head)
-                VALUES ('shop', 'mail', x'01', {seq}, {seq})"
-            );
+            let rows = format!("INSERT INTO subscribers VALUES ({seq})");
             Connection::open(&file).unwrap().execute_batch(&rows).unwrap();
             file
         };

@@ -79,6 +79,15 @@ impl BackupError {
     }
 }
 
+/// The tables of the roles that a backup counts or copies, without their columns.
+#[cfg(test)]
+fn open_test_desk(folder: &super::DataFolder) -> crate::desk::DeskDatabase {
+    let sql = "CREATE TABLE accounts (id); CREATE TABLE attachments (id); CREATE TABLE audit (id);
+        CREATE TABLE subscriptions (name); CREATE TABLE subscribers (seq);";
+    let schemas = [crate::desk::Schema { name: "roles", sql }];
+    crate::desk::DeskDatabase::open_sqlite(folder, &schemas).unwrap()
+}
+
 /// Adds the path to an I/O error.
 fn file_error(path: &Path) -> impl FnOnce(io::Error) -> BackupError {
     let path = path.to_owned();

@@ -2,8 +2,9 @@
 
 use super::{BackupError, check_backup, create_backup, restore_backup};
 use crate::attachments::{AttachmentStore as _, LocalAttachments};
+use crate::desk::DeskDatabase;
 use crate::journal::{Append, AppendOutcome, Journal as _, Record, RecordPageQuery};
-use crate::sqlite::{DataFolder, SqliteDesk, SqliteJournal};
+use crate::sqlite::{DataFolder, SqliteJournal};
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Epoch, Seq};
@@ -21,7 +22,7 @@ const EPOCH: Epoch = Epoch::new(40);
 
 struct BackupFixture {
     journal: SqliteJournal,
-    _desk: SqliteDesk,
+    _desk: DeskDatabase,
     temp: TempDir,
 }
 
@@ -37,7 +38,7 @@ impl BackupFixture {
             .store_file(&"demo".parse().unwrap(), file, Bytes::from_static(b"file").into())
             .await
             .unwrap();
-        Self { journal, _desk: SqliteDesk::open(&folder).unwrap(), temp }
+        Self { journal, _desk: super::open_test_desk(&folder), temp }
     }
 
     async fn append_event(&self, seq: u32) {

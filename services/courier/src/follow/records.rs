@@ -1,0 +1,95 @@
+//! How far each subscriber has followed each conversation, and when it must be called again. These
+//! records contain no data about visitors.
+
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// A subscriber of a site.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Subscription {
+    pub(crate) name: String,
+    /// Earlier events are left out.
+    pub(crate) starts_at: Timestamp,
+    /// 1 at first. Rises with each replay.
+    pub(crate) generation: u32,
+    /// Cursors of an earlier generation go back to this time.
+    pub(crate) replay_from: Timestamp,
+    /// The start of the last complete search for changed conversations.
+    pub(crate) checked_at: Timestamp,
+    /// Set while the subscriber has not seen the events from before its start or replay.
+    pub(crate) catch_up: Option<CatchUp>,
+}
+
+/// The position in the search for conversations that a new or replayed subscriber must see.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CatchUp {
+    pub(crate) stage: CatchUpStage,
+    /// The last change of the last listed conversation. In the last stage: the end of the lists.
+    pub(crate) reached: Timestamp,
+    pub(crate) after_id: Option<ConversationId>,
+    /// The number of conversations found so far.
+    pub(crate) conversations: u64,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum CatchUpStage {
+    #[default]
+    ListingChanged,
+    /// Live conversations may have messages that are newer than their summaries.
+    ListingLive,
+    FinishingDueCalls,
+}
+
+/// The progress of one subscriber in one conversation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct SubscriberCursor {
+    pub(crate) conversation: ConversationId,
+    /// The last event that the subscriber has handled.
+    pub(crate) seq: Seq,
+    /// The last event that the courier knows of.
+    pub(crate) head: Seq,
+    /// The generation of the subscription for which `seq` is valid. 0 before the first call.
+    pub(crate) generation: u32,
+    /// Rises with each change of `seq`, so that an outdated change can be refused.
+    pub(crate) revision: u64,
+    /// The time of the next call. A failed cursor without one is stuck.
+    pub(crate) due_at: Option<Timestamp>,
+    /// Failures in a row.
+    pub(crate) attempts: u32,
+    pub(crate) failing_since: Option<Timestamp>,
+    pub(crate) last_error: Option<String>,
+    /// Whether the conversation was live at the last call.
+    pub(crate) is_live: bool,
+    /// Set when nothing is left to do for an erased conversation.
+    pub(crate) erased_at: Option<Timestamp>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct CursorUpdate {
+    /// The new values, with the revision that was read.
+    pub(crate) cursor: SubscriberCursor,
+    /// Keeps `due_at` even if new events or a replay have arrived since the cursor was read.
+    pub(crate) keeps_due_time: bool,
+}
+
+/// Numbers of conversations. Each is counted at most once.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct CursorCounts {
+    /// Due now, without a failure.
+    pub(crate) pending: u64,
+    /// Failed, and will be retried.
+    pub(crate) failing: u64,
+    /// Failed, and will not be retried.
+    pub(crate) stuck: u64,
+    pub(crate) oldest_failure: Option<Timestamp>,
+}
+
+/// The events that a failed cursor leaves out before its next call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SkipExtent {
+    NoEvent,
+    NextEvent,
+    AllEvents,
+}

@@ -1,0 +1,47 @@
+//! The tables of the mail key and of the addresses that have unsubscribed. They contain keyed
+//! hashes, never an address or a text.
+
+use crate::store::CourierStore;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::mail::MailAddressHash;
+use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_store::sql;
+
+impl CourierStore {
+    /// The secret of this database for Message-IDs and hashes. Stores `new_key` if there is none.
+    pub(crate) async fn load_or_create_mail_key(&self, new_key: [u8; 32]) -> StoreResult<Vec<u8>> {
+        // The update changes nothing. It makes the statement return a key that exists already.
+        let insert = sql!(
+            "INSERT INTO mail_key (id, secret) VALUES (1, $1)
+            ON CONFLICT (id) DO UPDATE SET secret = mail_key.secret RETURNING secret",
+            new_key,
+        );
+        self.fetch_one(insert, Row::read).await
+    }
+
+    pub(crate) async fn suppress_mail_address(
+        &self,
+        site: &SiteId,
+        address: MailAddressHash,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO mail_suppressions (site, address) VALUES ($1, $2) ON CONFLICT DO NOTHING",
+            site,
+            address,
+        );
+        self.execute(insert).await
+    }
+
+    pub(crate) async fn is_mail_address_suppressed(
+        &self,
+        site: &SiteId,
+        address: MailAddressHash,
+    ) -> StoreResult<bool> {
+        let select = sql!(
+            "SELECT EXISTS (SELECT 1 FROM mail_suppressions WHERE site = $1 AND address = $2)",
+            site,
+            address,
+        );
+        self.fetch_one(select, Row::read).await
+    }
+}

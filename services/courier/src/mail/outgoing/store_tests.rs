@@ -1,0 +1,26 @@
+//! Tests the mail key and the suppressed addresses on both databases.
+
+use crate::store::TestStore;
+use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_store::desk::DeskStoreError;
+
+frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
+    mail_key_and_suppressions_are_durable,
+);
+
+async fn mail_key_and_suppressions_are_durable(desk: &mut TestStore) {
+    let (one, two) = (site_id("one"), site_id("two"));
+    add_sites(desk, &["one"]).await;
+    assert_eq!(desk.load_or_create_mail_key([1; 32]).await, Ok(vec![1; 32]));
+    for _ in 0..2 {
+        assert_eq!(desk.suppress_mail_address(&one, [7; 16]).await, Ok(()));
+    }
+    let unknown_site = desk.suppress_mail_address(&two, [7; 16]).await;
+    assert_eq!(unknown_site, Err(DeskStoreError::Missing("site")));
+
+    desk.crash_and_reopen().await;
+    assert_eq!(desk.load_or_create_mail_key([2; 32]).await, Ok(vec![1; 32]));
+    assert_eq!(desk.is_mail_address_suppressed(&one, [7; 16]).await, Ok(true));
+    assert_eq!(desk.is_mail_address_suppressed(&one, [8; 16]).await, Ok(false));
+    assert_eq!(desk.is_mail_address_suppressed(&two, [7; 16]).await, Ok(false));
+}

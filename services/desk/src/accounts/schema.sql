@@ -1,0 +1,24 @@
+-- `profile` is JSON. Tokens of an earlier `generation` are refused.
+CREATE TABLE accounts (
+    id uuid PRIMARY KEY,
+    site text NOT NULL REFERENCES sites (id),
+    email text NOT NULL,
+    role text NOT NULL CHECK (role IN ('agent', 'supervisor')),
+    profile text NOT NULL,
+    disabled boolean NOT NULL,
+    password_hash text NOT NULL,
+    generation bigint NOT NULL DEFAULT 0,
+    UNIQUE (site, email)
+);
+
+CREATE INDEX accounts_with_email ON accounts (email);
+
+-- Links with which people choose a password. An account has at most one.
+CREATE TABLE password_links (
+    account uuid PRIMARY KEY REFERENCES accounts (id),
+    site text NOT NULL,
+    token_hash bytea NOT NULL UNIQUE,
+    purpose text NOT NULL,
+    generation bigint NOT NULL,
+    expires_at bigint NOT NULL
+);

@@ -1,0 +1,249 @@
+//! The tables of accounts and of their password links. E-mail addresses must be in lower case. A
+//! change of an account that the site does not have fails with `Missing`.
+
+use crate::store::DeskStore;
+use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::site::AgentAccount;
+use frontdesk_store::desk::{
+    DeskStoreError, Row, Statement, StoreResult, as_json, as_name, confirm_if_unanswered,
+};
+use frontdesk_store::sql;
+use std::collections::BTreeMap;
+
+pub(crate) const SELECT_ACCOUNTS: &str =
+    "SELECT id, site, email, role, profile, disabled, generation, password_hash FROM accounts";
+const SELECT_LINKS: &str =
+    "SELECT site, account, token_hash, purpose, generation, expires_at FROM password_links";
+
+impl DeskStore {
+    pub(crate) async fn list_accounts(&self, site: &SiteId) -> StoreResult<Vec<AgentAccount>> {
+        let select = sql!("{SELECT_ACCOUNTS} WHERE site = $1 ORDER BY email", site);
+        self.fetch_all(select, read_account).await
+    }
+
+    pub(crate) async fn find_account(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+    ) -> StoreResult<Option<AgentAccount>> {
+        let select = sql!("{SELECT_ACCOUNTS} WHERE site = $1 AND id = $2", site, id);
+        self.fetch_optional(select, read_account).await
+    }
+
+    /// The hash is a PHC string.
+    pub(crate) async fn find_account_and_password_hash(
+        &self,
+        site: &SiteId,
+        email: &str,
+    ) -> StoreResult<Option<(AgentAccount, String)>> {
+        let select = sql!("{SELECT_ACCOUNTS} WHERE site = $1 AND email = $2", site, email);
+        self.fetch_optional(select, read_account_and_hash).await
+    }
+
+    pub(crate) async fn find_account_by_email(
+        &self,
+        site: &SiteId,
+        email: &str,
+    ) -> StoreResult<Option<AgentAccount>> {
+        Ok(self.find_account_and_password_hash(site, email).await?.map(|(account, _)| account))
+    }
+
+    /// Accounts of all sites, with the hashes of their passwords.
+    pub(crate) async fn list_accounts_with_email(
+        &self,
+        email: &str,
+        limit: u32,
+    ) -> StoreResult<Vec<(AgentAccount, String)>> {
+        let select = sql!("{SELECT_ACCOUNTS} WHERE email = $1 ORDER BY id LIMIT $2", email, limit);
+        self.fetch_all(select, read_account_and_hash).await
+    }
+
+    pub(crate) async fn add_account(
+        &self,
+        account: AgentAccount,
+        password_hash: String,
+    ) -> StoreResult<()> {
+        let added = self.execute(add_account_statement(&account, &password_hash)).await;
+        let is_stored =
+            async { Ok(self.find_account(&account.site, account.id).await? == Some(account)) };
+        confirm_if_unanswered(added, is_stored).await
+    }
+
+    pub(crate) async fn change_account(&self, account: AgentAccount) -> StoreResult<()> {
+        self.execute(change_account_statement(&account)).await
+    }
+
+    /// Replaces only the name. It can therefore not undo a supervisor's change that was stored
+    /// after `account` was read.
+    pub(crate) async fn change_account_name(&self, account: AgentAccount) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE accounts SET profile = /*sqlite json_set(profile, '$.name', $4)*/
+                /*postgres jsonb_set(profile::jsonb, ARRAY['name'], to_jsonb($4::text))::text*/
+            WHERE site = $1 AND id = $2 AND generation = $3",
+            account.site,
+            account.id,
+            account.token_generation,
+            account.profile.name,
+        );
+        self.execute(update.or_missing("account")).await
+    }
+
+    pub(crate) async fn set_password_hash(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+        password_hash: String,
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE accounts SET password_hash = $3,
+                generation = generation + CASE WHEN password_hash <> $3 THEN 1 ELSE 0 END
+            WHERE site = $1 AND id = $2",
+            site,
+            id,
+            password_hash,
+        );
+        self.execute(update.or_missing("account")).await
+    }
+
+    /// Returns the new token generation.
+    pub(crate) async fn revoke_account_tokens(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+    ) -> StoreResult<u32> {
+        self.fetch_one(revoke_tokens_statement(site, id), Row::read).await
+    }
+
+    pub(crate) async fn list_token_generations(
+        &self,
+        site: &SiteId,
+    ) -> StoreResult<BTreeMap<AgentId, u32>> {
+        let select =
+            sql!("SELECT id, generation FROM accounts WHERE site = $1 AND generation > 0", site);
+        let generations = self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
+        Ok(generations.into_iter().collect())
+    }
+
+    /// Replaces the account's previous link.
+    pub(crate) async fn put_password_link(&self, link: PasswordLinkRecord) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO password_links (site, account, token_hash, purpose, generation, expires_at)
+            SELECT site, id, $3, $4, $5, $6 FROM accounts WHERE site = $1 AND id = $2
+            ON CONFLICT (account) DO UPDATE
+            SET token_hash = $3, purpose = $4, generation = $5, expires_at = $6",
+            link.site,
+            link.account,
+            link.token_hash,
+            as_name(&link.purpose),
+            link.token_generation,
+            link.expires_at,
+        );
+        self.execute(insert.or_missing("account")).await
+    }
+
+    pub(crate) async fn find_password_link(
+        &self,
+        token_hash: LinkTokenHash,
+    ) -> StoreResult<Option<PasswordLinkRecord>> {
+        let select = sql!("{SELECT_LINKS} WHERE token_hash = $1", token_hash);
+        self.fetch_optional(select, read_link).await
+    }
+
+    /// Includes expired links.
+    pub(crate) async fn list_password_links(
+        &self,
+        site: &SiteId,
+    ) -> StoreResult<Vec<PasswordLinkRecord>> {
+        let select = sql!("{SELECT_LINKS} WHERE site = $1 ORDER BY account", site);
+        self.fetch_all(select, read_link).await
+    }
+
+    /// Removes a link, and sets the password unless the account has another token generation by
+    /// now. Returns the new generation.
+    pub(crate) async fn use_password_link(
+        &self,
+        token_hash: LinkTokenHash,
+        password_hash: String,
+    ) -> StoreResult<u32> {
+        let update = sql!(
+            "UPDATE accounts SET password_hash = $2, generation = generation + 1
+            WHERE (id, generation) IN
+                (SELECT account, generation FROM password_links WHERE token_hash = $1)
+            RETURNING generation",
+            token_hash,
+            password_hash,
+        );
+        let delete = sql!("DELETE FROM password_links WHERE token_hash = $1", token_hash);
+        let mut updated = self.transaction(vec![update, delete]).await?;
+        updated.pop().ok_or(DeskStoreError::Missing("link"))?.read()
+    }
+}
+
+/// The token generation begins at 0.
+pub(crate) fn add_account_statement(account: &AgentAccount, password_hash: &str) -> Statement {
+    let insert = sql!(
+        "INSERT INTO accounts (id, site, email, role, profile, disabled, password_hash)
+        VALUES ($1, $2, $3, $4, $5, $6, $7)",
+        account.id,
+        account.site,
+        account.email,
+        as_name(&account.role),
+        as_json(&account.profile),
+        account.disabled,
+        password_hash,
+    );
+    insert.or_taken("account")
+}
+
+/// The token generation rises if the account is disabled or gets another role.
+pub(crate) fn change_account_statement(account: &AgentAccount) -> Statement {
+    let update = sql!(
+        "UPDATE accounts SET role = $3, profile = $4, disabled = $5, generation = generation
+            + CASE WHEN role <> $3 OR ($5 AND NOT disabled) THEN 1 ELSE 0 END
+        WHERE site = $1 AND id = $2",
+        account.site,
+        account.id,
+        as_name(&account.role),
+        as_json(&account.profile),
+        account.disabled,
+    );
+    update.or_missing("account")
+}
+
+pub(crate) fn revoke_tokens_statement(site: &SiteId, id: AgentId) -> Statement {
+    let update = sql!(
+        "UPDATE accounts SET generation = generation + 1 WHERE site = $1 AND id = $2
+        RETURNING generation",
+        site,
+        id,
+    );
+    update.or_missing("account")
+}
+
+pub(crate) fn read_account(row: &mut Row) -> StoreResult<AgentAccount> {
+    Ok(AgentAccount {
+        id: row.read()?,
+        site: row.read()?,
+        email: row.read()?,
+        role: row.read_name()?,
+        profile: row.read_json()?,
+        disabled: row.read()?,
+        token_generation: row.read()?,
+    })
+}
+
+fn read_account_and_hash(row: &mut Row) -> StoreResult<(AgentAccount, String)> {
+    Ok((read_account(row)?, row.read()?))
+}
+
+fn read_link(row: &mut Row) -> StoreResult<PasswordLinkRecord> {
+    Ok(PasswordLinkRecord {
+        site: row.read()?,
+        account: row.read()?,
+        token_hash: row.read()?,
+        purpose: row.read_name()?,
+        token_generation: row.read()?,
+        expires_at: row.read()?,
+    })
+}

@@ -1,0 +1,98 @@
+//! The table of blocked visitors.
+
+use crate::store::DeskStore;
+use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_store::sql;
+
+const SELECT_CURRENT: &str = "SELECT site, visitor, created_at, ends_at, details
+    FROM visitor_blocks WHERE site = $1 AND ends_at > $2";
+
+/// Selects blocks of a site.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum VisitorBlockRemoval {
+    OfVisitor(VisitorId),
+    /// Those that have ended at `now`, and those that were created until `created_until`.
+    Expired {
+        now: Timestamp,
+        created_until: Option<Timestamp>,
+    },
+}
+
+impl DeskStore {
+    /// Replaces the visitor's previous block.
+    pub(crate) async fn put_visitor_block(&self, block: VisitorBlockRecord) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO visitor_blocks (site, visitor, created_at, ends_at, details)
+            VALUES ($1, $2, $3, $4, $5)
+            ON CONFLICT (site, visitor) DO UPDATE SET created_at = $3, ends_at = $4, details = $5",
+            block.site,
+            block.visitor,
+            block.created_at,
+            block.ends_at,
+            as_json(&block.details),
+        );
+        self.execute(insert).await
+    }
+
+    pub(crate) async fn find_visitor_block(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        now: Timestamp,
+    ) -> StoreResult<Option<VisitorBlockRecord>> {
+        let select = sql!("{SELECT_CURRENT} AND visitor = $3", site, now, visitor);
+        self.fetch_optional(select, read_block).await
+    }
+
+    pub(crate) async fn list_visitor_blocks(
+        &self,
+        site: &SiteId,
+        now: Timestamp,
+        limit: u32,
+    ) -> StoreResult<Vec<VisitorBlockRecord>> {
+        let select =
+            sql!("{SELECT_CURRENT} ORDER BY created_at DESC, visitor LIMIT $3", site, now, limit);
+        self.fetch_all(select, read_block).await
+    }
+
+    pub(crate) async fn remove_visitor_blocks(
+        &self,
+        site: &SiteId,
+        removal: VisitorBlockRemoval,
+    ) -> StoreResult<()> {
+        const SELECTED: &str = "site = $1 AND (visitor = $2 OR ends_at <= $3 OR created_at <= $4)";
+        let (visitor, now, created_until) = match removal {
+            VisitorBlockRemoval::OfVisitor(visitor) => (Some(visitor), None, None),
+            VisitorBlockRemoval::Expired { now, created_until } => (None, Some(now), created_until),
+        };
+        // No query finds a cleared row, because it has ended.
+        let clear = sql!(
+            "UPDATE visitor_blocks SET ends_at = 0, details = '' WHERE {SELECTED}",
+            site,
+            visitor,
+            now,
+            created_until,
+        );
+        let delete = sql!(
+            "DELETE FROM visitor_blocks WHERE ends_at = 0 AND {SELECTED}",
+            site,
+            visitor,
+            now,
+            created_until,
+        );
+        self.erase_rows(clear, delete).await
+    }
+}
+
+fn read_block(row: &mut Row) -> StoreResult<VisitorBlockRecord> {
+    Ok(VisitorBlockRecord {
+        site: row.read()?,
+        visitor: row.read()?,
+        created_at: row.read()?,
+        ends_at: row.read()?,
+        details: row.read_json()?,
+    })
+}

@@ -1,0 +1,64 @@
+//! Tests the table of blocks on both databases.
+
+use super::store::VisitorBlockRemoval;
+use crate::store::TestStore;
+use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::limits::visitor_block::{VisitorBlockDetails, VisitorBlockRecord};
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_store::desk::DeskStoreError;
+use uuid::Uuid;
+
+frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+    visitor_blocks_end_and_are_removed,
+);
+
+fn sample_block(visitor: u128, created_at: u64, ends_at: u64) -> VisitorBlockRecord {
+    VisitorBlockRecord {
+        site: site_id("one"),
+        visitor: VisitorId::from_uuid(Uuid::from_u128(visitor)),
+        created_at: Timestamp::from_millis(created_at),
+        ends_at: Timestamp::from_millis(ends_at),
+        details: VisitorBlockDetails {
+            conversation: ConversationId::from_uuid(Uuid::from_u128(7)),
+            visitor_name: "Zoë\0".into(),
+            reason: "'\"\\ %s $1".into(),
+            blocked_by_name: "Kim".into(),
+        },
+    }
+}
+
+async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
+    let (one, at) = (site_id("one"), Timestamp::from_millis);
+    assert_eq!(
+        desk.put_visitor_block(sample_block(1, 5, 6)).await,
+        Err(DeskStoreError::Missing("site"))
+    );
+    add_sites(desk, &["one", "two"]).await;
+    let [old, short, long] = [(1, 10, 900), (2, 20, 100), (3, 30, 900)]
+        .map(|(visitor, created_at, ends_at)| sample_block(visitor, created_at, ends_at));
+    for block in [&sample_block(1, 5, 6), &old, &short, &long] {
+        assert_eq!(desk.put_visitor_block(block.clone()).await, Ok(()));
+    }
+    assert_eq!(desk.find_visitor_block(&one, short.visitor, at(99)).await, Ok(Some(short.clone())));
+    assert_eq!(desk.find_visitor_block(&one, short.visitor, at(100)).await, Ok(None));
+    assert_eq!(desk.find_visitor_block(&site_id("two"), short.visitor, at(99)).await, Ok(None));
+    assert_eq!(
+        desk.list_visitor_blocks(&one, at(100), 9).await,
+        Ok(vec![long.clone(), old.clone()])
+    );
+    assert_eq!(desk.list_visitor_blocks(&one, at(0), 1).await, Ok(vec![long.clone()]));
+
+    let of_visitor = VisitorBlockRemoval::OfVisitor(long.visitor);
+    assert_eq!(desk.remove_visitor_blocks(&site_id("two"), of_visitor).await, Ok(()));
+    let expired = |created_until| VisitorBlockRemoval::Expired { now: at(100), created_until };
+    let steps = [
+        (expired(None), vec![long.clone(), old]),
+        (expired(Some(at(10))), vec![long]),
+        (of_visitor, vec![]),
+    ];
+    for (removal, remaining) in steps {
+        assert_eq!(desk.remove_visitor_blocks(&one, removal).await, Ok(()));
+        assert_eq!(desk.list_visitor_blocks(&one, at(0), 9).await, Ok(remaining));
+    }
+}

@@ -1,0 +1,115 @@
+//! The table of versions, and the transaction that stores a new one.
+
+use crate::accounts::store::{add_account_statement, change_account_statement};
+use crate::store::DeskStore;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::history::ConfigVersion;
+use frontdesk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_store::desk::{Row, StoreResult, Versioned, as_json, confirm_if_unanswered};
+use frontdesk_store::sql;
+
+/// A version with its whole document.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct StoredConfigVersion {
+    pub(crate) version: ConfigVersion,
+    /// JSON.
+    pub(crate) document: String,
+}
+
+/// Everything that a new version of a document changes.
+#[derive(Debug, Clone)]
+pub(crate) struct ConfigChange {
+    /// The new configuration, with the version of the site that it replaces.
+    pub(crate) site: Versioned<SiteConfig>,
+    pub(crate) changed_accounts: Vec<AgentAccount>,
+    /// Each with the hash of its password.
+    pub(crate) new_accounts: Vec<(AgentAccount, String)>,
+    pub(crate) history_entry: StoredConfigVersion,
+}
+
+impl DeskStore {
+    /// Stores all of a change or nothing.
+    ///
+    /// # Errors
+    /// `VersionConflict` if the site has another version. `Taken` if the address of a new account
+    /// or the number of the history entry is in use.
+    pub(crate) async fn commit_config_change(&self, change: ConfigChange) -> StoreResult<()> {
+        let (site, entry) = (&change.site.value, &change.history_entry);
+        let insert = sql!(
+            "INSERT INTO config_versions (site, version, size, summary, document)
+            VALUES ($1, $2, $3, $4, $5)",
+            site.id,
+            entry.version.number,
+            entry.document.len() as u64,
+            as_json(&entry.version),
+            entry.document,
+        );
+        let mut statements = vec![insert.or_taken("version")];
+        statements.extend(change.changed_accounts.iter().map(change_account_statement));
+        for (account, password_hash) in &change.new_accounts {
+            statements.push(add_account_statement(account, password_hash));
+        }
+        let written = self.put_site_together_with(site, change.site.version, statements).await;
+        let is_stored = async {
+            let stored = self.find_config_version(&site.id, Some(entry.version.number)).await?;
+            Ok(stored.as_ref() == Some(entry))
+        };
+        confirm_if_unanswered(written, is_stored).await
+    }
+
+    /// Without a number: the newest.
+    pub(crate) async fn find_config_version(
+        &self,
+        site: &SiteId,
+        number: Option<u32>,
+    ) -> StoreResult<Option<StoredConfigVersion>> {
+        let select = sql!(
+            "SELECT summary, document FROM config_versions
+            WHERE site = $1 AND version BETWEEN $2 AND $3 ORDER BY version DESC LIMIT 1",
+            site,
+            number.unwrap_or(0),
+            number.unwrap_or(u32::MAX),
+        );
+        self.fetch_optional(select, read_stored_version).await
+    }
+
+    pub(crate) async fn list_config_versions(
+        &self,
+        site: &SiteId,
+        before: u32,
+        limit: u32,
+    ) -> StoreResult<Vec<ConfigVersion>> {
+        let select = sql!(
+            "SELECT summary FROM config_versions WHERE site = $1 AND version < $2
+            ORDER BY version DESC LIMIT $3",
+            site,
+            before,
+            limit,
+        );
+        self.fetch_all(select, Row::read_json).await
+    }
+
+    /// Keeps the newest versions within both limits, and always the very newest.
+    pub(crate) async fn remove_old_config_versions(
+        &self,
+        site: &SiteId,
+        max_count: u32,
+        max_document_bytes: u32,
+    ) -> StoreResult<()> {
+        let delete = sql!(
+            "DELETE FROM config_versions WHERE site = $1 AND version IN (SELECT version FROM (
+                SELECT version, row_number() OVER newer AS place,
+                    (sum(size) OVER newer)::bigint AS total
+                FROM config_versions WHERE site = $1 WINDOW newer AS (ORDER BY version DESC)
+            ) AS ranked WHERE place > 1 AND (place > $2 OR total > $3))",
+            site,
+            max_count,
+            max_document_bytes,
+        );
+        self.execute(delete).await
+    }
+}
+
+fn read_stored_version(row: &mut Row) -> StoreResult<StoredConfigVersion> {
+    Ok(StoredConfigVersion { version: row.read_json()?, document: row.read()? })
+}

@@ -1,0 +1,80 @@
+//! The table of links between accounts and their identities at providers.
+
+use crate::accounts::store::{SELECT_ACCOUNTS, read_account, revoke_tokens_statement};
+use crate::store::DeskStore;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::site::AgentAccount;
+use frontdesk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_store::sql;
+
+impl DeskStore {
+    pub(crate) async fn find_account_by_identity(
+        &self,
+        site: &SiteId,
+        identity: &OidcIdentity,
+    ) -> StoreResult<Option<AgentAccount>> {
+        let select = sql!(
+            "{SELECT_ACCOUNTS} WHERE id = (SELECT account FROM identity_bindings
+                WHERE site = $1 AND issuer = $2 AND subject = $3)",
+            site,
+            identity.issuer,
+            identity.subject,
+        );
+        self.fetch_optional(select, read_account).await
+    }
+
+    pub(crate) async fn list_account_identities(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+    ) -> StoreResult<Vec<OidcIdentity>> {
+        let select = sql!(
+            "SELECT issuer, subject FROM identity_bindings WHERE site = $1 AND account = $2
+            ORDER BY issuer",
+            site,
+            id,
+        );
+        self.fetch_all(select, |row| Ok(OidcIdentity { issuer: row.read()?, subject: row.read()? }))
+            .await
+    }
+
+    /// Repeating this changes nothing.
+    ///
+    /// # Errors
+    /// `Taken` if another account of the site has the identity, or if this account has another
+    /// identity of the same provider. `Missing` if the site has no account with this id.
+    pub(crate) async fn bind_identity(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+        identity: &OidcIdentity,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO identity_bindings (site, issuer, subject, account)
+            SELECT site, $3, $4, id FROM accounts WHERE site = $1 AND id = $2",
+            site,
+            id,
+            identity.issuer,
+            identity.subject,
+        );
+        let Err(error) = self.execute(insert.or_taken("identity").or_missing("account")).await
+        else {
+            return Ok(());
+        };
+        // The link may have existed before, or the answer was lost.
+        let bound = self.find_account_by_identity(site, identity).await?;
+        if bound.is_some_and(|account| account.id == id) { Ok(()) } else { Err(error) }
+    }
+
+    /// Does both or neither. Returns the new token generation.
+    pub(crate) async fn unbind_identities_and_revoke_tokens(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+    ) -> StoreResult<u32> {
+        let delete = sql!("DELETE FROM identity_bindings WHERE account = $1", id);
+        let mut updated = self.transaction(vec![revoke_tokens_statement(site, id), delete]).await?;
+        updated.pop().ok_or(DeskStoreError::Missing("account"))?.read()
+    }
+}

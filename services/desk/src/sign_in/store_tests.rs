@@ -1,0 +1,156 @@
+//! Tests the links between accounts and identities on both databases.
+
+use crate::accounts::store_tests::{add_account, agent_id, sample_account};
+use crate::store::{DeskStore, TestStore};
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_core::site::AgentAccount;
+use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_store::desk::DeskStoreError;
+use futures::future::join_all;
+
+frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+    account_is_found_by_bound_identity,
+    account_has_one_identity_per_provider,
+    one_of_concurrent_identity_bindings_succeeds,
+    unbinding_removes_identities_and_revokes_tokens,
+);
+
+const IDENTITY_TAKEN: Result<(), DeskStoreError> = Err(DeskStoreError::Taken("identity"));
+
+fn new_identity(issuer: &str, subject: &str) -> OidcIdentity {
+    OidcIdentity { issuer: issuer.into(), subject: subject.into() }
+}
+
+async fn add_sample_account(desk: &DeskStore, site: &str, n: u128, email: &str) -> AgentAccount {
+    let added = sample_account(site, n, email);
+    assert_eq!(add_account(desk, &added).await, Ok(()));
+    added
+}
+
+/// The account is found by its identity, also after a crash. The same text in another case, or at
+/// another site or provider, is another identity.
+async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
+    add_sites(desk, &["one", "two"]).await;
+    let (site, ana) = (site_id("one"), new_identity("https://login", "Änä-1 '\"%"));
+    assert_eq!(desk.find_account_by_identity(&site, &ana).await, Ok(None));
+    let first = add_sample_account(desk, "one", 1, "a@b").await;
+    let on_other_site = add_sample_account(desk, "two", 2, "a@b").await;
+    for _ in 0..2 {
+        assert_eq!(desk.bind_identity(&site, first.id, &ana).await, Ok(()));
+    }
+    assert_eq!(
+        desk.bind_identity(&on_other_site.site, on_other_site.id, &ana).await,
+        Ok(()),
+        "each site has links of its own"
+    );
+    desk.crash_and_reopen().await;
+    assert_eq!(desk.find_account_by_identity(&site, &ana).await, Ok(Some(first.clone())));
+    assert_eq!(
+        desk.find_account_by_identity(&on_other_site.site, &ana).await,
+        Ok(Some(on_other_site))
+    );
+    assert_eq!(desk.list_account_identities(&site, first.id).await, Ok(vec![ana]));
+    for other in [
+        new_identity("https://login", "änä-1 '\"%"),
+        new_identity("https://login", "Änä-1 '\"% "),
+        new_identity("https://login/", "Änä-1 '\"%"),
+        new_identity("https://login", "a\0"),
+        new_identity("", ""),
+    ] {
+        assert_eq!(desk.find_account_by_identity(&site, &other).await, Ok(None), "{other:?}");
+    }
+}
+
+/// At most one identity of each provider.
+async fn account_has_one_identity_per_provider(desk: &mut TestStore) {
+    add_sites(desk, &["one", "two"]).await;
+    let site = site_id("one");
+    let (first, second) = (
+        add_sample_account(desk, "one", 1, "a@b").await,
+        add_sample_account(desk, "one", 2, "c@d").await,
+    );
+    let (ana, bea) = (new_identity("https://login", "ana"), new_identity("https://login", "bea"));
+    assert_eq!(desk.bind_identity(&site, first.id, &ana).await, Ok(()));
+    assert_eq!(desk.bind_identity(&site, first.id, &bea).await, IDENTITY_TAKEN, "first has ana");
+    assert_eq!(desk.bind_identity(&site, second.id, &ana).await, IDENTITY_TAKEN, "ana is linked");
+    assert_eq!(desk.bind_identity(&site, second.id, &bea).await, Ok(()));
+    let at_other_provider = new_identity("https://a-new-login", "ana");
+    assert_eq!(desk.bind_identity(&site, first.id, &at_other_provider).await, Ok(()));
+    let identities = vec![at_other_provider.clone(), ana.clone()];
+    assert_eq!(desk.list_account_identities(&site, first.id).await, Ok(identities), "by provider");
+    let missing = Err(DeskStoreError::Missing("account"));
+    let new = new_identity("https://login", "new");
+    assert_eq!(desk.bind_identity(&site_id("two"), first.id, &new).await, missing);
+    assert_eq!(desk.bind_identity(&site, agent_id(9), &new).await, missing);
+    assert_eq!(desk.bind_identity(&site_id("none"), agent_id(9), &new).await, missing);
+    assert_eq!(desk.list_account_identities(&site_id("two"), first.id).await, Ok(vec![]));
+    assert_eq!(desk.find_account_by_identity(&site, &at_other_provider).await, Ok(Some(first)));
+}
+
+/// The others get the error `Taken`.
+async fn one_of_concurrent_identity_bindings_succeeds(desk: &mut TestStore) {
+    add_sites(desk, &["one"]).await;
+    let first = add_sample_account(desk, "one", 1, "a@b").await;
+    let rivals: Vec<OidcIdentity> =
+        (0..8).map(|n| new_identity("https://login", &n.to_string())).collect();
+    let bindings = rivals.iter().map(|rival| desk.bind_identity(&first.site, first.id, rival));
+    let outcomes = join_all(bindings).await;
+    let winners: Vec<usize> = (0..rivals.len()).filter(|n| outcomes[*n] == Ok(())).collect();
+    assert_eq!(winners.len(), 1, "{outcomes:?}");
+    let refused_count = outcomes.iter().filter(|outcome| **outcome == IDENTITY_TAKEN).count();
+    assert_eq!(refused_count, rivals.len() - 1, "{outcomes:?}");
+    let stored_identities = desk.list_account_identities(&first.site, first.id).await;
+    assert_eq!(stored_identities, Ok(vec![rivals[winners[0]].clone()]));
+}
+
+/// Removes all links of one account, whose tokens are refused from then on. Other accounts keep
+/// theirs.
+async fn unbinding_removes_identities_and_revokes_tokens(desk: &mut TestStore) {
+    add_sites(desk, &["one", "two"]).await;
+    let site = site_id("one");
+    let (first, second) = (
+        add_sample_account(desk, "one", 1, "a@b").await,
+        add_sample_account(desk, "one", 2, "c@d").await,
+    );
+    let (ana, bea) = (new_identity("https://login", "ana"), new_identity("https://login", "bea"));
+    for (account, identity) in
+        [(&first, &ana), (&first, &new_identity("https://other", "x")), (&second, &bea)]
+    {
+        assert_eq!(desk.bind_identity(&site, account.id, identity).await, Ok(()));
+    }
+    let missing = Err(DeskStoreError::Missing("account"));
+    assert_eq!(desk.unbind_identities_and_revoke_tokens(&site_id("two"), first.id).await, missing);
+    assert_eq!(desk.unbind_identities_and_revoke_tokens(&site, agent_id(9)).await, missing);
+    assert_eq!(
+        desk.list_account_identities(&site, first.id).await.map(|all| all.len()),
+        Ok(2),
+        "refused calls remove nothing"
+    );
+    for generation in 1..=2 {
+        assert_eq!(desk.unbind_identities_and_revoke_tokens(&site, first.id).await, Ok(generation));
+        assert_eq!(desk.list_account_identities(&site, first.id).await, Ok(vec![]));
+    }
+    assert_eq!(desk.find_account_by_identity(&site, &ana).await, Ok(None));
+    assert_eq!(desk.list_account_identities(&site, second.id).await, Ok(vec![bea]));
+    assert_eq!(desk.bind_identity(&site, second.id, &ana).await, IDENTITY_TAKEN);
+    assert_eq!(
+        desk.bind_identity(&site, first.id, &new_identity("https://login", "another")).await,
+        Ok(())
+    );
+    desk.crash_and_reopen().await;
+    let stored =
+        desk.find_account(&site, first.id).await.map(|found| found.map(|a| a.token_generation));
+    assert_eq!(stored, Ok(Some(2)));
+    assert_eq!(desk.find_account_by_identity(&site, &ana).await, Ok(None));
+}
+
+#[tokio::test]
+async fn binding_with_lost_answer_succeeds() {
+    let (desk, proxy) = TestStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
+    add_sites(&desk, &["one"]).await;
+    let account = add_sample_account(&desk, "one", 1, "a@b").await;
+    let bind = async |n: u64| {
+        desk.bind_identity(&account.site, account.id, &new_identity(&n.to_string(), "ana")).await
+    };
+    assert_eq!(proxy.lose_third_answer(bind).await, Ok(()));
+}

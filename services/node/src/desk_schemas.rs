@@ -1,0 +1,8 @@
+//! The tables that the roles keep in the desk's database.
+
+use frontdesk_store::desk::Schema;
+
+/// In the order of their creation.
+pub(crate) fn all_desk_schemas() -> Vec<Schema> {
+    [frontdesk_desk::DESK_SCHEMAS, frontdesk_courier::COURIER_SCHEMAS].concat()
+}

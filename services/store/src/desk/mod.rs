@@ -1,0 +1,177 @@
+//! The database of the roles `desk` and `courier`, on SQLite or PostgreSQL. Each feature brings its
+//! own `Schema` and writes each statement once, with `sql!`. Only the tables that both roles use are
+//! defined here.
+//!
+//! The store does not validate values. Text with NUL must be stored as JSON, because PostgreSQL
+//! refuses it. A search for such text finds nothing.
+
+mod dialect;
+mod schema;
+mod sent_mails;
+mod sites;
+mod statement;
+#[cfg(test)]
+mod tests;
+mod value;
+
+pub use dialect::SqlText;
+pub use schema::{Schema, SchemaError};
+pub use sent_mails::SentMailRecord;
+pub use sites::Versioned;
+pub use statement::Statement;
+pub use value::{FromValue, Row, ToValue, Value, as_json, as_list, as_name};
+
+pub(crate) use dialect::Dialect;
+pub(crate) use schema::{SELECT_APPLIED_SCHEMAS, script_for_missing_schemas};
+pub(crate) use statement::StatementOutcome;
+
+use crate::postgres::{PostgresDesk, PostgresOpenError, PostgresSettings};
+use crate::search_index::SearchIndexStore;
+use crate::sqlite::desk::SqliteDesk;
+use crate::sqlite::{DataFolder, SqliteOpenError};
+use async_trait::async_trait;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use std::sync::Arc;
+
+/// Why a call failed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum DeskStoreError {
+    /// Somebody else changed it first. Read it again.
+    #[error("the {entity} was changed meanwhile, its version is now {stored_version}")]
+    VersionConflict {
+        entity: &'static str,
+        /// The stored version; 0 if it does not exist.
+        stored_version: u64,
+    },
+    /// The name, key or address is already in use.
+    #[error("{0} is already in use")]
+    Taken(&'static str),
+    /// It does not exist. A violated foreign key counts as a missing site.
+    #[error("no such {0}")]
+    Missing(&'static str),
+    /// The database is unreachable, full or overloaded. A change may have been made. Try again.
+    #[error("desk store unavailable: {0}")]
+    Unavailable(String),
+    /// Stored data cannot be read, because of a defect or a damaged file.
+    #[error("cannot read stored desk data: {0}")]
+    Damaged(String),
+}
+
+pub type StoreResult<T> = Result<T, DeskStoreError>;
+
+/// The part that differs between the two databases.
+#[async_trait]
+pub(crate) trait DeskDriver: SearchIndexStore + 'static {
+    /// Runs the statements in order, all or none. Returns the outcome of the first.
+    async fn run_statements(&self, statements: Vec<Statement>) -> StoreResult<StatementOutcome>;
+
+    /// Removes earlier versions of rows from the files that this process controls.
+    async fn forget_overwritten_data(&self) -> StoreResult<()> {
+        Ok(())
+    }
+
+    fn close(&self) {}
+}
+
+/// Answered changes are on stable storage. Any number of processes may share a database on
+/// PostgreSQL, so a change must check its conditions in its own statements.
+#[derive(Clone)]
+pub struct DeskDatabase(Arc<dyn DeskDriver>);
+
+impl DeskDatabase {
+    /// Opens `desk.db` and creates the missing tables. Blocks for some milliseconds.
+    pub fn open_sqlite(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
+        Ok(Self(Arc::new(SqliteDesk::open(folder, schemas)?)))
+    }
+
+    /// Creates the missing tables.
+    pub async fn open_postgres(
+        settings: &PostgresSettings,
+        schemas: &[Schema],
+    ) -> Result<Self, PostgresOpenError> {
+        Ok(Self(Arc::new(PostgresDesk::open(settings, schemas).await?)))
+    }
+
+    /// Completes all waiting calls on SQLite. Later calls are `Unavailable`. This function blocks.
+    pub fn close(&self) {
+        self.0.close();
+    }
+
+    pub async fn execute(&self, statement: Statement) -> StoreResult<()> {
+        self.count_changed_rows(statement).await.map(drop)
+    }
+
+    pub async fn count_changed_rows(&self, statement: Statement) -> StoreResult<u64> {
+        Ok(self.0.run_statements(vec![statement]).await?.row_count)
+    }
+
+    pub async fn fetch_all<T>(
+        &self,
+        statement: Statement,
+        read_row: impl Fn(&mut Row) -> StoreResult<T>,
+    ) -> StoreResult<Vec<T>> {
+        self.transaction(vec![statement]).await?.iter_mut().map(read_row).collect()
+    }
+
+    pub async fn fetch_optional<T>(
+        &self,
+        statement: Statement,
+        read_row: impl Fn(&mut Row) -> StoreResult<T>,
+    ) -> StoreResult<Option<T>> {
+        Ok(self.fetch_all(statement, read_row).await?.into_iter().next())
+    }
+
+    /// For a statement that always returns a row.
+    pub async fn fetch_one<T>(
+        &self,
+        statement: Statement,
+        read_row: impl Fn(&mut Row) -> StoreResult<T>,
+    ) -> StoreResult<T> {
+        let found = self.fetch_optional(statement, read_row).await?;
+        found.ok_or_else(|| DeskStoreError::Damaged("a statement returned no row".into()))
+    }
+
+    /// Runs the statements in order, all or none, and returns the rows of the first. On PostgreSQL,
+    /// each statement is a round trip, and a process runs one such transaction at a time.
+    pub async fn transaction(&self, statements: Vec<Statement>) -> StoreResult<Vec<Row>> {
+        Ok(self.0.run_statements(statements).await?.rows)
+    }
+
+    /// Removes personal data, also from SQLite's log. `clear` overwrites it, and `delete` removes
+    /// the cleared rows. The rows go last, so that a call that failed finds them again. On SQLite,
+    /// the table needs a column of padding: see `overwrite_removed_data`.
+    pub async fn erase_rows(&self, clear: Statement, delete: Statement) -> StoreResult<()> {
+        if self.count_changed_rows(clear).await? > 0 {
+            self.0.forget_overwritten_data().await?;
+            self.execute(delete).await?;
+        }
+        Ok(())
+    }
+
+    pub fn search_index(&self) -> &dyn SearchIndexStore {
+        &*self.0
+    }
+
+    /// Removes everything that the courier keeps about a conversation's visitor. Repeating it is
+    /// harmless. The cursors stay, because subscribers must still get the event `Erased`.
+    pub async fn erase_courier_data(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+    ) -> StoreResult<()> {
+        self.remove_sent_mails(conversation).await?;
+        self.search_index().erase_index_entry(site, conversation).await
+    }
+}
+
+/// For a change that the caller cannot simply repeat. If its answer was lost, `is_stored` decides
+/// whether it was made.
+pub async fn confirm_if_unanswered(
+    result: StoreResult<()>,
+    is_stored: impl Future<Output = StoreResult<bool>>,
+) -> StoreResult<()> {
+    match result {
+        Err(DeskStoreError::Unavailable(_)) if is_stored.await? => Ok(()),
+        result => result,
+    }
+}

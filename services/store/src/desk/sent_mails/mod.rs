@@ -1,0 +1,75 @@
+//! The mails that count against the limits. The courier adds them, and the desk erases them.
+
+#[cfg(test)]
+mod tests;
+
+use super::{DeskDatabase, Row, StoreResult};
+use crate::sql;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::mail::{MailAddressHash, MailClass, SENT_MAIL_RETENTION, SentMailCounts};
+use frontdesk_core::time::Timestamp;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SentMailRecord {
+    pub site: SiteId,
+    /// The same when a mail is sent again.
+    pub message_id: String,
+    pub class: MailClass,
+    pub address: MailAddressHash,
+    pub conversation: Option<ConversationId>,
+    pub at: Timestamp,
+}
+
+impl DeskDatabase {
+    /// Counts the other mails that share a limit with this one.
+    pub async fn count_sent_mails(&self, mail: &SentMailRecord) -> StoreResult<SentMailCounts> {
+        const OTHERS: &str =
+            "SELECT count(*) FROM sent_mails WHERE message_id <> $1 AND class = $2";
+        let [address_start, conversation_start, site_start] =
+            mail.class.mail_limits().map(|limit| mail.at - limit.period);
+        let count = sql!(
+            "SELECT ({OTHERS} AND site = $3 AND address = $4 AND at > $6),
+                ({OTHERS} AND conversation = $5 AND at > $7),
+                ({OTHERS} AND site = $3 AND at > $8)",
+            mail.message_id,
+            mail.class.stored_name(),
+            mail.site,
+            mail.address,
+            mail.conversation,
+            address_start,
+            conversation_start,
+            site_start,
+        );
+        self.fetch_one(count, read_counts).await
+    }
+
+    /// Also removes the site's records that no limit counts any more. Repeating it is harmless.
+    pub async fn add_sent_mail(&self, mail: &SentMailRecord) -> StoreResult<()> {
+        let oldest = mail.at - SENT_MAIL_RETENTION;
+        self.execute(sql!("DELETE FROM sent_mails WHERE site = $1 AND at < $2", mail.site, oldest))
+            .await?;
+        let insert = sql!(
+            "INSERT INTO sent_mails (site, message_id, class, address, conversation, at)
+            VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (site, message_id) DO UPDATE SET at = $6",
+            mail.site,
+            mail.message_id,
+            mail.class.stored_name(),
+            mail.address,
+            mail.conversation,
+            mail.at,
+        );
+        self.execute(insert).await
+    }
+
+    pub(super) async fn remove_sent_mails(&self, conversation: ConversationId) -> StoreResult<()> {
+        self.execute(sql!("DELETE FROM sent_mails WHERE conversation = $1", conversation)).await
+    }
+}
+
+fn read_counts(row: &mut Row) -> StoreResult<SentMailCounts> {
+    Ok(SentMailCounts {
+        to_address: row.read()?,
+        in_conversation: row.read()?,
+        of_site: row.read()?,
+    })
+}

@@ -1,0 +1,110 @@
+//! Sites. Their settings have a version, which every change must name.
+
+#[cfg(test)]
+mod tests;
+
+use super::{
+    DeskDatabase, DeskStoreError, Row, Statement, StoreResult, as_json, confirm_if_unanswered,
+};
+use crate::sql;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::SiteConfig;
+
+/// A value and its version.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Versioned<T> {
+    /// 1 for a new value. Rises by one with each change.
+    pub version: u64,
+    pub value: T,
+}
+
+impl DeskDatabase {
+    pub async fn list_sites(&self) -> StoreResult<Vec<Versioned<SiteConfig>>> {
+        self.fetch_all(sql!("SELECT version, settings FROM sites ORDER BY id"), read_site).await
+    }
+
+    pub async fn list_site_versions(&self) -> StoreResult<Vec<(SiteId, u64)>> {
+        let select = sql!("SELECT id, version FROM sites");
+        self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await
+    }
+
+    pub async fn find_site(&self, id: &SiteId) -> StoreResult<Option<Versioned<SiteConfig>>> {
+        let select = sql!("SELECT version, settings FROM sites WHERE id = $1", id);
+        self.fetch_optional(select, read_site).await
+    }
+
+    pub async fn find_site_by_widget_key(
+        &self,
+        key: &str,
+    ) -> StoreResult<Option<Versioned<SiteConfig>>> {
+        let select = sql!("SELECT version, settings FROM sites WHERE key = $1", key);
+        self.fetch_optional(select, read_site).await
+    }
+
+    /// Stores a site whose present version is `expected_version` (0 for a new one). Returns the new
+    /// version.
+    ///
+    /// # Errors
+    /// `VersionConflict` if the site has another version, `Taken` if another site has the key.
+    pub async fn put_site_if_unchanged(
+        &self,
+        site: SiteConfig,
+        expected_version: u64,
+    ) -> StoreResult<u64> {
+        let written = self.put_site_together_with(&site, expected_version, Vec::new()).await;
+        let version = expected_version.saturating_add(1);
+        let is_stored = async {
+            Ok(self.find_site(&site.id).await? == Some(Versioned { version, value: site }))
+        };
+        confirm_if_unanswered(written, is_stored).await.map(|()| version)
+    }
+
+    /// Like `put_site_if_unchanged`, and runs `other_changes` in the same transaction. The caller
+    /// must check a lost answer.
+    pub async fn put_site_together_with(
+        &self,
+        site: &SiteConfig,
+        expected_version: u64,
+        mut other_changes: Vec<Statement>,
+    ) -> StoreResult<()> {
+        let put = put_site_statement(site, expected_version);
+        other_changes.insert(0, put.or_taken("site key").or_missing("site"));
+        let refusal = match self.transaction(other_changes).await {
+            Err(refusal @ (DeskStoreError::Missing("site") | DeskStoreError::Taken(_))) => refusal,
+            written => return written.map(drop),
+        };
+        // If several callers add the same site, one may conflict with the winner's key before it
+        // sees the winner's site. It gets the version conflict, like the others.
+        let select = sql!("SELECT version FROM sites WHERE id = $1", site.id);
+        let stored_version = self.fetch_optional(select, Row::read).await?.unwrap_or(0);
+        Err(match refusal {
+            DeskStoreError::Taken(_) if stored_version == expected_version => refusal,
+            _ => DeskStoreError::VersionConflict { entity: "site", stored_version },
+        })
+    }
+}
+
+fn put_site_statement(site: &SiteConfig, expected_version: u64) -> Statement {
+    let (id, key, settings) = (&site.id, &site.widget_key, as_json(site));
+    match expected_version {
+        0 => sql!(
+            "INSERT INTO sites (id, version, key, settings) VALUES ($1, 1, $2, $3)
+            ON CONFLICT (id) DO NOTHING",
+            id,
+            key,
+            settings,
+        ),
+        _ => sql!(
+            "UPDATE sites SET version = version + 1, key = $2, settings = $3
+            WHERE id = $1 AND version = $4",
+            id,
+            key,
+            settings,
+            expected_version,
+        ),
+    }
+}
+
+fn read_site(row: &mut Row) -> StoreResult<Versioned<SiteConfig>> {
+    Ok(Versioned { version: row.read()?, value: row.read_json()? })
+}

@@ -1,0 +1,107 @@
+//! Tests what all features rely on: transactions, batches, schemas and lost connections.
+
+use super::{DeskDatabase, DeskStoreError, Row, Schema, Statement, as_list};
+use crate::conformance::desk::TestDatabase;
+use crate::postgres::test_database::{create_empty_database_on, start_server};
+use crate::sql;
+use std::time::Duration;
+
+const NOTES: Schema = Schema {
+    name: "notes",
+    sql: "CREATE TABLE notes (id bigint PRIMARY KEY, body text NOT NULL); -- A comment.",
+};
+
+crate::test_on_both_databases!(&[super::NOTES];
+    refusal_undoes_its_transaction,
+    cancelled_transaction_is_whole_or_absent,
+    batch_changes_all_rows_or_none,
+    new_schema_is_added_and_other_layout_is_refused,
+);
+
+fn insert_note(id: u32) -> Statement {
+    sql!("INSERT INTO notes VALUES ($1, '')", id).or_taken("note")
+}
+
+async fn list_note_ids(desk: &DeskDatabase) -> Vec<u32> {
+    desk.fetch_all(sql!("SELECT id FROM notes ORDER BY id"), Row::read).await.unwrap()
+}
+
+async fn refusal_undoes_its_transaction(desk: &mut TestDatabase<DeskDatabase>) {
+    let delete = sql!("DELETE FROM notes WHERE id = 9").or_missing("note");
+    for (last, expected) in [
+        (insert_note(1), Err(DeskStoreError::Taken("note"))),
+        (delete, Err(DeskStoreError::Missing("note"))),
+        (insert_note(2), Ok(())),
+    ] {
+        assert_eq!(desk.transaction(vec![insert_note(1), last]).await.map(drop), expected);
+    }
+    desk.crash_and_reopen().await;
+    assert_eq!(list_note_ids(desk).await, [1, 2]);
+}
+
+/// The next transaction must not commit the beginning of the cancelled one.
+async fn cancelled_transaction_is_whole_or_absent(desk: &mut TestDatabase<DeskDatabase>) {
+    desk.transaction(vec![insert_note(0), insert_note(1)]).await.unwrap();
+    let long_transaction = desk.transaction((10..5_010).map(insert_note).collect());
+    let _ = tokio::time::timeout(Duration::from_millis(20), long_transaction).await;
+    desk.transaction(vec![insert_note(2), insert_note(3)]).await.unwrap();
+    let count = list_note_ids(desk).await.len();
+    assert!(count == 4 || count == 5_004, "{count}");
+}
+
+async fn batch_changes_all_rows_or_none(desk: &mut TestDatabase<DeskDatabase>) {
+    let taken = Err(DeskStoreError::Taken("note"));
+    for (ids, expected) in [(vec![], Ok(0)), (vec![1_u32, 2, 3], Ok(3)), (vec![4, 1], taken)] {
+        let insert = sql!("INSERT INTO notes SELECT unnest($1::bigint[]), $2", as_list(ids), "a");
+        assert_eq!(desk.count_changed_rows(insert.or_taken("note")).await, expected);
+    }
+    let delete = sql!("DELETE FROM notes WHERE id = ANY(ARRAY(SELECT id FROM notes WHERE id > 1))");
+    assert_eq!(desk.count_changed_rows(delete).await, Ok(2));
+    assert_eq!(list_note_ids(desk).await, [1]);
+}
+
+async fn new_schema_is_added_and_other_layout_is_refused(desk: &mut TestDatabase<DeskDatabase>) {
+    let reformatted = "CREATE TABLE notes\n  (id bigint PRIMARY KEY, body text NOT NULL);";
+    let tags = Schema { name: "tags", sql: "CREATE TABLE tags (id bigint);" };
+    assert_eq!(
+        desk.reopen_with_schemas(&[tags, Schema { sql: reformatted, ..NOTES }]).await,
+        Ok(())
+    );
+    assert_eq!(desk.execute(sql!("DELETE FROM tags")).await, Ok(()));
+
+    let changed = Schema { sql: "CREATE TABLE notes (id bigint);", ..NOTES };
+    let refusal = desk.reopen_with_schemas(&[changed]).await.unwrap_err();
+    assert!(refusal.contains("those of notes have another layout"), "{refusal}");
+    desk.execute_sql("DROP TABLE desk_schemas").await.unwrap();
+    let refusal = desk.reopen_with_schemas(&[NOTES]).await.unwrap_err();
+    assert!(refusal.ends_with("start with an empty one"), "{refusal}");
+}
+
+#[tokio::test]
+async fn closed_sqlite_database_is_unavailable() {
+    let desk = TestDatabase::<DeskDatabase>::on_sqlite(&[]).await;
+    desk.close();
+    assert!(matches!(desk.list_sites().await, Err(DeskStoreError::Unavailable(_))));
+}
+
+/// Acknowledged changes are kept.
+#[tokio::test]
+async fn database_reconnects_after_server_crash() {
+    let mut server = start_server();
+    let settings = create_empty_database_on(&server).await;
+    let desk = DeskDatabase::open_postgres(&settings, &[NOTES]).await.unwrap();
+    desk.transaction(vec![insert_note(1), insert_note(2)]).await.unwrap();
+    let changes = [vec![insert_note(3)], vec![insert_note(4), insert_note(5)]];
+    server.kill_server();
+    for change in changes.iter().chain(&changes) {
+        let refused = desk.transaction(change.clone()).await.map(drop);
+        assert!(matches!(refused, Err(DeskStoreError::Unavailable(_))), "{refused:?}");
+    }
+    server.restart_server().unwrap();
+    for change in changes {
+        while let Err(DeskStoreError::Unavailable(_)) = desk.transaction(change.clone()).await {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+    assert_eq!(list_note_ids(&desk).await, [1, 2, 3, 4, 5]);
+}

@@ -1,0 +1,214 @@
+//! Runs the desk's statements on SQLite. The tables are small and seldom written, so one thread does
+//! all the work. Only long reads have another thread.
+
+use super::data_folder::DataFolder;
+use super::database_file::{
+    DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
+    truncate_wal,
+};
+use super::error::{SqliteOpenError, is_data_corruption};
+use super::search_index::SearchIndexFile;
+use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool};
+use crate::desk::{
+    DeskDriver, DeskStoreError, Dialect, Row, SELECT_APPLIED_SCHEMAS, Schema, SchemaError,
+    Statement, StatementOutcome, StoreResult, Value, script_for_missing_schemas,
+};
+use async_trait::async_trait;
+use rusqlite::Connection;
+use rusqlite::ffi::{
+    SQLITE_CONSTRAINT_FOREIGNKEY, SQLITE_CONSTRAINT_PRIMARYKEY, SQLITE_CONSTRAINT_UNIQUE,
+};
+use rusqlite::types::{FromSql, FromSqlError, FromSqlResult, Null, ValueRef};
+use std::time::Duration;
+
+/// The name of the file in the data folder.
+pub(crate) const DESK_FILE_NAME: &str = "desk.db";
+/// With the usual page size, and a checkpoint after 1 MiB of log.
+const DESK_FORMAT: DatabaseFormat = DatabaseFormat {
+    page_size_bytes: 4 * 1024,
+    auto_checkpoint_pages: 256,
+    migrations: &["CREATE TABLE desk_schemas (name TEXT PRIMARY KEY, checksum TEXT NOT NULL)"],
+};
+pub(super) const NEWEST_DESK_FORMAT: u32 = DESK_FORMAT.migrations.len() as u32;
+
+/// Calls that may wait: 1,024 at 50 µs are 50 ms.
+pub(super) const MAX_WAITING_CALLS: usize = 1024;
+/// How long a removal tries to empty the log. A backup may be reading it.
+pub(super) const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Dropping it completes all waiting calls.
+pub(crate) struct SqliteDesk {
+    database_thread: DatabaseThreadPool,
+    long_read_thread: DatabaseThreadPool,
+    pub(super) search_file: SearchIndexFile,
+    /// Keeps the folder locked until the threads have ended.
+    _folder: DataFolder,
+}
+
+impl SqliteDesk {
+    pub(crate) fn open(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
+        let path = folder.path().join(DESK_FILE_NAME);
+        let mut connection = open_writer_connection(&path, &DESK_FORMAT)?;
+        connection
+            .pragma_update(None, "foreign_keys", true)
+            .map_err(|source| SqliteOpenError::Sqlite { path: path.clone(), source })?;
+        apply_missing_schemas(&mut connection, schemas)
+            .map_err(|source| SqliteOpenError::Schema { path: path.clone(), source })?;
+        let start_thread = |name, connection| {
+            DatabaseThreadPool::start_threads(name, vec![connection], MAX_WAITING_CALLS)
+                .map_err(|source| SqliteOpenError::Folder { path: path.clone(), source })
+        };
+        Ok(Self {
+            database_thread: start_thread("desk-store", connection)?,
+            long_read_thread: start_thread("desk-reader", open_reader_connection(&path)?)?,
+            search_file: SearchIndexFile::open(folder.path())?,
+            _folder: folder.clone(),
+        })
+    }
+}
+
+#[async_trait]
+impl DeskDriver for SqliteDesk {
+    async fn run_statements(&self, statements: Vec<Statement>) -> StoreResult<StatementOutcome> {
+        let is_long_read = statements.iter().all(|statement| statement.is_long_read);
+        let thread = if is_long_read { &self.long_read_thread } else { &self.database_thread };
+        let task = thread.run_task(move |connection| run_transaction(connection, &statements));
+        task.await.map_err(task_error_to_desk_error)?
+    }
+
+    async fn forget_overwritten_data(&self) -> StoreResult<()> {
+        let truncate = |wait| self.database_thread.run_task(move |c| truncate_wal(c, wait));
+        retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, truncate).await.map_err(task_error_to_desk_error)
+    }
+
+    fn close(&self) {
+        self.database_thread.finish_tasks_and_stop();
+        self.long_read_thread.finish_tasks_and_stop();
+        self.search_file.close();
+    }
+}
+
+fn apply_missing_schemas(
+    connection: &mut Connection,
+    schemas: &[Schema],
+) -> Result<(), SchemaError> {
+    let to_error = |error: rusqlite::Error| match error {
+        // Its text would include the whole script.
+        rusqlite::Error::SqlInputError { msg, .. } => SchemaError(msg),
+        error => SchemaError(error.to_string()),
+    };
+    let transaction = connection.transaction().map_err(to_error)?;
+    let applied: rusqlite::Result<Vec<(String, String)>> = transaction
+        .prepare(SELECT_APPLIED_SCHEMAS)
+        .and_then(|mut select| select.query_map([], |row| row.try_into())?.collect());
+    let script = script_for_missing_schemas(Dialect::Sqlite, schemas, &applied.map_err(to_error)?)?;
+    transaction.execute_batch(&script).and_then(|()| transaction.commit()).map_err(to_error)
+}
+
+/// SQLite's errors are separate from refusals.
+fn run_transaction(
+    connection: &mut Connection,
+    statements: &[Statement],
+) -> rusqlite::Result<StoreResult<StatementOutcome>> {
+    let (transaction, mut first_outcome) = (connection.transaction()?, None);
+    for statement in statements {
+        let checked = match run_statement(&transaction, statement) {
+            Ok(outcome) => statement.check_outcome(outcome),
+            Err(error) => match error.sqlite_error().map(|error| error.extended_code) {
+                Some(SQLITE_CONSTRAINT_UNIQUE | SQLITE_CONSTRAINT_PRIMARYKEY) => {
+                    Err(DeskStoreError::Taken(statement.taken_object))
+                }
+                Some(SQLITE_CONSTRAINT_FOREIGNKEY) => Err(DeskStoreError::Missing("site")),
+                _ => return Err(error),
+            },
+        };
+        match checked {
+            Ok(outcome) => first_outcome = first_outcome.or(Some(outcome)),
+            refusal => return Ok(refusal),
+        }
+    }
+    transaction.commit().map(|()| Ok(first_outcome.unwrap_or_default()))
+}
+
+/// Runs it once, or once for each position of its lists.
+fn run_statement(
+    connection: &Connection,
+    statement: &Statement,
+) -> rusqlite::Result<StatementOutcome> {
+    let list_lengths = statement.parameters.iter().filter_map(|value| match value {
+        Value::List(values) => Some(values.len()),
+        _ => None,
+    });
+    let mut prepared = connection.prepare_cached(&statement.text.sqlite)?;
+    let (column_count, is_query) = (prepared.column_count(), prepared.readonly());
+    let mut outcome = StatementOutcome::default();
+    for position in 0..list_lengths.min().unwrap_or(1) {
+        for (number, value) in (1..).zip(&statement.parameters) {
+            bind_parameter(&mut prepared, number, value, position)?;
+        }
+        let mut rows = prepared.raw_query();
+        while let Some(row) = rows.next()? {
+            let columns = (0..column_count).map(|column| row.get(column));
+            outcome.rows.push(Row::new(columns.collect::<Result<_, _>>()?));
+            outcome.row_count += u64::from(is_query);
+        }
+        outcome.row_count += if is_query { 0 } else { connection.changes() };
+    }
+    Ok(outcome)
+}
+
+fn bind_parameter(
+    prepared: &mut rusqlite::Statement<'_>,
+    number: usize,
+    value: &Value,
+    list_position: usize,
+) -> rusqlite::Result<()> {
+    match value {
+        Value::Null => prepared.raw_bind_parameter(number, Null),
+        Value::Integer(integer) => prepared.raw_bind_parameter(number, integer),
+        Value::Text(text) => prepared.raw_bind_parameter(number, text),
+        Value::Bytes(bytes) => prepared.raw_bind_parameter(number, bytes),
+        Value::List(values) => bind_parameter(prepared, number, &values[list_position], 0),
+    }
+}
+
+impl FromSql for Value {
+    fn column_result(column: ValueRef<'_>) -> FromSqlResult<Self> {
+        match column {
+            ValueRef::Null => Ok(Self::Null),
+            ValueRef::Integer(integer) => Ok(Self::Integer(integer)),
+            ValueRef::Text(_) => String::column_result(column).map(Self::Text),
+            ValueRef::Blob(bytes) => Ok(Self::Bytes(bytes.to_vec())),
+            ValueRef::Real(_) => Err(FromSqlError::InvalidType),
+        }
+    }
+}
+
+pub(super) fn task_error_to_desk_error(error: DatabaseTaskError) -> DeskStoreError {
+    match error {
+        DatabaseTaskError::Sqlite(e) if is_data_corruption(&e) => {
+            DeskStoreError::Damaged(e.to_string())
+        }
+        other => DeskStoreError::Unavailable(other.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sql;
+
+    #[tokio::test]
+    async fn long_read_delays_no_other_call() {
+        let temp = tempfile::tempdir().unwrap();
+        let desk = SqliteDesk::open(&DataFolder::lock(temp.path()).unwrap(), &[]).unwrap();
+        let (release, released) = std::sync::mpsc::channel::<()>();
+        let slow_read = desk.long_read_thread.run_task(move |_| Ok(released.recv()));
+        let mut next_read = desk.run_statements(vec![sql!("SELECT id FROM sites").long_read()]);
+        assert!(futures::poll!(&mut next_read).is_pending());
+        assert!(desk.run_statements(vec![sql!("SELECT id FROM sites")]).await.is_ok());
+        assert!(futures::poll!(&mut next_read).is_pending());
+        drop(release);
+        assert!(slow_read.await.is_ok() && next_read.await.is_ok());
+    }
+}
