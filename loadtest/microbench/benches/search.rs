@@ -18,7 +18,6 @@ use frontdesk_store::search_index::SearchIndexStore;
 use frontdesk_store::sqlite::DataFolder;
 use rand::random_range;
 use std::error::Error;
-use std::time::Duration;
 use tokio::runtime::Runtime;
 use uuid::Uuid;
 
@@ -153,13 +152,7 @@ async fn fill_postgres(
     count: u64,
 ) -> BenchResult<DeskDatabase> {
     let url = server.database_url("postgres");
-    // The server listens a moment before it accepts connections.
-    let (client, connection) = loop {
-        match tokio_postgres::connect(&url, tokio_postgres::NoTls).await {
-            Ok(connected) => break connected,
-            Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
-        }
-    };
+    let (client, connection) = tokio_postgres::connect(&url, tokio_postgres::NoTls).await?;
     let connection_task = frontdesk_telemetry::tasks::spawn("postgres.connection", connection);
     let settings = PostgresSettings { url, statement_timeout_ms: 60_000, ..Default::default() };
     let store = DeskDatabase::open_postgres(&settings, &[]).await?;

@@ -1,9 +1,8 @@
 //! Finds the versions of all required programs before the first run, so that a missing one is
 //! reported at once.
 
-use crate::compared_systems::{
-    ComparedSystem, ProgramLocations, RequiredProgram, find_postgres_program,
-};
+use crate::compared_systems::{ComparedSystem, ProgramLocations, RequiredProgram};
+use frontdesk_store::postgres::local_server::find_postgres_program;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;

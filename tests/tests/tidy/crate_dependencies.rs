@@ -48,7 +48,7 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web"]].concat(),
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
-        "rivals" => vec!["client", "loadtest", "proto"],
+        "rivals" => vec!["client", "loadtest", "proto", "store"],
         "microbench" => {
             [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence", "tests"]].concat()
         }

@@ -11,7 +11,6 @@ mod socketio;
 
 pub(crate) use centrifugo::CENTRIFUGO_HISTORY_SIZE;
 pub(crate) use go_server::GO_HEAP_GROWTH_PERCENT;
-pub(crate) use postgres::find_postgres_program;
 
 use self::centrifugo::{CentrifugoBroker, measure_centrifugo};
 use crate::adapters::{CentrifugoCommandMode, RelayAdapter, SystemConnectionError};

@@ -105,7 +105,7 @@ async fn start_all_processes(
     if let Some(network) = &layout.network {
         network.create_namespaces().await?;
     }
-    databases::initialise_postgres_files(files).await?;
+    databases::create_database_files(layout, files).await?;
     for spec in databases::postgres_and_redis_specs(layout, files) {
         children.push(SupervisedProcess::start_supervised_process(
             spec,

@@ -2,8 +2,8 @@
 //! tables.
 
 use super::connection_pool::PostgresConnection;
+use super::local_server::postgres_command;
 use super::test_database::create_empty_database;
-use super::test_server::postgres_command;
 use super::{PostgresJournal, PostgresSettings};
 use crate::journal::{
     Append, AppendOutcome, Journal, PayloadReplacement, Record, RecordPageQuery, Snapshot,

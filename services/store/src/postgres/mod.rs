@@ -11,6 +11,7 @@ mod dump_tests;
 mod error;
 mod examination;
 mod journal;
+pub mod local_server;
 mod pooler_check;
 mod schema_migration;
 mod search_index;

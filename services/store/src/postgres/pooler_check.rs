@@ -31,8 +31,8 @@ async fn read_session_id(connection: &PostgresConnection) -> Result<String, Post
 
 #[cfg(test)]
 mod tests {
+    use super::super::local_server::postgres_command;
     use super::super::test_database::create_empty_database;
-    use super::super::test_server::postgres_command;
     use super::super::{PostgresJournal, examine_postgres};
     use super::*;
     use crate::test_server_folder::{TestServerFolder, find_free_port};

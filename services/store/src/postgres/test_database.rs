@@ -2,11 +2,10 @@
 //! ends with the process.
 
 use super::PostgresSettings;
-use super::connection_pool::PostgresPool;
+use super::connection_pool::PostgresConnection;
 use super::test_server::TestPostgresServer;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::Duration;
 
 static SHARED_POSTGRES_SERVER: LazyLock<TestPostgresServer> = LazyLock::new(start_server);
 static NEXT_DATABASE_NUMBER: AtomicU32 = AtomicU32::new(0);
@@ -34,15 +33,8 @@ fn settings_with_long_timeouts(url: String) -> PostgresSettings {
 /// An empty database on `server`.
 pub(crate) async fn create_empty_database_on(server: &TestPostgresServer) -> PostgresSettings {
     let name = format!("fresh_{}", NEXT_DATABASE_NUMBER.fetch_add(1, Ordering::Relaxed));
-    let pool = PostgresPool::new(&settings_with_long_timeouts(server.database_url("postgres")), 1)
-        .expect("a URL");
-    // The server listens a moment before it accepts connections.
-    let connection = loop {
-        match pool.get_or_open_any_connection().await {
-            Ok(connection) => break connection,
-            Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
-        }
-    };
+    let settings = settings_with_long_timeouts(server.database_url("postgres"));
+    let connection = open_connection(&settings).await;
     // Tests stop the server but never the machine, so nothing has to wait for the disk.
     connection.execute_sql_batch("ALTER SYSTEM SET fsync = off").await.expect("a setting");
     connection.execute_sql_batch("SELECT pg_reload_conf()").await.expect("a setting");
@@ -57,7 +49,10 @@ pub(crate) async fn create_empty_database_on(server: &TestPostgresServer) -> Pos
 
 /// Runs statements on a separate connection.
 pub(crate) async fn execute_sql(settings: &PostgresSettings, sql: &str) -> Result<(), String> {
-    let pool = PostgresPool::new(settings, 1).expect("a URL");
-    let connection = pool.open_separate_connection().await.expect("a connection");
-    connection.execute_sql_batch(sql).await.map_err(|error| error.to_string())
+    open_connection(settings).await.execute_sql_batch(sql).await.map_err(|error| error.to_string())
+}
+
+async fn open_connection(settings: &PostgresSettings) -> PostgresConnection {
+    let target = settings.connection_target().expect("a URL");
+    PostgresConnection::connect(&target, settings).await.expect("a connection")
 }

@@ -11,7 +11,7 @@ use crate::journal::{
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::schema_migration::migrate_schema;
-use crate::postgres::test_server::TestPostgresServer;
+use crate::postgres::test_database;
 use crate::postgres::{PostgresOpenError, PostgresSettings};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -20,43 +20,16 @@ use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// One server for all tests of this process. It ends with the process.
-static SHARED_POSTGRES_SERVER: LazyLock<TestPostgresServer> =
-    LazyLock::new(|| TestPostgresServer::start().expect("the tests need PostgreSQL's programs"));
-static NEXT_DATABASE_NUMBER: AtomicU32 = AtomicU32::new(0);
+fn with_two_append_connections(database: PostgresSettings) -> PostgresSettings {
+    PostgresSettings { url: database.url, append_connections: 2, ..Default::default() }
+}
 
-/// An empty database on the shared server.
-fn create_empty_database(server: &TestPostgresServer) -> PostgresSettings {
-    let name = format!("test_{}", NEXT_DATABASE_NUMBER.fetch_add(1, Ordering::Relaxed));
-    let admin_settings =
-        PostgresSettings { url: server.database_url("postgres"), ..Default::default() };
-    let sql = format!("CREATE DATABASE {name}");
-    // A separate thread, because the caller may be in any runtime.
-    std::thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        runtime.expect("a runtime").block_on(async {
-            let pool = PostgresPool::new(&admin_settings, 1).expect("a URL");
-            let connection = loop {
-                match pool.get_or_open_any_connection().await {
-                    Ok(connection) => break connection,
-                    Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
-                }
-            };
-            connection.execute_sql_batch(&sql).await.expect("a database");
-        });
-    })
-    .join()
-    .expect("a database");
-    PostgresSettings {
-        url: server.database_url(&name),
-        append_connections: 2,
-        ..Default::default()
-    }
+async fn create_empty_database() -> PostgresSettings {
+    with_two_append_connections(test_database::create_empty_database().await)
 }
 
 struct PostgresJournalSubject {
@@ -65,8 +38,8 @@ struct PostgresJournalSubject {
 }
 
 impl PostgresJournalSubject {
-    fn new() -> Self {
-        Self { settings: create_empty_database(&SHARED_POSTGRES_SERVER), journal: None }
+    async fn new() -> Self {
+        Self { settings: create_empty_database().await, journal: None }
     }
 
     async fn with_open_journal(mut self) -> Self {
@@ -95,7 +68,7 @@ impl JournalSubject for PostgresJournalSubject {
     }
 }
 
-crate::journal_conformance!(PostgresJournalSubject::new().with_open_journal().await);
+crate::journal_conformance!(PostgresJournalSubject::new().await.with_open_journal().await);
 
 fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> Append {
     let record = Record {
@@ -124,7 +97,7 @@ fn new_conversation_id() -> ConversationId {
 /// The appends are queued before the worker runs, so they form one group.
 #[tokio::test]
 async fn refused_value_fails_only_its_own_append() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     let journal = open_journal(&PostgresSettings { append_connections: 1, ..settings }).await;
     let refuse = "ALTER TABLE events ADD CHECK (position('refused' IN records) = 0)";
     journal.pool.query_rows(refuse, &[]).await.unwrap();
@@ -142,7 +115,7 @@ async fn refused_value_fails_only_its_own_append() {
 
 #[tokio::test]
 async fn snapshot_of_lost_events_never_becomes_valid() {
-    let journal = open_journal(&create_empty_database(&SHARED_POSTGRES_SERVER)).await;
+    let journal = open_journal(&create_empty_database().await).await;
     let id = new_conversation_id();
     assert_eq!(journal.append(single_record_append(id, 1, 0)).await, AppendOutcome::Ok);
     let lost_state = Snapshot { seq: Seq::new(2), payload: Bytes::from_static(b"lost") };
@@ -153,7 +126,7 @@ async fn snapshot_of_lost_events_never_becomes_valid() {
 
 #[tokio::test]
 async fn long_queries_have_their_own_connections() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     let mut journal = PostgresJournal::open(&settings).await.unwrap();
     let unreachable = PostgresSettings { url: "postgresql://x@127.0.0.1:1/x".into(), ..settings };
     journal.pool = PostgresPool::new(&unreachable, 1).unwrap();
@@ -213,7 +186,7 @@ fn message_append(conversation: ConversationId, epoch: u64, head: u32, id: &str)
 /// The head is the same again, but a failover has replaced the last message with another one.
 #[tokio::test]
 async fn duplicates_are_found_by_stored_keys_after_a_loss() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     let (first, second) = (open_journal(&settings).await, open_journal(&settings).await);
     let id = new_conversation_id();
     assert_eq!(first.append(message_append(id, 1, 0, "kept")).await, AppendOutcome::Ok);
@@ -227,7 +200,7 @@ async fn duplicates_are_found_by_stored_keys_after_a_loss() {
 
 #[tokio::test]
 async fn early_and_late_keys_of_a_long_conversation_are_found() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     let (writer, successor) = (open_journal(&settings).await, open_journal(&settings).await);
     let (id, last_early) = (new_conversation_id(), LAST_EARLY_SEQ.get());
     let head = last_early + 200;
@@ -247,7 +220,7 @@ async fn early_and_late_keys_of_a_long_conversation_are_found() {
 
 #[tokio::test]
 async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
-    let journal = open_journal(&create_empty_database(&SHARED_POSTGRES_SERVER)).await;
+    let journal = open_journal(&create_empty_database().await).await;
     let conversation = new_conversation_id();
     join_all((0..2).map(|head| journal.append(single_record_append(conversation, 1, head)))).await;
     assert_eq!(journal.pool.query_rows("SELECT 1 FROM events", &[]).await.unwrap().len(), 1);
@@ -266,14 +239,14 @@ async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
 
 #[tokio::test]
 async fn concurrent_migrations_succeed() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     let results = join_all((0..8).map(|_| migrate_schema(&settings))).await;
     assert!(results.iter().all(Result::is_ok), "{results:?}");
 }
 
 #[tokio::test]
 async fn newer_schema_is_refused() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     migrate_schema(&settings).await.unwrap();
     let pool = PostgresPool::new(&settings, 1).unwrap();
     pool.get_or_open_any_connection()
@@ -292,7 +265,7 @@ async fn newer_schema_is_refused() {
 /// Two processes, one of which does not know that it has lost the shard.
 #[tokio::test]
 async fn queued_appends_of_former_owner_are_fenced() {
-    let settings = create_empty_database(&SHARED_POSTGRES_SERVER);
+    let settings = create_empty_database().await;
     let (old, new) = (open_journal(&settings).await, open_journal(&settings).await);
     let id = new_conversation_id();
     old.claim_shards(&[(ShardId::of_conversation(id), Epoch::new(1))]).await.unwrap();
@@ -314,8 +287,9 @@ async fn queued_appends_of_former_owner_are_fenced() {
 /// stored.
 #[tokio::test]
 async fn server_crash_keeps_acknowledged_appends() {
-    let mut server = TestPostgresServer::start().expect("the tests need PostgreSQL's programs");
-    let journal = open_journal(&create_empty_database(&server)).await;
+    let mut server = test_database::start_server();
+    let database = test_database::create_empty_database_on(&server).await;
+    let journal = open_journal(&with_two_append_connections(database)).await;
     let ids: Vec<_> = (0..8).map(|_| new_conversation_id()).collect();
     let mut heads = vec![0_u32; ids.len()];
     for _ in 0..3 {
