@@ -82,7 +82,8 @@ fn build_rules(n: usize) -> Arc<MatchingRules> {
         SelectionPolicy::LongestIdle,
         SelectionPolicy::BestProficiency,
     ];
-    let language = n.is_multiple_of(4).then_some(LanguageRequirement { relax_after: None });
+    let language =
+        n.is_multiple_of(4).then_some(LanguageRequirement { require: true, relax_after: None });
     Arc::new(MatchingRules {
         skill_requirements: needs,
         policy: policies[n % 3],

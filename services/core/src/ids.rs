@@ -2,6 +2,8 @@
 //!
 //! Ids that Frontdesk generates are UUIDv7. People choose the names of sites and queues.
 
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -102,8 +104,9 @@ uuid_id!(
 macro_rules! slug_id {
     ($(#[$doc:meta])* $name:ident, $what:literal) => {
         $(#[$doc])*
-        #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+        #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema)]
         #[serde(transparent)]
+        #[schemars(transform = Format::Id)]
         pub struct $name(Arc<str>);
 
         impl $name {
@@ -117,7 +120,10 @@ macro_rules! slug_id {
         impl FromStr for $name {
             type Err = InvalidId;
             fn from_str(s: &str) -> Result<Self, InvalidId> {
-                check_slug($what, s).map(|()| Self(Arc::from(s)))
+                match slug_problem(s) {
+                    Some(problem) => Err(InvalidId { id_kind: $what, problem }),
+                    None => Ok(Self(Arc::from(s))),
+                }
             }
         }
 
@@ -188,17 +194,16 @@ slug_id!(
     "node"
 );
 
-fn check_slug(id_kind: &'static str, s: &str) -> Result<(), InvalidId> {
-    let problem = if s.is_empty() {
-        "is empty"
+pub(crate) fn slug_problem(s: &str) -> Option<&'static str> {
+    if s.is_empty() {
+        Some("is empty")
     } else if s.len() > 64 {
-        "is longer than 64 bytes"
+        Some("is longer than 64 bytes")
     } else if !s.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-') {
-        "has characters other than a-z, 0-9 and -"
+        Some("has characters other than a-z, 0-9 and -")
     } else {
-        return Ok(());
-    };
-    Err(InvalidId { id_kind, problem })
+        None
+    }
 }
 
 /// The sender's own id of a message, 1–64 bytes. It makes retries safe (promise P3 of the README).

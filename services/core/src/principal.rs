@@ -2,6 +2,7 @@
 
 use crate::ids::{AgentId, SiteId, VisitorId};
 use crate::presence::AgentProfile;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -122,7 +123,7 @@ pub enum Origin {
 }
 
 /// Who may see an event.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Audience {
     /// The visitor and the staff.

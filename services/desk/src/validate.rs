@@ -1,14 +1,11 @@
 //! Checks values that people type. Each error says what is wrong and names the limit.
 
 use crate::error::DeskError;
-use frontdesk_core::conversation::MAX_NAME_CHARS;
 use frontdesk_core::ids::QueueId;
+use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_core::site::{SiteConfig, agents};
 
-const MAX_EMAIL_BYTES: usize = 254;
-/// In slots.
-const MAX_CAPACITY: u32 = 100;
 const MIN_PASSWORD_BYTES: usize = 10;
 /// Longer passwords would only take more time to check.
 pub(crate) const MAX_PASSWORD_BYTES: usize = 1024;
@@ -18,39 +15,12 @@ fn invalid_value_error<T>(reason: impl Into<String>) -> Result<T, DeskError> {
     Err(DeskError::Invalid(reason.into()))
 }
 
-/// Checks an address and returns its stored form: trimmed and in lower case.
 pub(crate) fn normalize_email(typed: &str) -> Result<String, DeskError> {
-    let email = typed.trim().to_lowercase();
-    let well_formed = email
-        .split_once('@')
-        .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty() && !host.contains('@'));
-    if email.len() > MAX_EMAIL_BYTES {
-        return invalid_value_error(format!(
-            "the e-mail address is longer than {MAX_EMAIL_BYTES} bytes"
-        ));
-    }
-    if !well_formed || email.chars().any(|c| c.is_whitespace() || c.is_control()) {
-        return invalid_value_error("the e-mail address must have the form name@host");
-    }
-    Ok(email)
+    agents::normalize_email(typed).map_err(DeskError::Invalid)
 }
 
-/// Checks a displayed name and returns it trimmed.
 pub(crate) fn normalize_name(typed: &str) -> Result<String, DeskError> {
-    let name = typed.trim();
-    match name.chars().count() {
-        0 => return invalid_value_error("the name is empty"),
-        n if n > MAX_NAME_CHARS => {
-            return invalid_value_error(format!(
-                "the name is longer than {MAX_NAME_CHARS} characters"
-            ));
-        }
-        _ => {}
-    }
-    if name.chars().any(char::is_control) {
-        return invalid_value_error("the name contains control characters");
-    }
-    Ok(name.to_owned())
+    agents::normalize_name(typed).map_err(DeskError::Invalid)
 }
 
 pub(crate) fn check_agent_capacity(slots: u32) -> Result<u32, DeskError> {

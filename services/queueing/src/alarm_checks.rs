@@ -87,7 +87,7 @@ impl SiteState {
     fn queue_alarm_settings(&self, queue: &QueueId) -> Option<QueueAlarmSettings<'_>> {
         let config = self.queue_config(queue)?;
         Some(QueueAlarmSettings {
-            rules: self.alarms_with_rule_timers.get(queue).unwrap_or(&config.alarms),
+            rules: self.alarms_with_rule_timers.get(queue)?,
             answer_within: config.answer_within,
             return_transfer_after: config.return_transfer_after,
             hours: self.opening_hours(config),

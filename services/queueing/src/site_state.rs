@@ -27,7 +27,7 @@ pub(crate) struct SiteState {
     /// The total capacity of `agents`.
     agent_counts: OnlineAgentCounts,
     pub(crate) config: Option<Arc<SiteConfig>>,
-    /// The alarms of those queues in which a rule about time needs an alarm of its own.
+    /// The alarms of each queue, with those that Frontdesk adds by itself.
     pub(crate) alarms_with_rule_timers: HashMap<QueueId, Vec<AlarmRule>>,
     pub(crate) position_updates: PositionUpdateFilter,
     /// No position updates are sent before this time.
@@ -55,10 +55,9 @@ impl SiteState {
         if self.config.as_ref().is_some_and(|known| Arc::ptr_eq(known, &config)) {
             return;
         }
-        let with_timers = |queue: &QueueConfig| {
-            Some((queue.id.clone(), config.rules.extend_queue_alarms(queue)?))
-        };
-        self.alarms_with_rule_timers = config.queues.iter().filter_map(with_timers).collect();
+        let with_timers =
+            |queue: &QueueConfig| (queue.id.clone(), config.rules.extend_queue_alarms(queue));
+        self.alarms_with_rule_timers = config.queues.iter().map(with_timers).collect();
         self.config = Some(config);
     }
 

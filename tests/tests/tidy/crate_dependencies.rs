@@ -13,8 +13,19 @@ const ROLE_CRATES: [&str; 7] =
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 7] =
-    ["hashlink", "jiff", "serde", "thiserror", "unicode-normalization", "url", "uuid"];
+const PURE_DEPENDENCIES: [&str; 11] = [
+    "base64",
+    "hashlink",
+    "humantime",
+    "jiff",
+    "schemars",
+    "serde",
+    "serde_json",
+    "thiserror",
+    "unicode-normalization",
+    "url",
+    "uuid",
+];
 
 #[derive(Deserialize)]
 struct CargoMetadata {

@@ -7,24 +7,28 @@ use super::event::{EventBody, QueuedReason};
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
 use crate::rules::{RuleAction, RuleActionKind};
+use crate::site::schema::{Format, MapKeys, MaxBytes};
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The state that triggers an alarm.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
 pub enum AlarmKind {
     /// The visitor has waited longer than the queue's `answer_within`.
     AnswerOverdue,
-    /// The conversation has waited in its queue for the configured time.
+    /// The conversation has waited in its queue for the time `after`.
     LongWait,
-    /// The agent has not answered the visitor for the configured time.
+    /// The agent has not answered the visitor for the time `after`.
     Unanswered,
     /// The visitor ended the conversation, or was lost, before an agent had it.
     Abandoned,
-    /// The visitor has had no connection for the configured time.
+    /// The visitor has had no connection for the time `after`.
     VisitorLost,
 }
 
@@ -41,8 +45,11 @@ impl AlarmKind {
 }
 
 /// One text in several languages, by BCP 47 tag. Never empty.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
+#[schemars(title = "Localized text", extend("minProperties" = 1))]
+#[schemars(transform = MapKeys(Format::LanguageTag, 64))]
+#[schemars(transform = Format::Message, transform = MaxBytes(2_000))]
 pub struct LocalizedText(BTreeMap<Arc<str>, Arc<str>>);
 
 impl LocalizedText {

@@ -16,8 +16,8 @@ use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::principal::Participant;
 use crate::rules::{
-    ANYTHING_ELSE, PERSON_CHOICE, Question, QuestionKind, Rule, RuleAction, RuleActionKind,
-    RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
+    ANYTHING_ELSE, PERSON_CHOICE, PriorityChange, Question, QuestionKind, Rule, RuleAction,
+    RuleActionKind, RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
 };
 use crate::time::{Millis, Timestamp};
 use std::sync::Arc;
@@ -77,7 +77,7 @@ impl<'a> RuleReaction<'a> {
     /// Repeats the invitation as the first line of the conversation.
     pub(super) fn greet_with_invitation(mut self, accepted: &AcceptedInvitation) -> Vec<Event> {
         let rule = self.engine.and_then(|engine| engine.site_rules().find_rule(&accepted.rule));
-        let texts = rule.and_then(|rule| rule.invitation.as_ref()?.variants.get(&accepted.variant));
+        let texts = rule.and_then(|rule| rule.invitation()?.variant_text(&accepted.variant));
         if let (Some(rule), Some(texts)) = (rule, texts) {
             let source = ActionSource::Rule(rule.trigger);
             let fired = FiredRule {
@@ -259,6 +259,7 @@ impl<'a> RuleReaction<'a> {
         let event = match action {
             // The event that names the rule or alarm has this effect.
             RuleAction::Notify
+            | RuleAction::Invite(_)
             | RuleAction::Mail(_)
             | RuleAction::Transcript
             | RuleAction::Webhook(_) => None,
@@ -274,10 +275,10 @@ impl<'a> RuleReaction<'a> {
                     .map(|q| conversation.event_for_ask(q, source))
             }
             RuleAction::Tag(tag) => conversation.event_for_added_tag(tag),
-            RuleAction::RaisePriority(minutes) => {
+            RuleAction::Priority(PriorityChange::AddMinutes(minutes)) => {
                 conversation.event_for_raised_priority(*minutes, source)
             }
-            RuleAction::SetPriority(name) => {
+            RuleAction::Priority(PriorityChange::Named(name)) => {
                 let named =
                     self.engine.and_then(|e| e.ticket_policy().settings.find_priority(name));
                 named.and_then(|named| conversation.events_for_priority(named.minutes).ok()?.pop())

@@ -1,5 +1,7 @@
 //! Checks which web pages may show a site's widget, by the `Origin` header of the browser.
 
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -61,8 +63,9 @@ impl fmt::Display for PageOrigin {
 
 /// An entry of a site's `origins`. It is an origin, or all hosts below a domain
 /// (`https://*.example.com`, without `https://example.com`), or `*` for every page.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::Origin)]
 pub struct OriginRule(String);
 
 impl OriginRule {

@@ -2,14 +2,17 @@
 //! in: secrets and API keys are never stored.
 
 use crate::ids::AgentId;
+use crate::site::schema::Format;
 use crate::time::Timestamp;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
 /// Every JWT is checked against all of them, so they are few.
-pub const MAX_IDENTITY_PUBLIC_KEYS: usize = 8;
 pub const MAX_IDENTITY_SECRETS: usize = 8;
 /// The keys travel with the site's configuration, at about 250 bytes each.
 pub const MAX_API_KEYS: usize = 100;
@@ -17,9 +20,6 @@ pub const MAX_API_KEYS: usize = 100;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SignInSettings {
-    pub anonymous_visitors: AnonymousVisitors,
-    /// Ed25519 keys that verify the JWTs of customers.
-    pub identity_public_keys: Vec<[u8; 32]>,
     /// Oldest first.
     pub identity_secrets: Vec<IdentitySecretRecord>,
     /// Oldest first.
@@ -35,12 +35,50 @@ impl SignInSettings {
     }
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum AnonymousVisitors {
-    #[default]
-    Allowed,
-    Refused,
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Identity")]
+pub struct IdentitySettings {
+    /// Visitors may chat without a JWT.
+    pub allow_anonymous: bool,
+    /// Public Ed25519 keys that verify the JWTs of customers, as PEM or Base64.
+    #[schemars(length(max = MAX_IDENTITY_SECRETS))]
+    pub public_keys: Vec<IdentityPublicKey>,
+}
+
+impl Default for IdentitySettings {
+    fn default() -> Self {
+        Self { allow_anonymous: true, public_keys: Vec::new() }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::PublicKey)]
+pub struct IdentityPublicKey(pub [u8; 32]);
+
+/// The bytes before an Ed25519 key in a SubjectPublicKeyInfo (RFC 8410).
+const ED25519_DER_PREFIX: [u8; 12] =
+    [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
+
+impl TryFrom<String> for IdentityPublicKey {
+    /// Must not repeat the text, which may be a private key.
+    type Error = &'static str;
+
+    /// Accepts PEM, its Base64 line alone, and the Base64 of the key's 32 bytes.
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let text = text.trim().trim_start_matches("-----BEGIN PUBLIC KEY-----");
+        let text = text.trim_end_matches("-----END PUBLIC KEY-----").trim();
+        let bytes = STANDARD.decode(text).unwrap_or_default();
+        let key = bytes.strip_prefix(&ED25519_DER_PREFIX[..]).unwrap_or(&bytes).try_into();
+        key.map(Self).map_err(|_| "this is not a public Ed25519 key in PEM or Base64")
+    }
+}
+
+impl From<IdentityPublicKey> for String {
+    fn from(key: IdentityPublicKey) -> Self {
+        STANDARD.encode(key.0)
+    }
 }
 
 /// An HS256 secret for the JWTs of customers. Gateways derive the secret from a token key and `id`.
@@ -118,6 +156,24 @@ impl ApiKeyRevocations {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn public_keys_are_read_in_three_forms() {
+        let key = [7; 32];
+        let der = STANDARD.encode([&ED25519_DER_PREFIX[..], &key].concat());
+        let pem = format!("-----BEGIN PUBLIC KEY-----\n{der}\n-----END PUBLIC KEY-----\n");
+        for text in [pem, der, STANDARD.encode(key)] {
+            assert_eq!(text.try_into(), Ok(IdentityPublicKey(key)));
+        }
+    }
+
+    #[test]
+    fn keys_of_other_lengths_are_refused() {
+        // A private key in PKCS #8 has 48 bytes.
+        for length in [0, 31, 33, 44, 48, 64] {
+            assert!(IdentityPublicKey::try_from(STANDARD.encode(vec![7; length])).is_err());
+        }
+    }
 
     #[test]
     fn key_that_is_newer_than_the_list_is_not_revoked() {

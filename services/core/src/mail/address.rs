@@ -1,6 +1,8 @@
 //! An e-mail address that is safe in a header and in an SMTP command.
 
 use crate::conversation::MAX_EMAIL_BYTES;
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -10,8 +12,9 @@ const MAX_LOCAL_PART_BYTES: usize = 64;
 const MAX_LABEL_BYTES: usize = 63;
 
 /// ASCII in lower case, without quotes, comments or a display name.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::MailAddress)]
 pub struct MailAddress(Arc<str>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

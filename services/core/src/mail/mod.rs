@@ -11,4 +11,4 @@ pub use address::{InvalidMailAddress, MailAddress};
 pub use limits::{
     MailAddressHash, MailClass, MailLimit, MailLimitScope, SENT_MAIL_RETENTION, SentMailCounts,
 };
-pub use settings::{DEFAULT_UNREAD_AFTER, IncomingAddress, MailSettings, MailTemplate};
+pub use settings::{IncomingAddress, MailSettings, MailTemplate};

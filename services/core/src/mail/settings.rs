@@ -3,38 +3,51 @@
 use super::address::MailAddress;
 use crate::conversation::LocalizedText;
 use crate::ids::QueueId;
+use crate::site::schema::{DurationText, Format, MapKeys, MaxBytes};
 use crate::time::Millis;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-pub const DEFAULT_UNREAD_AFTER: Millis = Millis::from_mins(10);
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Mail")]
 pub struct MailSettings {
-    /// `None`: the site sends no mail.
+    /// The address from which mails come. The site sends no mail if it is absent.
     pub sender_address: Option<MailAddress>,
-    /// `None`: the site's title.
+    /// The site's title if absent.
+    #[schemars(transform = Format::DisplayName)]
     pub sender_name: Option<String>,
     /// An answer is mailed if the visitor has not read it after this time.
+    #[serde(with = "DurationText")]
+    #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub unread_after: Millis,
+    /// The addresses at which the site receives mail.
+    #[schemars(length(max = 32))]
     pub addresses: Vec<IncomingAddress>,
-    /// For the rule action `mail`, by name.
+    /// The mails that the action `mail` sends, by name.
+    #[schemars(transform = MapKeys(Format::Id, 64))]
     pub templates: BTreeMap<Arc<str>, MailTemplate>,
 }
 
-/// An address at which the site receives mail.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Incoming address", extend("x-key" = "address"))]
 pub struct IncomingAddress {
-    /// Has no plus tag.
+    /// Must not contain `+`.
     pub address: MailAddress,
-    /// `None`: the routes choose the queue.
+    /// The queue for mail to this address. The routes choose it if absent.
     pub queue: Option<QueueId>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Mail template")]
 pub struct MailTemplate {
+    /// By language.
+    #[schemars(transform = MaxBytes(200))]
     pub subject: LocalizedText,
+    /// By language. `{name}` stands for the customer's name.
+    #[schemars(transform = MaxBytes(8 * 1024))]
     pub text: LocalizedText,
 }
 
@@ -43,7 +56,7 @@ impl Default for MailSettings {
         Self {
             sender_address: None,
             sender_name: None,
-            unread_after: DEFAULT_UNREAD_AFTER,
+            unread_after: Millis::from_mins(10),
             addresses: Vec::new(),
             templates: BTreeMap::new(),
         }

@@ -22,18 +22,21 @@ pub use eligibility::{EligibilityCache, EligibilityStep, RequirementKey, estimat
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::matching::skills::{SkillRequirements, Skills};
 use crate::presence::AgentView;
+use crate::presence::limits::MAX_CAPACITY;
 use crate::queue::WaitingConversation;
 use crate::site::language::Language;
+use crate::site::schema::{DurationText, OptionalDuration};
 use crate::time::{Millis, Timestamp};
 use requirements::ConversationRequirements;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Decides which of several suitable agents is asked. Some agents come first under any policy: the
 /// agent whom a transfer names, the previous agent of the conversation, and agents who list the
 /// queue before others.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
 pub enum SelectionPolicy {
     /// The smallest share of capacity in use, then the longest idle.
     #[default]
@@ -47,7 +50,7 @@ pub enum SelectionPolicy {
 }
 
 /// How an agent gets a conversation.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AcceptanceMode {
     /// It is offered, and the agent accepts.
@@ -57,34 +60,53 @@ pub enum AcceptanceMode {
     Auto,
 }
 
-/// Agents must speak the visitor's language, if it is known.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Language rule")]
 pub struct LanguageRequirement {
-    /// After this waiting time, agents of any language are suitable; `None`: never.
+    /// Agents must speak the visitor's language, if it is known.
+    pub require: bool,
+    /// After this waiting time, agents of any language are suitable. Never if absent.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub relax_after: Option<Millis>,
 }
 
 /// Which agents get the conversations of a queue.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
 pub struct MatchingRules {
-    pub skill_requirements: SkillRequirements,
+    /// Which of several suitable agents is asked first.
+    #[serde(rename = "agent_selection")]
     pub policy: SelectionPolicy,
     /// How long a returning conversation waits for its previous agent, if that agent is signed in
     /// but has no free slots.
+    #[serde(with = "DurationText")]
+    #[schemars(extend("x-range" = ["0s", "1h"]))]
     pub wait_for_previous_agent: Millis,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// The skills that agents need, at first and after some waiting time. No step may require more
+    /// than the step before it.
+    #[serde(rename = "skills")]
+    pub skill_requirements: SkillRequirements,
+    /// Whether agents must speak the visitor's language.
+    #[serde(rename = "language")]
     pub language_rule: Option<LanguageRequirement>,
     /// How many conversations of the queue one agent may have at once.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = MAX_CAPACITY))]
     pub max_per_agent: Option<u32>,
     /// How many conversations of the queue all agents together may have at once. The limit may be
     /// exceeded briefly, because the agents' states may be slightly outdated.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 100_000))]
     pub max_active: Option<u32>,
+    /// How an agent gets a conversation.
     pub acceptance: AcceptanceMode,
 }
 
 impl MatchingRules {
+    /// `None` if agents of any language are suitable.
+    pub fn language_requirement(&self) -> Option<LanguageRequirement> {
+        self.language_rule.filter(|rule| rule.require)
+    }
+
     /// How many conversations of a queue its agents could take now, if each takes `weight` slots
     /// and every agent is suitable.
     pub fn count_free_conversation_slots<'a>(

@@ -19,7 +19,8 @@ fn candidate_speaking(id: u128, codes: &[&str]) -> AgentCandidate {
 }
 
 fn german_request(relax_after: Option<u64>, since: u64) -> MatchRequest {
-    let rule = LanguageRequirement { relax_after: relax_after.map(Millis::from_secs) };
+    let rule =
+        LanguageRequirement { require: true, relax_after: relax_after.map(Millis::from_secs) };
     let mut request = waiting_request(1, since);
     request.entry.language = parse_language("de");
     request.rules =
@@ -244,8 +245,10 @@ fn any_matching_rules() -> impl Strategy<Value = Arc<MatchingRules>> {
                     .map_or(Millis::ZERO, |last| Millis::new(last.after.get() + gap * 1_000));
                 steps.push(SkillRequirementStep { after, skills: skills(&[("tax", level)]) });
             }
-            let language = relax
-                .map(|after| LanguageRequirement { relax_after: after.map(Millis::from_secs) });
+            let language = relax.map(|after| LanguageRequirement {
+                require: true,
+                relax_after: after.map(Millis::from_secs),
+            });
             Arc::new(MatchingRules {
                 skill_requirements: SkillRequirements::new(steps).unwrap(),
                 policy,

@@ -30,7 +30,8 @@ impl<'r> ConversationRequirements<'r> {
 
     /// Whether every agent of the queue is suitable at any time.
     pub(super) fn is_met_by_every_agent(&self) -> bool {
-        let requires_language = self.rules.language_rule.is_some() && self.language.is_some();
+        let requires_language =
+            self.rules.language_requirement().is_some() && self.language.is_some();
         self.rules.skill_requirements.steps().is_empty()
             && self.transfer_skills.is_none()
             && !requires_language
@@ -47,7 +48,7 @@ impl<'r> ConversationRequirements<'r> {
 
     /// The waiting time after which less is required.
     pub(super) fn next_relaxation_after(&self, waited: Millis) -> Option<Millis> {
-        let language = self.rules.language_rule.filter(|_| self.language.is_some());
+        let language = self.rules.language_requirement().filter(|_| self.language.is_some());
         let relaxes = language.and_then(|rule| rule.relax_after).filter(|after| *after > waited);
         self.rules.skill_requirements.next_step_after(waited).into_iter().chain(relaxes).min()
     }
@@ -107,11 +108,13 @@ pub(super) fn current_requirements<'r>(
             (current_step..steps.len()).find(|i| is_fulfillable(Some(*i), language)).map(Some)
         }
     };
-    let required_language = rules.language_rule.and(requirements.language);
+    let required_language = rules.language_requirement().and(requirements.language);
     let with_language =
         required_language.and_then(|language| first_fulfillable_step(Some(language)));
-    let is_language_relaxed =
-        rules.language_rule.and_then(|rule| rule.relax_after).is_some_and(|at| at <= waited);
+    let is_language_relaxed = rules
+        .language_requirement()
+        .and_then(|rule| rule.relax_after)
+        .is_some_and(|at| at <= waited);
     let (step, language) = match with_language {
         Some(step) if !is_language_relaxed => (step, required_language),
         // The requirements of the last step stay. They are never stricter than they were together

@@ -2,13 +2,18 @@
 //! time waited and must never become stricter.
 
 use crate::ids::SkillId;
+use crate::site::schema::{DurationText, Format, MapKeys};
 use crate::time::Millis;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// How good an agent is at something, from 1 (basic) to 5 (expert).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(try_from = "u8", into = "u8")]
+#[schemars(extend("minimum" = 1, "maximum" = 5))]
 pub struct SkillLevel(u8);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -38,8 +43,9 @@ impl From<SkillLevel> for u8 {
 }
 
 /// Skills with their levels: those that an agent has, or the lowest ones that are required.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
+#[schemars(transform = MapKeys(Format::Id, 1_000))]
 pub struct Skills(BTreeMap<SkillId, SkillLevel>);
 
 impl Skills {
@@ -94,10 +100,14 @@ impl FromIterator<(SkillId, SkillLevel)> for Skills {
 }
 
 /// The skills that are required after some waiting time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Skill step")]
 pub struct SkillRequirementStep {
+    /// The waiting time after which the step begins. The first step begins at once.
+    #[serde(default, with = "DurationText")]
     pub after: Millis,
-    /// If empty, every agent is suitable.
+    /// The lowest level in each skill. Every agent is suitable if absent.
+    #[serde(default, rename = "require")]
     pub skills: Skills,
 }
 
@@ -121,8 +131,9 @@ pub enum InvalidSkillRequirements {
 pub const MAX_SKILL_STEPS: usize = 16;
 
 /// The required skills, step by step. Without a step, nothing is required.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "Vec<SkillRequirementStep>", into = "Vec<SkillRequirementStep>")]
+#[schemars(extend("x-format" = Format::SkillSteps))]
 pub struct SkillRequirements(Vec<SkillRequirementStep>);
 
 impl SkillRequirements {

@@ -8,9 +8,11 @@ use crate::conversation::{
     QuickReplyHold, VisitorConnection,
 };
 use crate::ids::{AgentId, QueueId};
-use crate::rules::RuleAction;
+use crate::rules::{MAX_ACTIONS, RuleAction, visitor_lost_text};
 use crate::site::opening_hours::{OpeningHours, OpeningState};
+use crate::site::schema::OptionalDuration;
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Time between two checks whether the agent who transferred a conversation is available.
@@ -18,20 +20,32 @@ const AGENT_RECHECK_DELAY: Millis = Millis::from_secs(15);
 /// How long after the queue's last alarm for a lost visitor a chat in the quick replies ends.
 const LOST_IN_QUICK_REPLIES_DELAY: Millis = Millis::from_mins(5);
 
-/// An alarm rule of a queue.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Actions for a state of a conversation that lasts too long.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Alarm")]
 pub struct AlarmRule {
-    /// The state that triggers the rule.
+    /// The state.
+    #[serde(rename = "on")]
     pub kind: AlarmKind,
-    /// How long the state may last. Not used for `AnswerOverdue`, which uses `answer_within`, nor
-    /// for `Abandoned`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// How long the state may last; at least 5s for `visitor-lost`. Not for `answer-overdue` and
+    /// `abandoned`.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1s", "7days"]))]
     pub after: Option<Millis>,
-    /// Carried out in this order.
+    /// The actions, in this order.
+    #[serde(rename = "do")]
+    #[schemars(length(min = 1, max = MAX_ACTIONS))]
     pub actions: Vec<RuleAction>,
 }
 
 impl AlarmRule {
+    /// The alarm of a queue that has none for lost visitors.
+    pub(crate) fn for_lost_visitors() -> Self {
+        let message = visitor_lost_text().map(RuleAction::Message);
+        let actions = message.into_iter().chain([RuleAction::Close]).collect();
+        Self { kind: AlarmKind::VisitorLost, after: Some(Millis::from_mins(5)), actions }
+    }
+
     /// The queue to which the rule moves conversations.
     pub fn target_queue(&self) -> Option<&QueueId> {
         self.actions.iter().find_map(|action| match action {

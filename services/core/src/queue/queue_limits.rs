@@ -7,13 +7,16 @@ use super::waiting_conversation::WaitingConversation;
 use crate::conversation::{ContactStatus, QueuedReason, UnservedAction, UnservedReason};
 use crate::ids::{ConversationId, QueueId};
 use crate::site::opening_hours::{OpeningHours, OpeningState};
+use crate::site::schema::{DurationOrNever, OptionalDuration};
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::HashSet;
 
 /// The configured treatment of a conversation that is not served.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(title = "Unserved policy")]
 pub enum UnservedPolicy {
     /// It waits anyway.
     Wait,
@@ -27,21 +30,36 @@ pub enum UnservedPolicy {
 }
 
 /// How many conversations may wait in a queue and how long, and what happens to the others.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
 pub struct QueueLimits {
-    /// A conversation that arrives when so many are waiting is not served.
-    pub max_waiting: Option<u32>,
-    /// A conversation that has waited for so long in this queue, counted by the opening hours, is
-    /// not served.
-    pub max_wait: Option<Millis>,
-    /// After this wait the visitor is asked for contact details, and keeps the place in the queue.
-    pub ask_for_contact_after: Option<Millis>,
-    /// For conversations that arrive outside the opening hours.
+    /// For a conversation that arrives outside the opening hours.
     pub when_closed: UnservedPolicy,
-    /// For conversations that arrive when the queue is full.
+    /// The queue is full when so many conversations are waiting.
+    #[schemars(range(min = 1, max = 100_000))]
+    pub max_waiting: Option<u32>,
+    /// For a conversation that arrives when the queue is full. `wait` is not possible.
     pub when_full: UnservedPolicy,
-    /// For conversations that have waited for too long.
+    /// The longest wait in this queue. Only opening hours count.
+    #[serde(with = "OptionalDuration")]
+    #[schemars(extend("x-range" = WAIT_RANGE))]
+    pub max_wait: Option<Millis>,
+    /// For a conversation that has waited for `max_wait`. `wait` is not possible.
     pub when_max_wait_reached: UnservedPolicy,
+    /// After this wait the visitor is asked for contact details, and keeps the place in the queue.
+    /// `0s`: never.
+    #[serde(with = "DurationOrNever")]
+    #[schemars(extend("x-range" = WAIT_RANGE))]
+    pub ask_for_contact_after: Option<Millis>,
+}
+
+/// An agent must have time to get an offer.
+const WAIT_RANGE: [&str; 2] = ["30s", "7days"];
+
+impl Default for QueueLimits {
+    fn default() -> Self {
+        Self { ask_for_contact_after: Some(Millis::from_mins(3)), ..Self::NONE }
+    }
 }
 
 /// The conversations that a queue does not serve at a moment.
@@ -56,6 +74,15 @@ pub struct UnservedConversations {
 }
 
 impl QueueLimits {
+    pub const NONE: Self = Self {
+        when_closed: UnservedPolicy::Form,
+        max_waiting: None,
+        when_full: UnservedPolicy::Form,
+        max_wait: None,
+        when_max_wait_reached: UnservedPolicy::Form,
+        ask_for_contact_after: None,
+    };
+
     fn policy_for_reason(&self, reason: UnservedReason) -> &UnservedPolicy {
         match reason {
             UnservedReason::OutOfHours => &self.when_closed,

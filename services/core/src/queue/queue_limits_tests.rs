@@ -45,7 +45,7 @@ fn find_unserved(
 
 #[test]
 fn late_arrivals_find_the_queue_full() {
-    let limits = QueueLimits { max_waiting: Some(2), ..QueueLimits::default() };
+    let limits = QueueLimits { max_waiting: Some(2), ..QueueLimits::NONE };
     let offered = build_summary(1, 1, "sales", 10, offered());
     let lost = arrived(4, 40, QueuedReason::AgentLost);
     let site_queues = site_queues(&[offered, waiting(2, 20), waiting(3, 30), lost]);
@@ -56,19 +56,17 @@ fn late_arrivals_find_the_queue_full() {
 #[test]
 fn arrivals_outside_opening_hours_are_unserved() {
     let elsewhere = UnservedAction::MoveToQueue(queue("night"));
-    let limits = QueueLimits {
-        when_closed: UnservedPolicy::Queue(queue("night")),
-        ..QueueLimits::default()
-    };
+    let limits =
+        QueueLimits { when_closed: UnservedPolicy::Queue(queue("night")), ..QueueLimits::NONE };
     let transferred = arrived(3, 8_000, QueuedReason::Transferred);
     let site_queues = site_queues(&[waiting(1, 4_000), waiting(2, 7_300), transferred.clone()]);
     let reason = UnservedReason::OutOfHours;
     let both = [(conversation(2), reason, elsewhere.clone()), (conversation(3), reason, elsewhere)];
     assert_eq!(find_unserved(&site_queues, &limits, Some(&hours()), 8_000).entries, both);
-    let form = QueueLimits::default();
+    let form = QueueLimits::NONE;
     let one = [(conversation(2), reason, UnservedAction::CloseWithForm)];
     assert_eq!(find_unserved(&site_queues, &form, Some(&hours()), 8_000).entries, one);
-    let patient = QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::default() };
+    let patient = QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::NONE };
     assert_eq!(find_unserved(&site_queues, &patient, Some(&hours()), 8_000).entries, []);
     let week = 7 * 86_400;
     assert_eq!(
@@ -83,7 +81,7 @@ fn waiting_time_counts_only_opening_hours() {
     let limits = QueueLimits {
         max_wait: Some(Millis::from_mins(10)),
         when_max_wait_reached: UnservedPolicy::Callback,
-        ..QueueLimits::default()
+        ..QueueLimits::NONE
     };
     let one = site_queues(&[waiting(1, 7_000)]);
     assert_eq!(find_unserved(&one, &limits, None, 7_100).next_check_at, Some(at(7_600)));
@@ -106,7 +104,7 @@ fn waiting_time_counts_only_opening_hours() {
 
 #[test]
 fn visitor_with_contact_details_keeps_place() {
-    let limits = QueueLimits { max_wait: Some(Millis::from_mins(1)), ..QueueLimits::default() };
+    let limits = QueueLimits { max_wait: Some(Millis::from_mins(1)), ..QueueLimits::NONE };
     let with_contact = site_queues(&[ConversationSummary {
         contact_status: ContactStatus::Provided,
         ..waiting(1, 10)
@@ -120,8 +118,8 @@ fn visitor_is_asked_for_contact_details_while_offers_expire() {
     let offered = site_queues(&[build_summary(1, 1, "sales", 10, offered())]);
     let ask = [(conversation(1), UnservedReason::WaitedTooLong, UnservedAction::OfferCallback)];
     for limits in [
-        QueueLimits { ask_for_contact_after: minute, ..QueueLimits::default() },
-        QueueLimits { max_wait: minute, ..QueueLimits::default() },
+        QueueLimits { ask_for_contact_after: minute, ..QueueLimits::NONE },
+        QueueLimits { max_wait: minute, ..QueueLimits::NONE },
     ] {
         let early = find_unserved(&offered, &limits, None, 69);
         assert_eq!((early.entries.len(), early.next_check_at), (0, Some(at(70))));
@@ -137,7 +135,7 @@ proptest! {
         now in 0_u64..100,
     ) {
         let all: Vec<ConversationSummary> = (1..).zip(&since).map(|(id, s)| waiting(id, *s)).collect();
-        let limits = QueueLimits { max_waiting: Some(max), ..QueueLimits::default() };
+        let limits = QueueLimits { max_waiting: Some(max), ..QueueLimits::NONE };
         let unserved = find_unserved(&site_queues(&all), &limits, None, now);
         let remaining = all.len() - unserved.entries.len();
         prop_assert_eq!(remaining, all.len().min(max as usize));
@@ -155,7 +153,7 @@ proptest! {
     ) {
         let all: Vec<ConversationSummary> = (1..).zip(&since).map(|(id, s)| waiting(id, *s)).collect();
         let max_wait = Some(Millis::from_secs(max_secs));
-        let limits = QueueLimits { max_wait, ..QueueLimits::default() };
+        let limits = QueueLimits { max_wait, ..QueueLimits::NONE };
         let site_queues = site_queues(&all);
         let unserved = find_unserved(&site_queues, &limits, None, now);
         let expected = since.iter().filter(|s| now - **s >= max_secs).count();

@@ -1,36 +1,76 @@
 //! The actions that rules, alarms and answers to questions share.
 
-use crate::conversation::LocalizedText;
+use super::Invitation;
+use crate::conversation::{LocalizedText, MAX_PARKING_TIME, MAX_TAG_BYTES};
 use crate::ids::{PriorityId, QuestionId, QueueId};
+use crate::site::schema::{DurationText, Format, MaxBytes, MinutesText, ParkingText};
 use crate::time::Millis;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(title = "Action")]
 pub enum RuleAction {
-    /// Adds this number of minutes to the conversation's priority.
-    RaisePriority(u32),
-    /// Gives the conversation the minutes of this named priority.
-    SetPriority(PriorityId),
+    /// Adds whole minutes to the conversation's priority, or gives it a named priority.
+    Priority(PriorityChange),
     /// Moves the conversation to another queue. Its waiting time is kept.
+    #[serde(rename = "queue")]
     MoveToQueue(QueueId),
     /// Marks the conversation on the supervisor board.
     Notify,
-    /// Sends the visitor a message.
+    /// Sends the visitor a text, by language. `{name}` stands for the visitor's name.
     Message(LocalizedText),
+    /// Ends the conversation.
     Close,
+    /// Asks the question with this name.
     Ask(QuestionId),
     /// Adds a tag.
-    Tag(Arc<str>),
+    Tag(#[schemars(transform = MaxBytes(MAX_TAG_BYTES))] Arc<str>),
+    /// The widget shows a greeting. Only on `visit` and `event`.
+    Invite(Box<Invitation>),
     /// Sends the visitor the mail template with this name.
     Mail(Arc<str>),
     /// Mails the visitor the conversation.
     Transcript,
-    /// Delivers the event `RuleFired` to the webhook with this name.
+    /// Delivers the event `rule_fired` to the webhook with this name.
     Webhook(Arc<str>),
-    /// Parks the conversation for this time; `None`: until the visitor answers.
-    Park(Option<Millis>),
+    /// Parks the conversation for this time, or with `reply` until the visitor answers.
+    Park(
+        #[serde(with = "ParkingText")]
+        #[schemars(extend("x-range" = ["1s", DurationText::print(MAX_PARKING_TIME)]))]
+        Option<Millis>,
+    ),
+}
+
+/// In a document, a name begins with a letter, and a duration does not.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::Priority, extend("x-range" = ["1m", "1day"]))]
+pub enum PriorityChange {
+    AddMinutes(u32),
+    Named(PriorityId),
+}
+
+impl TryFrom<String> for PriorityChange {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        match text.starts_with(|first: char| first.is_ascii_alphabetic()) {
+            true => text.parse().map(Self::Named).map_err(|error| error.to_string()),
+            false => MinutesText::parse(&text).map(Self::AddMinutes),
+        }
+    }
+}
+
+impl From<PriorityChange> for String {
+    fn from(change: PriorityChange) -> Self {
+        match change {
+            PriorityChange::AddMinutes(minutes) => MinutesText::print(minutes),
+            PriorityChange::Named(name) => name.to_string(),
+        }
+    }
 }
 
 /// An action without its values, as events store it.
@@ -90,13 +130,14 @@ impl RuleActionKind {
 impl RuleAction {
     pub const fn action_kind(&self) -> RuleActionKind {
         match self {
-            Self::RaisePriority(_) | Self::SetPriority(_) => RuleActionKind::RaisePriority,
+            Self::Priority(_) => RuleActionKind::RaisePriority,
             Self::MoveToQueue(_) => RuleActionKind::MoveToQueue,
             Self::Notify => RuleActionKind::Notify,
             Self::Message(_) => RuleActionKind::Message,
             Self::Close => RuleActionKind::Close,
             Self::Ask(_) => RuleActionKind::Ask,
             Self::Tag(_) => RuleActionKind::Tag,
+            Self::Invite(_) => RuleActionKind::Invite,
             Self::Mail(_) => RuleActionKind::Mail,
             Self::Transcript => RuleActionKind::Transcript,
             Self::Webhook(_) => RuleActionKind::Webhook,

@@ -4,67 +4,87 @@ use super::{MAX_RULES_PER_CAUSE, Rule, RuleTrigger};
 use crate::conversation::{AlarmKind, ClosedReason, Event, EventBody, GivenAnswer, QuestionPart};
 use crate::ids::{CalendarId, QuestionId, QueueId};
 use crate::principal::ParticipantKind;
-use crate::queue::routes::{RouteConditions, VisitContext, WordIndex};
+use crate::queue::routes::{RouteConditions, VisitContext, WordIndex, alternatives};
 use crate::site::opening_hours::OpeningHours;
+use crate::site::schema::Format;
 use crate::tickets::Target;
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// All given conditions must hold. A list holds if any of its items does.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
+#[schemars(title = "Rule conditions")]
 pub struct RuleConditions {
-    /// The conditions that routes have too. `text` is about the message that causes the rule.
+    #[serde(flatten)]
     pub visit: RouteConditions,
-    /// Holds while these hours are closed.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// Holds while this calendar is closed.
     pub outside: Option<CalendarId>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The conversation's queue.
     pub queue: Vec<QueueId>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// A tag of the conversation.
+    #[schemars(transform = alternatives)]
     pub tag: Vec<String>,
     /// Whether an agent has had the conversation since it began to wait.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub served: Option<bool>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The SLA target that was missed.
     pub target: Vec<Target>,
-    /// The number of the visit, which only the widget knows.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The number of the visit to the web site, such as `2..`, `..3`, `2..4` or `5`.
     pub visits: Option<NumberRange>,
-    /// Names of events of the page, which only the widget knows.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The name of the event that the page reports.
+    #[schemars(transform = alternatives)]
     pub event: Vec<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The question that the visitor has answered.
     pub question: Vec<QuestionId>,
-    /// Names of choices.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The name of the visitor's choice.
+    #[schemars(transform = alternatives)]
     pub answer: Vec<String>,
     /// The answer to a question for stars or a score.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub score: Option<NumberRange>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The person who has ended the conversation.
     pub by: Option<ClosingSide>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The visitor's rating, from 1 to 5.
     pub rating: Option<NumberRange>,
-    /// Whether the visitor has given stars since the conversation was last opened.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// Whether the visitor has rated the conversation since it was last opened.
     pub rated: Option<bool>,
     /// The visitor's last answer to this question is the choice `yes`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub agreed: Option<QuestionId>,
-    /// The number of the visitor's conversations up to this one, which only the courier knows.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The number of the visitor's conversations up to this one. The rule needs `after`.
     pub chats: Option<NumberRange>,
 }
 
 /// Both ends belong to the range.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::NumberRange, extend("type" = ["string", "integer"]))]
 pub struct NumberRange {
     pub min: Option<u32>,
     pub max: Option<u32>,
+}
+
+impl TryFrom<String> for NumberRange {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let (min, max) = text.split_once("..").unwrap_or((text.as_str(), text.as_str()));
+        let parse_end = |end: &str| (!end.is_empty()).then(|| end.parse::<u32>()).transpose();
+        match (parse_end(min), parse_end(max)) {
+            (Ok(min), Ok(max)) if min.or(max).is_some() => Ok(Self { min, max }),
+            _ => Err("expected a range such as 2.., ..3, 2..4 or 5"),
+        }
+    }
+}
+
+impl From<NumberRange> for String {
+    fn from(range: NumberRange) -> Self {
+        let [min, max] =
+            [range.min, range.max].map(|end| end.map(|n| n.to_string()).unwrap_or_default());
+        if min == max { min } else { format!("{min}..{max}") }
+    }
 }
 
 impl NumberRange {
@@ -74,8 +94,8 @@ impl NumberRange {
 }
 
 /// The person who has ended a conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", expecting = "agent or visitor")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum ClosingSide {
     Agent,
     Visitor,

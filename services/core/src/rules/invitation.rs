@@ -5,7 +5,9 @@ use super::{Rule, RuleTrigger, SiteRules};
 use crate::conversation::LocalizedText;
 use crate::ids::CalendarId;
 use crate::site::opening_hours::OpeningHours;
+use crate::site::schema::{MaxBytes, PercentText};
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,11 +15,27 @@ use std::sync::Arc;
 /// The name of the variant that shows nothing.
 pub const CONTROL_GROUP: &str = "nothing";
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+const MAX_INVITATION_BYTES: usize = 300;
+
+/// Each visitor sees one variant of the greeting.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Greeting")]
 pub struct Invitation {
-    /// One to four texts, by the names `a` to `d`.
-    pub variants: BTreeMap<Arc<str>, LocalizedText>,
-    /// The share of visitors who see nothing, 0–90.
+    /// The text, by language.
+    #[schemars(transform = MaxBytes(MAX_INVITATION_BYTES))]
+    pub a: Option<LocalizedText>,
+    /// A second variant.
+    #[schemars(transform = MaxBytes(MAX_INVITATION_BYTES))]
+    pub b: Option<LocalizedText>,
+    /// A third variant.
+    #[schemars(transform = MaxBytes(MAX_INVITATION_BYTES))]
+    pub c: Option<LocalizedText>,
+    /// A fourth variant.
+    #[schemars(transform = MaxBytes(MAX_INVITATION_BYTES))]
+    pub d: Option<LocalizedText>,
+    /// The share of visitors who see nothing, from `0%` to `90%`.
+    #[serde(rename = "nothing", with = "PercentText")]
     pub control_percent: u32,
 }
 
@@ -55,16 +73,25 @@ pub struct PublicVariant {
 }
 
 impl Invitation {
+    pub fn variants(&self) -> impl Iterator<Item = (&'static str, &LocalizedText)> {
+        let all = [("a", &self.a), ("b", &self.b), ("c", &self.c), ("d", &self.d)];
+        all.into_iter().filter_map(|(name, text)| Some((name, text.as_ref()?)))
+    }
+
+    pub fn variant_text(&self, name: &str) -> Option<&LocalizedText> {
+        self.variants().find(|(variant, _)| *variant == name).map(|(_, text)| text)
+    }
+
     /// The control group counts as a variant.
     pub fn has_variant(&self, name: &str) -> bool {
-        self.variants.contains_key(name) || name == CONTROL_GROUP && self.control_percent > 0
+        self.variant_text(name).is_some() || name == CONTROL_GROUP && self.control_percent > 0
     }
 
     fn public_variants(&self) -> Vec<PublicVariant> {
         let shown_percent = 100_u32.saturating_sub(self.control_percent);
-        let count = self.variants.len() as u32;
-        let shown = self.variants.iter().zip(0_u32..).map(|((name, text), nth)| PublicVariant {
-            name: name.clone(),
+        let count = self.variants().count() as u32;
+        let shown = self.variants().zip(0_u32..).map(|((name, text), nth)| PublicVariant {
+            name: name.into(),
             weight: shown_percent / count + u32::from(nth < shown_percent % count),
             text: Some(text.clone()),
         });
@@ -81,7 +108,7 @@ impl SiteRules {
         now: Timestamp,
     ) -> Vec<PublicInvitation> {
         let to_public = |rule: &Rule| {
-            let (variants, when) = (rule.invitation.as_ref()?.public_variants(), &rule.conditions);
+            let (variants, when) = (rule.invitation()?.public_variants(), &rule.conditions);
             Some(PublicInvitation {
                 rule: rule.name.clone(),
                 on: rule.trigger,

@@ -14,7 +14,7 @@ mod question;
 mod replay;
 mod texts;
 
-pub use action::{RuleAction, RuleActionKind};
+pub use action::{PriorityChange, RuleAction, RuleActionKind};
 pub use conditions::{ClosingSide, NumberRange, RuleConditions};
 pub use delay::{DelayState, MAX_COUNTED_CHATS, count_chats_up_to};
 pub use engine::RuleEngine;
@@ -24,13 +24,15 @@ pub use replay::{RuleFiring, RuleReplay};
 pub use texts::fill_in_name;
 
 pub(crate) use conditions::{RuleCause, RuleFacts};
-pub(crate) use texts::{ANYTHING_ELSE, TALK_TO_A_PERSON, built_in_text};
+pub(crate) use texts::{ANYTHING_ELSE, TALK_TO_A_PERSON, built_in_text, visitor_lost_text};
 
 use crate::conversation::AlarmKind;
 use crate::ids::QuestionId;
 use crate::queue::AlarmRule;
 use crate::site::QueueConfig;
+use crate::site::schema::{Format, MaxBytes, OptionalDuration};
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -43,13 +45,14 @@ pub const MAX_ACTIONS: usize = 8;
 pub const MAX_RULES_PER_CAUSE: usize = 8;
 pub const MAX_RULE_NAME_BYTES: usize = 80;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", expecting = "a trigger, such as started")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum RuleTrigger {
     /// A page is open. The widget evaluates it.
     Visit,
     /// The page reports an event. The widget evaluates it.
     Event,
+    /// A conversation starts.
     Started,
     /// The visitor writes. An answer to a question does not count.
     Message,
@@ -63,6 +66,7 @@ pub enum RuleTrigger {
     Due,
     /// A person ends the conversation. With `after`, the rule is a delayed rule.
     Closed,
+    /// The visitor rates the conversation.
     Rated,
     /// An agent runs the rule as a macro.
     Hand,
@@ -106,22 +110,36 @@ impl RuleTrigger {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Rule", extend("x-key" = "name"))]
 pub struct Rule {
-    /// Unique within the site.
+    /// The name that staff see.
+    #[schemars(transform = Format::Line, transform = MaxBytes(MAX_RULE_NAME_BYTES))]
     pub name: Arc<str>,
+    /// The cause of the rule.
+    #[serde(rename = "on")]
     pub trigger: RuleTrigger,
+    /// The delay: up to 1h on `visit` and `event`, up to 7days on `late` and `unanswered`, and up
+    /// to 90days on `closed`.
+    #[serde(default, with = "OptionalDuration")]
     pub after: Option<Millis>,
-    /// How long an invitation is not shown again; `None`: for ever.
+    /// How long a visitor does not see a greeting again. Forever if absent.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1m", "365days"]))]
     pub every: Option<Millis>,
+    /// The rule does not fire.
+    #[serde(default)]
     pub disabled: bool,
+    /// The conditions under which the rule fires. Not every cause has every condition.
+    #[serde(default, rename = "when")]
     pub conditions: RuleConditions,
-    /// Carried out in this order. Empty for an invitation.
+    /// The actions, in this order.
+    #[serde(rename = "do")]
+    #[schemars(length(min = 1, max = MAX_ACTIONS))]
     pub actions: Vec<RuleAction>,
-    /// Set for the triggers `Visit` and `Event`.
-    pub invitation: Option<Invitation>,
     /// A delayed rule ignores conversations that ended before this time.
     #[serde(default)]
+    #[schemars(skip)]
     pub in_force_since: Timestamp,
 }
 
@@ -136,9 +154,16 @@ impl Rule {
             disabled: false,
             conditions: RuleConditions::default(),
             actions,
-            invitation: None,
             in_force_since: Timestamp::ZERO,
         }
+    }
+
+    /// Only a rule on `Visit` or `Event` has one.
+    pub fn invitation(&self) -> Option<&Invitation> {
+        self.actions.iter().find_map(|action| match action {
+            RuleAction::Invite(invitation) => Some(&**invitation),
+            _ => None,
+        })
     }
 
     /// The alarm that is the cause of a rule about time, with its `after`.
@@ -162,11 +187,15 @@ impl Rule {
     }
 }
 
-/// The sections `rules` and `questions` of a site.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
 pub struct SiteRules {
-    /// Rules with the same cause fire in this order.
+    /// Greetings, automatic actions, macros and canned replies. Rules with the same cause fire in
+    /// this order.
+    #[schemars(length(max = MAX_RULES))]
     pub rules: Vec<Rule>,
+    /// Questions that rules can ask.
+    #[schemars(length(max = MAX_QUESTIONS))]
     pub questions: Vec<Question>,
 }
 
@@ -206,17 +235,19 @@ impl SiteRules {
         asked.filter_map(|name| self.find_question(name)).any(|q| q.kind == QuestionKind::Choice)
     }
 
-    /// The queue's alarms, and an alarm without actions for each further time at which a rule may
-    /// fire. `None` if the queue's own alarms suffice.
-    pub fn extend_queue_alarms(&self, queue: &QueueConfig) -> Option<Vec<AlarmRule>> {
-        let mut timers: Vec<AlarmRule> = Vec::new();
+    /// The queue's alarms, one for lost visitors if it has none, and an alarm without actions for
+    /// each further time at which a rule may fire.
+    pub fn extend_queue_alarms(&self, queue: &QueueConfig) -> Vec<AlarmRule> {
+        let mut alarms = queue.alarms.clone();
+        if alarms.iter().all(|alarm| alarm.kind != AlarmKind::VisitorLost) {
+            alarms.push(AlarmRule::for_lost_visitors());
+        }
         let rules = self.enabled_rules().filter(|rule| rule.conditions.allows_queue(&queue.id));
         for (kind, after) in rules.filter_map(Rule::causing_alarm) {
-            let mut known = queue.alarms.iter().chain(&timers);
-            if !known.any(|alarm| alarm.kind == kind && alarm.after == after) {
-                timers.push(AlarmRule { kind, after, actions: Vec::new() });
+            if !alarms.iter().any(|alarm| alarm.kind == kind && alarm.after == after) {
+                alarms.push(AlarmRule { kind, after, actions: Vec::new() });
             }
         }
-        (!timers.is_empty()).then(|| queue.alarms.iter().cloned().chain(timers).collect())
+        alarms
     }
 }

@@ -1,8 +1,11 @@
 //! The questions that a site has configured.
 
+use super::MAX_ACTIONS;
 use super::action::RuleAction;
 use crate::conversation::LocalizedText;
 use crate::ids::QuestionId;
+use crate::site::schema::{Format, MaxBytes};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -11,12 +14,12 @@ pub const PERSON_CHOICE: &str = "person";
 /// The name of the choice that fulfils the condition `agreed`.
 pub const AGREEING_CHOICE: &str = "yes";
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", expecting = "a kind of question, such as choice")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum QuestionKind {
     Choice,
     Text,
-    /// The answer becomes the contact, as does that of `Phone`.
+    /// The answer becomes the contact, as does that of `phone`.
     Email,
     Phone,
     /// 1–5. The answer becomes the rating.
@@ -39,22 +42,37 @@ impl QuestionKind {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Question", extend("x-key" = "name"))]
 pub struct Question {
+    /// The name by which rules refer to the question.
     pub name: QuestionId,
+    /// The kind of answer.
     pub kind: QuestionKind,
+    /// The question, by language.
     pub text: LocalizedText,
-    /// Only for `QuestionKind::Choice`.
+    /// Only for the kind `choice`. Frontdesk adds the choice `person`.
+    #[serde(default)]
+    #[schemars(length(max = 10))]
     pub choices: Vec<QuestionChoice>,
-    /// Carried out after the answer. Only for the other kinds.
+    /// The actions after the answer. Not for the kind `choice`.
+    #[serde(default, rename = "do")]
+    #[schemars(length(max = MAX_ACTIONS))]
     pub actions: Vec<RuleAction>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Choice", extend("x-key" = "name"))]
 pub struct QuestionChoice {
-    /// Unique within the question.
+    /// The name by which rules refer to the choice.
+    #[schemars(transform = Format::Id)]
     pub name: Arc<str>,
+    /// The text of the button, by language.
+    #[schemars(transform = MaxBytes(120))]
     pub label: LocalizedText,
+    /// The actions after the visitor has made this choice.
+    #[serde(default, rename = "do")]
+    #[schemars(length(max = MAX_ACTIONS))]
     pub actions: Vec<RuleAction>,
 }
 

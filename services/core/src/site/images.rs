@@ -1,6 +1,8 @@
 //! Small public images of a site: its logo, its team picture and the pictures of its agents.
 
 use crate::ids::AgentId;
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -8,8 +10,11 @@ use std::str::FromStr;
 pub const MAX_IMAGE_BYTES: usize = 256 * 1024;
 
 /// The first 16 bytes of the SHA-256 hash of an image, written as hexadecimal digits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::ImageId)]
 pub struct ImageId(pub u128);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

@@ -1,14 +1,17 @@
 //! The language of a person: the first part of a BCP 47 tag. Regions and scripts are ignored,
 //! because they do not matter for the choice of an agent.
 
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
 /// A language code such as `de`: two or three lower-case letters.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema)]
 #[serde(transparent)]
+#[schemars(transform = Format::Language)]
 pub struct Language(Arc<str>);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

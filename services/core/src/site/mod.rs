@@ -1,131 +1,146 @@
 //! The data of a site: configuration, accounts and uploaded files. The store keeps these values as
 //! they are, and the roles pass them on.
 
+pub mod agents;
 pub mod history;
 pub mod images;
 pub mod language;
 pub mod opening_hours;
 pub mod privacy;
+mod queue;
+pub mod schema;
 pub mod widget;
 
+pub use queue::QueueConfig;
+
 use crate::identity::page_origins::OriginRule;
-use crate::identity::sign_in_settings::SignInSettings;
+use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
 use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
 use crate::mail::MailSettings;
-use crate::matching::MatchingRules;
 use crate::presence::AgentProfile;
 use crate::principal::UserRole;
 use crate::queue::routes::QueueRoute;
-use crate::queue::{AlarmRule, QueueLimits};
 use crate::rules::SiteRules;
-use crate::site::opening_hours::OpeningHours;
+use crate::site::agents::AgentSettings;
+use crate::site::opening_hours::{CalendarList, OpeningHours};
 use crate::site::privacy::PrivacySettings;
 use crate::site::widget::WidgetSettings;
 use crate::tickets::TicketSettings;
 use crate::time::{Millis, Timestamp};
-use crate::webhooks::WebhookConfig;
+use crate::webhooks::{MAX_WEBHOOKS, WebhookConfig};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The configuration of a queue.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct QueueConfig {
-    pub id: QueueId,
-    /// The name that staff see; `None`: the id.
-    pub title: Option<String>,
-    /// Priority, in minutes of waiting time.
-    pub priority_minutes: u32,
-    /// Slots of an agent that one chat takes.
-    pub weight: u32,
-    /// How long an agent has to answer an offer.
-    pub offer_timeout: Millis,
-    /// How long the slots stay taken after a chat.
-    pub wrap_up: Millis,
-    /// Which agents get its conversations.
-    pub rules: Arc<MatchingRules>,
-    /// One of the site's calendars; `None`: always open.
-    pub hours: Option<CalendarId>,
-    /// How many conversations may wait and how long, and what happens to the others.
-    pub limits: QueueLimits,
-    /// The target for the first answer. The service level measures the wait against it.
-    pub answer_within: Option<Millis>,
-    /// The target for each further answer.
+/// The settings of a site. A section or a named item that a document leaves out stays as it is,
+/// unless the document is applied with `--prune`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Site")]
+pub struct SiteDocument {
+    #[serde(flatten)]
+    pub site: SiteConfig,
+    /// Accounts to create or change. Other accounts stay as they are, also with `--prune`.
     #[serde(default)]
-    pub reply_within: Option<Millis>,
-    /// The target for the end of the conversation.
-    #[serde(default)]
-    pub solve_within: Option<Millis>,
-    pub alarms: Vec<AlarmRule>,
-    /// How long a transferred conversation waits before it returns to the agent who transferred it;
-    /// `None`: forever.
-    pub return_transfer_after: Option<Millis>,
+    pub agents: Vec<AgentSettings>,
 }
 
-impl QueueConfig {
-    /// A queue that serves every conversation: weight 1, 30 s to answer an offer, no wrap-up.
-    pub fn queue_with_defaults(id: QueueId) -> Self {
+/// The configuration of a site, which is a tenant. The store keeps it in the form of the site's
+/// document. No document contains the fields with `schemars(skip)`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct SiteConfig {
+    #[schemars(skip)]
+    pub id: SiteId,
+    /// Public key of the widget: `pk_` and at least 24 characters. Unique among all sites.
+    #[schemars(skip)]
+    pub widget_key: String,
+    #[schemars(skip)]
+    pub sign_in: SignInSettings,
+    /// The name of the site in mails and pages. Stays as it is if absent.
+    #[schemars(extend("default" = null))]
+    pub title: String,
+    /// Pages that may show the widget, besides those of the gateway itself.
+    // Each call compares its page with all of them.
+    #[schemars(length(max = 1_000))]
+    pub origins: Vec<OriginRule>,
+    /// The queue for conversations that name no queue and match no route. At first, the first
+    /// queue.
+    #[schemars(extend("default" = null))]
+    pub default_queue: QueueId,
+    /// The look and the texts of the widget.
+    pub widget: WidgetSettings,
+    /// The sender of mails, the incoming addresses and the templates.
+    pub mail: Arc<MailSettings>,
+    /// Opening hours to which queues, routes and rules can refer.
+    #[serde(with = "CalendarList")]
+    #[schemars(length(max = 64))]
+    pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+    /// Choose the queue if a conversation names none. The first route that matches decides.
+    #[schemars(length(max = 256))]
+    pub routes: Vec<QueueRoute>,
+    #[serde(flatten)]
+    pub tickets: Arc<TicketSettings>,
+    #[serde(flatten)]
+    pub rules: Arc<SiteRules>,
+    /// Programs that get the events of conversations.
+    #[schemars(length(max = MAX_WEBHOOKS))]
+    pub webhooks: Vec<WebhookConfig>,
+    /// An agent who misses so many offers in a row is set to Away. No limit if absent.
+    #[schemars(range(min = 1, max = 100))]
+    pub away_after_missed: Option<u32>,
+    /// The difficulty of the proof of work for new anonymous visitors. No proof if absent.
+    // 24 bits take 17 million hashes on average.
+    #[schemars(range(min = 1, max = 24))]
+    pub proof_of_work_bits: Option<u32>,
+    #[serde(flatten)]
+    pub privacy: PrivacySettings,
+    /// How signed-in customers are recognised, and whether others may chat.
+    pub identity: IdentitySettings,
+    /// A site needs at least one queue.
+    #[serde(default)]
+    #[schemars(length(max = 256))]
+    pub queues: Vec<QueueConfig>,
+}
+
+impl Default for SiteConfig {
+    fn default() -> Self {
+        let queue = QueueConfig::default();
         Self {
-            id,
-            title: None,
-            priority_minutes: 0,
-            weight: 1,
-            offer_timeout: Millis::from_secs(30),
-            wrap_up: Millis::ZERO,
+            id: "default".parse().expect("the name is valid"),
+            widget_key: String::new(),
+            sign_in: SignInSettings::default(),
+            title: String::new(),
+            origins: Vec::new(),
+            default_queue: queue.id.clone(),
+            widget: WidgetSettings::default(),
+            mail: Arc::default(),
+            calendars: BTreeMap::new(),
+            routes: Vec::new(),
+            tickets: Arc::default(),
             rules: Arc::default(),
-            hours: None,
-            limits: QueueLimits::default(),
-            answer_within: None,
-            reply_within: None,
-            solve_within: None,
-            alarms: Vec::new(),
-            return_transfer_after: None,
+            webhooks: Vec::new(),
+            away_after_missed: None,
+            proof_of_work_bits: None,
+            privacy: PrivacySettings::default(),
+            identity: IdentitySettings::default(),
+            queues: vec![queue],
         }
     }
 }
 
-/// The configuration of a site, which is a tenant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SiteConfig {
-    pub id: SiteId,
-    /// Display name.
-    pub title: String,
-    /// Public key of the widget: `pk_` and at least 24 characters. Unique among all sites.
-    pub widget_key: String,
-    /// Pages that may show the widget, besides those of the gateway itself.
-    pub origins: Vec<OriginRule>,
-    pub widget: WidgetSettings,
-    #[serde(default)]
-    pub mail: Arc<MailSettings>,
-    /// For conversations that name no queue. Must be one of `queues`.
-    pub default_queue: QueueId,
-    /// At least one.
-    pub queues: Vec<QueueConfig>,
-    /// Rules that choose the queue if a conversation names none. The first matching rule decides.
-    pub routes: Vec<QueueRoute>,
-    /// Rules, macros and questions.
-    #[serde(default)]
-    pub rules: Arc<SiteRules>,
-    /// The programs that get the events of conversations.
-    #[serde(default)]
-    pub webhooks: Vec<WebhookConfig>,
-    /// Opening hours to which queues can refer.
-    pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
-    /// Named priorities and fields.
-    #[serde(default)]
-    pub tickets: Arc<TicketSettings>,
-    /// After so many missed offers in a row, an agent is set to Away; `None`: never.
-    pub away_after_missed: Option<u32>,
-    /// The difficulty of the proof of work for new anonymous visitors; `None`: no proof.
-    pub proof_of_work_bits: Option<u32>,
-    /// How long the site keeps data of visitors, and the text to which they agree.
-    pub privacy: PrivacySettings,
-    /// How customers and bots prove their identity.
-    #[serde(default)]
-    pub sign_in: SignInSettings,
-}
-
 impl SiteConfig {
+    /// Takes over from the configuration in force what no document contains.
+    pub fn inherit_hidden_fields(&mut self, current: &Self, now: Timestamp) {
+        (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
+        self.sign_in = current.sign_in.clone();
+        for webhook in &mut self.webhooks {
+            let stored = current.webhooks.iter().find(|stored| stored.id == webhook.id);
+            webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();
+        }
+        Arc::make_mut(&mut self.rules).set_in_force_times(&current.rules, now);
+    }
+
     /// Whether the courier must be notified of every event, not only of changed summaries.
     pub fn has_prompt_subscribers(&self) -> bool {
         !self.webhooks.is_empty()

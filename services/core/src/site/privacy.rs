@@ -1,23 +1,28 @@
 //! The data that a site accepts from its visitors, how long it keeps them, and the text to which
 //! visitors agree.
 
-use crate::conversation::{ConversationPhase, ConversationSummary, ErasedReason, LocalizedText};
+use crate::conversation::{
+    ConversationPhase, ConversationSummary, ErasedReason, LocalizedText, MAX_CONSENT_VERSION_BYTES,
+};
 use crate::ids::{ConversationId, Seq, SiteId};
+use crate::site::schema::{Format, MaxBytes, OptionalDuration};
 use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The privacy settings of a site.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct PrivacySettings {
+    /// How long conversations and files are kept.
     pub retention: RetentionPeriods,
     /// Visitors must accept this text before they start a conversation.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub consent: Option<ConsentText>,
     /// Query parameters that stay in the address of a visitor's page.
+    #[schemars(length(max = 64), transform = Format::PageParameter)]
     pub page_parameters: Vec<String>,
-    /// Kinds of files that may be uploaded, in lower case and without the dot. Empty: every kind.
+    /// Kinds of files that may be uploaded, such as `pdf`. Every kind if absent.
+    #[schemars(length(min = 1, max = 64), transform = Format::FileExtension)]
     pub file_extensions: Vec<String>,
 }
 
@@ -29,25 +34,34 @@ impl PrivacySettings {
     }
 }
 
-/// How long data is kept; `None`: forever.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
+#[schemars(title = "Retention")]
 pub struct RetentionPeriods {
-    /// Text of a conversation, counted from its end.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// For a conversation, counted from its end. Forever if absent.
+    #[serde(rename = "closed", with = "OptionalDuration")]
+    #[schemars(extend("x-range" = RETENTION_RANGE))]
     pub closed_conversations: Option<Millis>,
-    /// Files, counted from their upload.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// For a file, counted from its upload. As long as its conversation if absent.
+    #[serde(with = "OptionalDuration")]
+    #[schemars(extend("x-range" = RETENTION_RANGE))]
     pub attachments: Option<Millis>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// With a shorter time, a conversation could be erased before its visitor has rated it.
+const RETENTION_RANGE: [&str; 2] = ["1h", "36600days"];
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Consent")]
 pub struct ConsentText {
-    /// Changes with the text.
+    /// Change it with the text, so that visitors accept again.
+    #[schemars(transform = MaxBytes(MAX_CONSENT_VERSION_BYTES))]
     pub version: Arc<str>,
-    /// In several languages.
+    /// The text that visitors accept, by language.
     pub text: LocalizedText,
-    /// URL of the full text; may be empty.
+    /// The address of the full text.
+    #[serde(default)]
+    #[schemars(transform = Format::Link)]
     pub link: Arc<str>,
 }
 

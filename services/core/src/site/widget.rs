@@ -1,22 +1,59 @@
-//! The look and the texts that a site gives its widget. Everything here is public.
+//! The look and the texts that a site gives its widget. The widget gets all of it, so everything
+//! here is public.
 
 use crate::site::images::ImageId;
+use crate::site::schema::{Format, MapKeys};
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::collections::BTreeMap;
 
-/// `None` leaves the choice to the widget.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The keys of the widget's texts that a site may replace.
+const REPLACEABLE_TEXTS: [&str; 13] = [
+    "openChat",
+    "chatTitle",
+    "greetingTitle",
+    "greetingByName",
+    "greetingText",
+    "yourMessage",
+    "startChat",
+    "waitingTitle",
+    "contactTitle",
+    "contactNobodyOnline",
+    "contactOutOfHours",
+    "ratingTitle",
+    "ratingThanks",
+];
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Widget")]
 pub struct WidgetSettings {
-    /// `#rrggbb` in lower case.
+    /// The colour of the button and the header, such as `"#7a1fa2"`. YAML needs the quotes.
+    #[schemars(transform = Format::Color)]
     pub color: Option<String>,
+    /// The side of the page. If absent, the side on which the visitor's lines of text end.
     pub position: Option<WidgetPosition>,
+    /// Follows the visitor's system if absent.
     pub theme: Option<WidgetTheme>,
+    /// The id of an uploaded image.
     pub logo: Option<ImageId>,
+    /// The id of an uploaded image.
     pub team_picture: Option<ImageId>,
-    /// Texts that replace the widget's own, by language and key.
+    /// Texts that replace the widget's own, by language and key. Together at most 6 KiB.
+    #[schemars(transform = MapKeys(Format::LanguageCode, 256), transform = replaceable_texts)]
     pub texts: BTreeMap<String, BTreeMap<String, String>>,
-    /// Whether agents see what a visitor types before it is sent.
+    /// Agents see what a visitor types before it is sent. Mention this in your privacy notice.
     pub show_typing_text: bool,
+}
+
+fn replaceable_texts(languages: &mut Schema) {
+    let texts = json!({
+        "type": "object",
+        "propertyNames": { "type": "string", "enum": REPLACEABLE_TEXTS },
+        "additionalProperties": { "type": "string", "minLength": 1, "maxLength": 300 },
+    });
+    languages.insert("additionalProperties".into(), texts);
 }
 
 impl WidgetSettings {
@@ -25,14 +62,14 @@ impl WidgetSettings {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum WidgetPosition {
     Left,
     Right,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum WidgetTheme {
     Light,

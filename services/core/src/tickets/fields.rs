@@ -1,7 +1,9 @@
 //! Typed fields that the staff fills in. Values are texts in one fixed form for each kind.
 
 use crate::ids::FieldId;
+use crate::site::schema::{Format, MaxBytes};
 use jiff::civil::Date;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,8 +15,8 @@ const MAX_NUMBER_BYTES: usize = 32;
 
 pub type FieldValues = BTreeMap<FieldId, Arc<str>>;
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", expecting = "text, number, date or choice")]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum FieldKind {
     #[default]
     Text,
@@ -23,15 +25,25 @@ pub enum FieldKind {
     Choice,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Field", extend("x-key" = "name"))]
 pub struct FieldDefinition {
+    /// The name in the API.
     pub name: FieldId,
-    /// The name that staff see; `None`: `name`.
+    /// The name that staff see. `name` if absent.
+    #[schemars(transform = Format::DisplayName)]
     pub title: Option<String>,
+    /// The kind of value.
+    #[serde(default)]
     pub kind: FieldKind,
-    /// Empty unless the kind is `Choice`.
+    /// Only for the kind `choice`.
+    // All fields together must fit into the Welcome of the staff.
+    #[serde(default)]
+    #[schemars(length(max = 64), extend("uniqueItems" = true))]
+    #[schemars(transform = Format::TrimmedLine, transform = MaxBytes(100))]
     pub choices: Vec<String>,
     /// A person of the staff cannot close a conversation in which the field is empty.
+    #[serde(default)]
     pub required: bool,
 }
 

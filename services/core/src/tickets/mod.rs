@@ -11,25 +11,37 @@ pub use lists::{NO_TIMER, TicketFilter, TicketPosition};
 pub use reference::{ConversationReference, InvalidReference};
 pub use targets::{DueTime, QueueTargets, Target};
 
+use crate::conversation::MAX_EXTRA_PRIORITY_MINUTES;
 use crate::ids::{FieldId, PriorityId, QueueId};
 use crate::site::SiteConfig;
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A name for minutes of waiting time. Conversations store only the minutes, so there is one order.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Priority", extend("x-key" = "name"))]
 pub struct NamedPriority {
+    /// Must begin with a letter.
     pub name: PriorityId,
-    /// The name that staff see; `None`: `name`.
+    /// The name that staff see. `name` if absent.
+    #[schemars(transform = Format::DisplayName)]
     pub title: Option<String>,
+    /// The head start in the queue. No two priorities have the same.
+    #[schemars(range(min = -MAX_EXTRA_PRIORITY_MINUTES, max = MAX_EXTRA_PRIORITY_MINUTES))]
     pub minutes: i32,
 }
 
-/// The sections `priorities` and `fields` of a site, in the order of its document.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
 pub struct TicketSettings {
+    /// The priorities that agents and rules give to conversations.
+    #[schemars(length(max = 16))]
     pub priorities: Vec<NamedPriority>,
+    /// The fields of a conversation that the staff fills in.
+    #[schemars(length(max = MAX_FIELDS))]
     pub fields: Vec<FieldDefinition>,
 }
 

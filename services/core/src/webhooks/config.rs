@@ -3,32 +3,41 @@
 use super::secrets::WebhookSecrets;
 use crate::ids::WebhookId;
 use crate::principal::Audience;
+use crate::site::schema::Format;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
 pub const MAX_WEBHOOKS: usize = 32;
 const MAX_URL_BYTES: usize = 2_048;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// A program that gets the events of conversations.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Webhook", extend("x-key" = "name"))]
 pub struct WebhookConfig {
+    /// The name by which rules refer to the webhook.
+    #[serde(rename = "name")]
     pub id: WebhookId,
-    /// Accepted by `parse_webhook_url`.
+    /// The address to which Frontdesk posts the events.
+    #[schemars(transform = Format::WebhookUrl)]
     pub url: String,
-    /// `Internal` also gets the events that only staff can see.
+    /// The webhook gets the events that this audience sees.
+    #[serde(default = "public_audience")]
     pub audience: Audience,
-    pub events: WebhookEvents,
-    /// Not part of the site's document.
+    /// The types of events that the webhook gets, such as `message`. All types if absent.
+    #[serde(default)]
+    #[schemars(extend("uniqueItems" = true))]
+    pub events: Vec<String>,
+    /// The webhook gets only the events of the rules that name it.
+    #[serde(default)]
+    pub only_from_rules: bool,
+    #[serde(default)]
+    #[schemars(skip)]
     pub secrets: WebhookSecrets,
 }
 
-/// The events that a webhook gets, besides those of the rules that name it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum WebhookEvents {
-    All,
-    /// Names of the fields of `Event.body`; never empty.
-    OfTypes(Vec<String>),
-    OnlyFromRules,
+const fn public_audience() -> Audience {
+    Audience::Public
 }
 
 impl WebhookConfig {
@@ -39,11 +48,8 @@ impl WebhookConfig {
         audience: Audience,
         named_by_rule: Option<&str>,
     ) -> bool {
-        let has_type = match &self.events {
-            WebhookEvents::All => true,
-            WebhookEvents::OfTypes(types) => types.iter().any(|wanted| wanted == event_type),
-            WebhookEvents::OnlyFromRules => false,
-        };
+        let has_type = !self.only_from_rules
+            && (self.events.is_empty() || self.events.iter().any(|wanted| wanted == event_type));
         named_by_rule == Some(self.id.as_str())
             || (has_type && self.audience.may_see_event(audience))
     }
@@ -80,24 +86,24 @@ mod tests {
     use super::*;
     use Audience::{Internal, Public};
 
-    fn webhook(audience: Audience, events: WebhookEvents) -> WebhookConfig {
+    fn webhook(audience: Audience, events: &[&str]) -> WebhookConfig {
         let (id, secrets) = ("crm".parse().unwrap(), WebhookSecrets::default());
-        WebhookConfig { id, url: String::new(), audience, events, secrets }
+        let events = events.iter().map(ToString::to_string).collect();
+        WebhookConfig { id, url: String::new(), audience, events, only_from_rules: false, secrets }
     }
 
     #[test]
     fn public_webhook_gets_no_internal_event() {
-        let notes = || WebhookEvents::OfTypes(vec!["note".into()]);
-        assert!(webhook(Public, WebhookEvents::All).selects_event("message", Public, None));
-        assert!(!webhook(Public, WebhookEvents::All).selects_event("note", Internal, None));
-        assert!(!webhook(Public, notes()).selects_event("note", Internal, None));
-        assert!(webhook(Internal, notes()).selects_event("note", Internal, None));
-        assert!(!webhook(Internal, notes()).selects_event("message", Public, None));
+        assert!(webhook(Public, &[]).selects_event("message", Public, None));
+        assert!(!webhook(Public, &[]).selects_event("note", Internal, None));
+        assert!(!webhook(Public, &["note"]).selects_event("note", Internal, None));
+        assert!(webhook(Internal, &["note"]).selects_event("note", Internal, None));
+        assert!(!webhook(Internal, &["note"]).selects_event("message", Public, None));
     }
 
     #[test]
     fn rule_reaches_only_the_webhook_that_it_names() {
-        let webhook = webhook(Public, WebhookEvents::OnlyFromRules);
+        let webhook = WebhookConfig { only_from_rules: true, ..webhook(Public, &[]) };
         assert!(webhook.selects_event("rule_fired", Internal, Some("crm")));
         assert!(!webhook.selects_event("rule_fired", Internal, Some("shop")));
         assert!(!webhook.selects_event("message", Public, None));

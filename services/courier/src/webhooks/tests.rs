@@ -4,7 +4,7 @@ use super::request::WebhookRequest;
 use super::sender::{DeliveryError, WebhookSender};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{WebhookConfig, WebhookEvents};
+use frontdesk_core::webhooks::WebhookConfig;
 use frontdesk_rpc::SystemClock;
 use std::sync::Arc;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -19,7 +19,8 @@ async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(
         id: "crm".parse().unwrap(),
         url: url.into(),
         audience: Audience::Public,
-        events: WebhookEvents::All,
+        events: Vec::new(),
+        only_from_rules: false,
         secrets: Default::default(),
     };
     sender.send(&webhook, WebhookRequest::test(&"demo".parse().unwrap(), Timestamp::ZERO)).await

@@ -1,17 +1,19 @@
 //! Applies a document: the site, its accounts and the new version are stored together or not at
 //! all. The audit log gets its entry first.
 
-use super::document_check::{self, CheckedDocument};
+use super::change_lines::describe_changes;
+use super::checks::TakenMailAddresses;
 use super::history::{self, CurrentConfig, MAX_COMMIT_ATTEMPTS};
-use super::mail::TakenMailAddresses;
-use super::{describe_config_changes, export, finish_problems, merge, parse_config_document};
+use super::read_document::{CheckedDocument, DocumentBase, read_document};
+use super::{accounts_of_document, export};
 use crate::accounts::password::Password;
 use crate::audit;
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::SiteDocument;
 use frontdesk_rpc::{
     AgentAccount, ApplyOptions, ApplySiteConfigResult, Clock as _, CreatedAccountWithPassword,
     SiteConfig, SiteConfigProblem, SystemClock,
@@ -19,7 +21,6 @@ use frontdesk_rpc::{
 use frontdesk_store::desk::Versioned;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use uuid::Uuid;
 
 /// The changes that applying a valid document would store.
 struct PlannedChange {
@@ -51,7 +52,7 @@ impl DeskService {
             let taken_addresses = self.load_taken_mail_addresses(site).await?;
             let planned = self.document_worker.run_in_turn(move || {
                 let checked = check_text(&text, options, &base, &taken_addresses);
-                checked.map(|(checked, kept_parts)| (plan_change(checked, &base), kept_parts))
+                checked.map(|checked| (plan_change(checked.document, &base), checked.kept_parts))
             });
             let plan = match planned.await? {
                 Ok((plan, kept_parts)) => {
@@ -84,8 +85,9 @@ impl DeskService {
     ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
         let current = self.load_current_config(site, None).await?;
         let (text, taken) = (text.to_owned(), self.load_taken_mail_addresses(site).await?);
-        let check =
-            move || check_text(&text, options, &current, &taken).map(|(checked, _)| checked.site);
+        let check = move || {
+            check_text(&text, options, &current, &taken).map(|checked| checked.document.site)
+        };
         self.document_worker.run_in_turn(check).await
     }
 
@@ -140,52 +142,28 @@ impl DeskService {
     }
 }
 
-/// Also returns the names of the omitted parts that stay.
 fn check_text(
     text: &str,
     options: ApplyOptions,
     current: &CurrentConfig,
     taken_addresses: &TakenMailAddresses,
-) -> Result<(CheckedDocument, Vec<String>), Vec<SiteConfigProblem>> {
-    let site = &current.site.value;
-    let mut document = parse_config_document(text)?;
-    let kept_parts = match options.prune {
-        true => Vec::new(),
-        false => merge::keep_omitted_parts(&mut document, export::to_document(site, &[])),
+) -> Result<CheckedDocument, Vec<SiteConfigProblem>> {
+    let base = DocumentBase {
+        site: &current.site.value,
+        accounts: &current.accounts,
+        kept_document: (!options.prune).then_some(&current.history_entry.document),
+        taken_addresses,
     };
-    let checked =
-        document_check::check_document(document, site, &current.accounts, taken_addresses);
-    let mut checked = checked.map_err(|problems| finish_problems(text, problems))?;
-    Arc::make_mut(&mut checked.site.rules).set_in_force_times(&site.rules, SystemClock.now());
-    Ok((checked, kept_parts))
+    read_document(text, &base, SystemClock.now())
 }
 
-fn plan_change(
-    checked: CheckedDocument,
-    current: &CurrentConfig,
-) -> Result<PlannedChange, DeskError> {
-    let mut accounts: BTreeMap<&str, AgentAccount> =
-        current.accounts.iter().map(|account| (account.email.as_str(), account.clone())).collect();
-    let (mut changed_accounts, mut new_accounts) = (Vec::new(), Vec::new());
-    for agent in &checked.agents {
-        let old = accounts.get(agent.email.as_str());
-        let account = match old {
-            Some(old) => document_check::account_with_document_changes(old, agent),
-            None => agent.to_new_account(&checked.site.id, AgentId::from_uuid(Uuid::now_v7())),
-        };
-        match old {
-            Some(old) if *old == account => {}
-            Some(_) => changed_accounts.push(account.clone()),
-            None => new_accounts.push(account.clone()),
-        }
-        accounts.insert(&agent.email, account);
-    }
-    let accounts: Vec<AgentAccount> = accounts.into_values().collect();
-    let document = export::export_json(&checked.site, &accounts)?;
-    let mut change_lines =
-        describe_config_changes(&current.site.value, &current.accounts, &checked);
-    if change_lines.is_empty() && document != current.history_entry.document {
-        change_lines.push("~ order of the entries".into());
-    }
+fn plan_change(checked: SiteDocument, current: &CurrentConfig) -> Result<PlannedChange, DeskError> {
+    let (mut changed_accounts, new_accounts) =
+        accounts_of_document(&checked, &current.accounts, uuid::Uuid::now_v7);
+    let mut accounts: BTreeMap<_, _> = current.accounts.iter().map(|a| (&a.email, a)).collect();
+    changed_accounts.retain(|account| accounts.get(&account.email) != Some(&account));
+    accounts.extend(changed_accounts.iter().chain(&new_accounts).map(|a| (&a.email, a)));
+    let document = export::export_json(&checked.site, accounts.into_values())?;
+    let change_lines = describe_changes(&current.history_entry.document, &document);
     Ok(PlannedChange { site: checked.site, changed_accounts, new_accounts, document, change_lines })
 }

@@ -1,44 +1,79 @@
-//! Describes the changes that a document would cause, for people.
+//! Describes the differences between two exported documents, for people.
 
-use serde::Serialize;
+use super::item_kind_and_key;
+use frontdesk_core::site::schema::SITE_SCHEMA;
 use serde_json::Value;
+use std::collections::{BTreeSet, HashMap};
 
-/// Describes the differences between two versions of an object. Empty if there are none.
-pub(super) fn describe_object_changes<T: Serialize>(
-    object_name: &str,
-    before: Option<&T>,
-    now: Option<&T>,
-) -> Vec<String> {
-    match (before.and_then(object_to_json_fields), now.and_then(object_to_json_fields)) {
-        (None, None) => Vec::new(),
-        (None, Some(_)) => vec![format!("+ {object_name}")],
-        (Some(_), None) => vec![format!("- {object_name}")],
-        (Some(before), Some(now)) => now
-            .iter()
-            .filter(|(field, value)| before.get(*field) != Some(*value))
-            .map(|(field, value)| {
-                let old = before.get(field).unwrap_or(&Value::Null);
-                format!(
-                    "~ {object_name}: {field} {} -> {}",
-                    format_json_value(old),
-                    format_json_value(value)
-                )
-            })
-            .collect(),
+/// One line for each setting that differs, and for each named item that comes or goes.
+pub(super) fn describe_changes(before: &str, now: &str) -> Vec<String> {
+    let [before, now] = [before, now].map(|json| json.parse::<Value>().unwrap_or_default());
+    let mut lines = Vec::new();
+    for name in field_names([&before, &now]) {
+        let (schema, versions) = (&SITE_SCHEMA["properties"][name], [&before[name], &now[name]]);
+        if schema["items"].get("x-key").is_some() {
+            describe_items(&mut lines, name, versions, schema);
+        } else {
+            describe_fields(&mut lines, name, "", versions, schema);
+        }
+    }
+    lines
+}
+
+fn field_names(versions: [&Value; 2]) -> BTreeSet<&String> {
+    versions.into_iter().filter_map(Value::as_object).flat_map(|fields| fields.keys()).collect()
+}
+
+fn describe_items(lines: &mut Vec<String>, section: &str, versions: [&Value; 2], schema: &Value) {
+    let Some((kind, key)) = item_kind_and_key(schema) else { return };
+    let [before, now] = versions.map(|list| {
+        let items = list.as_array().into_iter().flatten();
+        items.map(|item| (item[key].as_str().unwrap_or_default(), item)).collect::<Vec<_>>()
+    });
+    let mut unmatched: HashMap<_, _> = before.iter().copied().collect();
+    let mut new_order = Vec::new();
+    for (name, item) in now {
+        let Some(old) = unmatched.remove(name) else {
+            lines.push(format!("+ {kind} {name}"));
+            continue;
+        };
+        describe_fields(lines, &format!("{kind} {name}"), "", [old, item], &schema["items"]);
+        new_order.push(name);
+    }
+    let (removed, old_order): (Vec<_>, Vec<_>) =
+        before.iter().map(|(name, _)| *name).partition(|name| unmatched.contains_key(name));
+    lines.extend(removed.iter().map(|name| format!("- {kind} {name}")));
+    if old_order != new_order {
+        let [old, new] = [old_order, new_order].map(|names| names.join(", "));
+        lines.push(format!("~ {section}: order {old} -> {new}"));
     }
 }
 
-fn object_to_json_fields<T: Serialize>(object: &T) -> Option<serde_json::Map<String, Value>> {
-    match serde_json::to_value(object) {
-        Ok(Value::Object(fields)) => Some(fields),
-        _ => None,
+/// `path` leads from the subject to the values, such as `texts.en`.
+fn describe_fields(
+    lines: &mut Vec<String>,
+    subject: &str,
+    path: &str,
+    versions: [&Value; 2],
+    schema: &Value,
+) {
+    let [before, now] =
+        versions.map(|value| if value.is_null() { &schema["default"] } else { value });
+    if before == now {
+        return;
+    }
+    if [before, now].iter().any(|value| !value.is_object() && !value.is_null()) {
+        let change = format!("{path} {} -> {}", show_value(before), show_value(now));
+        return lines.push(format!("~ {subject}: {}", change.trim_start()));
+    }
+    for name in field_names([before, now]) {
+        let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
+        let schema = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
+        describe_fields(lines, subject, &path, [&before[name], &now[name]], schema);
     }
 }
 
-/// Formats strings without quotes and everything else as JSON.
-fn format_json_value(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
+/// Texts have no quotes, and everything else is JSON.
+fn show_value(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

@@ -4,17 +4,15 @@
 
 use crate::accounts::NewAgent;
 use crate::accounts::password::{Password, random_characters};
-use crate::configuration::with_document_defaults;
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::identity::page_origins::OriginRule;
-use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::mail::{DEFAULT_UNREAD_AFTER, IncomingAddress, MailSettings};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::mail::{IncomingAddress, MailSettings};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 const DEV_SITE_ID: &str = "demo";
@@ -121,44 +119,28 @@ impl DeskService {
 }
 
 fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
-    let queues = DEV_SITE_QUEUES.iter().map(|id| Ok(dev_queue_config(id.parse()?)));
+    let queue = |id: &str| Ok(QueueConfig { id: id.parse()?, ..QueueConfig::default() });
+    let is_demo = id.as_str() == DEV_SITE_ID;
     Ok(SiteConfig {
-        title: if id.as_str() == DEV_SITE_ID { "Demo shop".into() } else { id.to_string() },
-        mail: Arc::new(dev_mail_settings(&id)),
+        title: if is_demo { "Demo shop".into() } else { id.to_string() },
+        // Another site must not send mail under a name that it has not chosen.
+        mail: Arc::new(if is_demo { demo_mail_settings() } else { MailSettings::default() }),
         id,
         widget_key: format!("pk_{}", random_characters(WIDGET_KEY_CHARS)),
-        webhooks: Vec::new(),
-        widget: Default::default(),
-        origins: Vec::new(),
         default_queue: DEV_SITE_QUEUES[0].parse()?,
-        queues: queues.collect::<Result<_, DeskError>>()?,
-        routes: Vec::new(),
-        calendars: BTreeMap::new(),
-        tickets: Default::default(),
-        away_after_missed: None,
-        privacy: Default::default(),
-        sign_in: Default::default(),
-        proof_of_work_bits: None,
-        rules: Default::default(),
+        queues: DEV_SITE_QUEUES.into_iter().map(queue).collect::<Result<_, DeskError>>()?,
+        ..SiteConfig::default()
     })
 }
 
-/// Only the demo has an address. Another site must not send mail under a name that it has not chosen.
-fn dev_mail_settings(site: &SiteId) -> MailSettings {
-    let address = "support@demo.example".parse().ok().filter(|_| site.as_str() == DEV_SITE_ID);
+fn demo_mail_settings() -> MailSettings {
+    let address = "support@demo.example".parse().ok();
     let incoming = address.clone().map(|address| IncomingAddress { address, queue: None });
     MailSettings {
         // Nobody who tries the demo wants to wait ten minutes.
-        unread_after: if address.is_some() { Millis::from_secs(30) } else { DEFAULT_UNREAD_AFTER },
+        unread_after: Millis::from_secs(30),
         sender_address: address,
         addresses: incoming.into_iter().collect(),
         ..MailSettings::default()
     }
-}
-
-fn dev_queue_config(id: QueueId) -> QueueConfig {
-    with_document_defaults(QueueConfig {
-        wrap_up: Millis::from_secs(10),
-        ..QueueConfig::queue_with_defaults(id)
-    })
 }

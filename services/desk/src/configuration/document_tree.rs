@@ -1,10 +1,11 @@
-//! A document as a tree that keeps the order and the positions of its values. It is written as
-//! YAML or JSON, and it finds the path of the field at a position.
+//! A document as a tree that keeps the order and the positions of its values. It is read from and
+//! written as YAML or JSON.
 
+use frontdesk_core::site::schema::DurationText;
 use serde::de::{Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
-use serde_saphyr::Spanned;
+use serde_saphyr::{Location, Spanned};
 use std::borrow::Cow;
 use std::fmt;
 
@@ -17,11 +18,59 @@ const RESERVED_WORDS: [&str; 12] =
 #[derive(Debug, Clone)]
 pub(super) enum DocumentTree {
     Scalar(Value),
-    List(Vec<Spanned<DocumentTree>>),
-    Map(Vec<(String, Spanned<DocumentTree>)>),
+    List(Vec<DocumentNode>),
+    Map(Vec<(String, DocumentNode)>),
+}
+
+/// A value with its position. The line is 0 for a value that does not come from a person's text.
+pub(super) type DocumentNode = Spanned<DocumentTree>;
+
+pub(super) fn without_position(tree: DocumentTree) -> DocumentNode {
+    Spanned::new(tree, Location::UNKNOWN, Location::UNKNOWN)
+}
+
+/// A single value as `source` writes it: YAML reads `no` and `1.10` as other values than texts.
+pub(super) fn scalar_text<'t>(node: &'t DocumentNode, source: &'t str) -> Option<&'t str> {
+    match &node.value {
+        DocumentTree::Scalar(Value::String(text)) => Some(text),
+        DocumentTree::Scalar(Value::Bool(_) | Value::Number(_)) => {
+            let span = node.defined.span();
+            let start = usize::try_from(span.byte_offset()?).ok()?;
+            source.get(start..start + usize::try_from(span.byte_len()?).ok()?)
+        }
+        _ => None,
+    }
 }
 
 impl DocumentTree {
+    pub(super) fn is_null(&self) -> bool {
+        matches!(self, Self::Scalar(Value::Null))
+    }
+
+    /// Empty unless this is a list.
+    pub(super) fn items(&self) -> &[DocumentNode] {
+        if let Self::List(items) = self { items } else { &[] }
+    }
+
+    /// Empty unless this is a map.
+    pub(super) fn fields(&self) -> &[(String, DocumentNode)] {
+        if let Self::Map(fields) = self { fields } else { &[] }
+    }
+
+    pub(super) fn field(&self, name: &str) -> Option<&DocumentNode> {
+        self.fields().iter().find(|(key, _)| key == name).map(|(_, node)| node)
+    }
+
+    pub(super) fn to_value(&self) -> Value {
+        match self {
+            Self::Scalar(value) => value.clone(),
+            Self::List(items) => items.iter().map(|item| item.value.to_value()).collect(),
+            Self::Map(fields) => {
+                fields.iter().map(|(key, field)| (key.clone(), field.value.to_value())).collect()
+            }
+        }
+    }
+
     pub(super) fn to_json(&self) -> String {
         match self {
             Self::Scalar(Value::String(text)) => quote_text(text),
@@ -86,36 +135,6 @@ impl DocumentTree {
             }
         }
     }
-
-    /// Each child with the part that it adds to a path.
-    fn children(&self) -> Vec<(String, &Spanned<Self>)> {
-        match self {
-            Self::Scalar(_) => Vec::new(),
-            Self::List(items) => {
-                items.iter().enumerate().map(|(n, item)| (format!("[{n}]"), item)).collect()
-            }
-            Self::Map(fields) => fields.iter().map(|(key, v)| (format!(".{key}"), v)).collect(),
-        }
-    }
-
-    /// The line, column and path of every value below this one, in the order of the text. Skips
-    /// values with longer paths.
-    pub(super) fn visit_paths(
-        &self,
-        path: &str,
-        max_bytes: usize,
-        visit: &mut impl FnMut((u64, u64), &str),
-    ) {
-        for (part, child) in self.children() {
-            let path = format!("{path}{part}");
-            if path.len() > max_bytes {
-                continue;
-            }
-            let position = (child.referenced.line(), child.referenced.column());
-            visit(position, path.trim_start_matches('.'));
-            child.value.visit_paths(&path, max_bytes, visit);
-        }
-    }
 }
 
 fn text_to_yaml(text: &str) -> String {
@@ -125,7 +144,7 @@ fn text_to_yaml(text: &str) -> String {
         && !RESERVED_WORDS.iter().any(|word| word.eq_ignore_ascii_case(text));
     let is_duration = text.starts_with(|c: char| c.is_ascii_digit())
         && text.ends_with(char::is_alphabetic)
-        && humantime::parse_duration(text).is_ok();
+        && DurationText::parse(text).is_ok();
     if has_plain_characters && (is_word || is_duration) { text.into() } else { quote_text(text) }
 }
 
@@ -166,11 +185,28 @@ pub(super) fn escape_json_for_yaml(text: &str) -> Cow<'_, str> {
 
 impl<'de> Deserialize<'de> for DocumentTree {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(DocumentTreeVisitor)
+        deserializer.deserialize_any(DocumentTreeVisitor { has_positions: false })
     }
 }
 
-struct DocumentTreeVisitor;
+/// Reads a tree with the positions of its values, which only the YAML parser knows.
+pub(super) struct PositionedTree(DocumentTree);
+
+impl PositionedTree {
+    pub(super) fn into_node(read: Spanned<Self>) -> DocumentNode {
+        Spanned::new(read.value.0, read.referenced, read.defined)
+    }
+}
+
+impl<'de> Deserialize<'de> for PositionedTree {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(DocumentTreeVisitor { has_positions: true }).map(Self)
+    }
+}
+
+struct DocumentTreeVisitor {
+    has_positions: bool,
+}
 
 impl<'de> Visitor<'de> for DocumentTreeVisitor {
     type Value = DocumentTree;
@@ -209,7 +245,10 @@ impl<'de> Visitor<'de> for DocumentTreeVisitor {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<DocumentTree, A::Error> {
         let mut items = Vec::new();
-        while let Some(item) = list.next_element()? {
+        while let Some(item) = match self.has_positions {
+            true => list.next_element()?.map(PositionedTree::into_node),
+            false => list.next_element()?.map(without_position),
+        } {
             items.push(item);
         }
         Ok(DocumentTree::List(items))
@@ -217,8 +256,19 @@ impl<'de> Visitor<'de> for DocumentTreeVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<DocumentTree, A::Error> {
         let mut fields = Vec::new();
-        while let Some(field) = map.next_entry()? {
-            fields.push(field);
+        if !self.has_positions {
+            while let Some((key, field)) = map.next_entry()? {
+                fields.push((key, without_position(field)));
+            }
+            return Ok(DocumentTree::Map(fields));
+        }
+        while let Some((key, field)) = map.next_entry::<Spanned<String>, _>()? {
+            let mut field = PositionedTree::into_node(field);
+            // A list or a map may begin on the line after its key.
+            if !matches!(field.value, DocumentTree::Scalar(_)) {
+                field.referenced = key.referenced;
+            }
+            fields.push((key.value, field));
         }
         Ok(DocumentTree::Map(fields))
     }

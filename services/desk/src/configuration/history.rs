@@ -3,7 +3,6 @@
 //! The site and its accounts are the truth. If they differ from the newest stored document, reading
 //! them adds a version. So a version never stands for two different documents.
 
-use super::yaml_format::{YamlAgent, to_yaml_agent};
 use super::{change_lines, export};
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
@@ -15,8 +14,6 @@ use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, Clock as _, SiteConfig, SystemClock};
 use frontdesk_store::desk::{DeskStoreError, Versioned};
-use serde_json::{Map, Value};
-use std::collections::{BTreeSet, HashMap};
 
 /// Limits for the history of a site.
 const MAX_VERSIONS: u32 = 500;
@@ -66,7 +63,7 @@ impl DeskService {
                     return Ok(CurrentConfig { site, accounts, history_entry });
                 }
                 Some(newest) => {
-                    let lines = describe_direct_changes(&newest.document, &document, &accounts);
+                    let lines = change_lines::describe_changes(&newest.document, &document);
                     new_version(newest.version.number + 1, now, author.clone(), &lines)
                 }
                 None => new_version(1, now, None, &[]),
@@ -162,27 +159,6 @@ pub(super) fn shorten_line(line: &str, max_bytes: usize) -> String {
         return line.to_owned();
     }
     format!("{}…", &line[..line.floor_char_boundary(max_bytes - '…'.len_utf8())])
-}
-
-/// Describes changes that were made without a document. They nearly always concern accounts.
-fn describe_direct_changes(before: &str, now: &str, accounts: &[AgentAccount]) -> Vec<String> {
-    let parse = |json: &str| serde_json::from_str::<Map<String, Value>>(json).unwrap_or_default();
-    let (mut before, mut now) = (parse(before), parse(now));
-    now.remove("agents");
-    let old_agents: Vec<YamlAgent> =
-        serde_json::from_value(before.remove("agents").unwrap_or_default()).unwrap_or_default();
-    let old_agents: HashMap<_, _> = old_agents.iter().map(|old| (&old.email, old)).collect();
-    let sections: BTreeSet<&String> = before.keys().chain(now.keys()).collect();
-    let changed = sections.into_iter().filter(|name| before.get(*name) != now.get(*name));
-    let mut lines: Vec<String> = changed.map(|name| format!("~ {name}")).collect();
-    for account in accounts {
-        let (name, old) = (format!("agent {}", account.email), old_agents.get(&account.email));
-        let agent = to_yaml_agent(account);
-        if old.copied() != Some(&agent) {
-            lines.extend(change_lines::describe_object_changes(&name, old.copied(), Some(&agent)));
-        }
-    }
-    lines
 }
 
 fn to_configuration(stored: StoredConfigVersion) -> Result<v1::Configuration, DeskError> {

@@ -1,95 +1,94 @@
 //! Completes a document with the parts of the configuration in force that it leaves out. This is
 //! why applying deletes nothing without `prune`.
 
-use super::yaml_format::SiteConfigDocument;
-use serde_saphyr::Spanned;
+use super::document_tree::{DocumentNode, DocumentTree, scalar_text, without_position};
+use super::item_kind_and_key;
+use super::read_document::DocumentBase;
+use frontdesk_core::site::schema::SITE_SCHEMA;
 
-/// Returns the names of the parts that were added to `document`. Accounts need no merge, because
-/// they always stay.
-pub(super) fn keep_omitted_parts(
-    document: &mut SiteConfigDocument,
-    current: SiteConfigDocument,
+type Sections = Vec<(String, DocumentNode)>;
+
+/// Returns the names of the parts that were added and that `prune` would delete.
+pub(super) fn complete_document(
+    root: &mut DocumentTree,
+    source: &str,
+    base: &DocumentBase<'_>,
 ) -> Vec<String> {
-    // Without `..`, so that a new section cannot be forgotten.
-    let SiteConfigDocument {
-        title: _,
-        origins,
-        default_queue,
-        widget,
-        mail,
-        calendars,
-        routes,
-        priorities,
-        fields,
-        rules,
-        questions,
-        webhooks,
-        away_after_missed,
-        proof_of_work_bits,
-        retention,
-        consent,
-        page_parameters,
-        file_extensions,
-        identity,
-        queues,
-        agents: _,
-    } = current;
-    document.default_queue = document.default_queue.take().or(default_queue);
-    let mut kept = KeptParts::default();
-    kept.keep_items("queue", &mut document.queues.value, queues.value, |q| q.name.to_string());
-    kept.keep_items("calendar", &mut document.calendars, calendars, |c| c.name.to_string());
-    kept.keep_items("route", &mut document.routes, routes, |route| route.name.clone());
-    kept.keep_items("priority", &mut document.priorities, priorities, |p| p.name.to_string());
-    kept.keep_items("field", &mut document.fields, fields, |field| field.name.to_string());
-    kept.keep_items("rule", &mut document.rules, rules, |rule| rule.name.clone());
-    kept.keep_items("question", &mut document.questions, questions, |q| q.name.to_string());
-    kept.keep_items("webhook", &mut document.webhooks, webhooks, |w| w.name.to_string());
-    kept.keep_setting("origins", &mut document.origins, origins);
-    kept.keep_setting("widget", &mut document.widget, widget);
-    kept.keep_setting("mail", &mut document.mail, mail);
-    kept.keep_setting("away_after_missed", &mut document.away_after_missed, away_after_missed);
-    kept.keep_setting("proof_of_work_bits", &mut document.proof_of_work_bits, proof_of_work_bits);
-    kept.keep_setting("retention", &mut document.retention, retention);
-    kept.keep_setting("consent", &mut document.consent, consent);
-    kept.keep_setting("page_parameters", &mut document.page_parameters, page_parameters);
-    kept.keep_setting("file_extensions", &mut document.file_extensions, file_extensions);
-    kept.keep_setting("identity", &mut document.identity, identity);
-    kept.names
-}
-
-#[derive(Default)]
-struct KeptParts {
-    names: Vec<String>,
-}
-
-impl KeptParts {
-    fn keep_setting<T>(&mut self, name: &str, given: &mut Option<T>, current: Option<T>) {
-        if given.is_none() && current.is_some() {
-            *given = current;
-            self.names.push(name.to_owned());
-        }
+    if root.is_null() {
+        *root = DocumentTree::Map(Vec::new());
     }
+    let DocumentTree::Map(given) = root else { return Vec::new() };
+    given.retain(|(name, node)| {
+        !node.value.is_null() || SITE_SCHEMA["properties"].get(name).is_none()
+    });
+    add_if_absent(given, "title", DocumentTree::Scalar(base.site.title.as_str().into()));
+    let kept_parts = match base.kept_document.map(serde_json::from_str) {
+        Some(Ok(DocumentTree::Map(current))) => keep_omitted_parts(given, current, source),
+        _ => Vec::new(),
+    };
+    let queues = given.iter().find(|(name, _)| name == "queues");
+    let first_name =
+        queues.and_then(|(_, queues)| queues.value.items().first()?.value.field("name"));
+    // An invalid name is a problem of the queue.
+    let first_name = first_name.and_then(|name| scalar_text(name, source)?.parse().ok());
+    let default_queue = first_name.unwrap_or_else(|| base.site.default_queue.clone());
+    add_if_absent(given, "default_queue", DocumentTree::Scalar(default_queue.as_str().into()));
+    kept_parts
+}
 
-    /// An omitted item stays behind the item that it follows now, because order can matter.
-    fn keep_items<T>(
-        &mut self,
-        kind: &str,
-        given: &mut Vec<Spanned<T>>,
-        current: Vec<Spanned<T>>,
-        name_of: impl Fn(&T) -> String,
-    ) {
-        let mut given_names: Vec<String> = given.iter().map(|item| name_of(&item.value)).collect();
-        let mut next_index = 0;
-        for item in current {
-            let name = name_of(&item.value);
-            if let Some(index) = given_names.iter().position(|given| *given == name) {
-                next_index = index + 1;
-                continue;
+fn add_if_absent(given: &mut Sections, name: &str, section: DocumentTree) -> bool {
+    let is_absent = given.iter().all(|(key, _)| key != name);
+    if is_absent {
+        given.push((name.to_owned(), without_position(section)));
+    }
+    is_absent
+}
+
+/// Accounts need no merge, because they always stay.
+fn keep_omitted_parts(given: &mut Sections, current: Sections, source: &str) -> Vec<String> {
+    let mut kept_parts = Vec::new();
+    for (name, section) in current.into_iter().filter(|(name, _)| name != "agents") {
+        match (item_kind_and_key(&SITE_SCHEMA["properties"][&name]), section.value) {
+            (Some((kind, key)), DocumentTree::List(current)) => {
+                add_if_absent(given, &name, DocumentTree::List(Vec::new()));
+                let list = given.iter_mut().find(|(other, _)| *other == name);
+                if let Some(DocumentTree::List(given)) = list.map(|(_, list)| &mut list.value) {
+                    let names = keep_omitted_items(given, current, key, source);
+                    kept_parts.extend(names.iter().map(|name| format!("{kind} {name}")));
+                }
             }
-            self.names.push(format!("{kind} {name}"));
-            given_names.insert(next_index, name);
-            given.insert(next_index, item);
-            next_index += 1;
+            (_, section) => {
+                if add_if_absent(given, &name, section) && name != "default_queue" {
+                    kept_parts.push(name);
+                }
+            }
         }
     }
+    kept_parts
+}
+
+/// An omitted item stays behind the item that it follows now, because order can matter.
+fn keep_omitted_items(
+    given: &mut Vec<DocumentNode>,
+    current: Vec<DocumentNode>,
+    key: &str,
+    source: &str,
+) -> Vec<String> {
+    let name_of = |item: &DocumentNode| {
+        item.value.field(key).and_then(|name| scalar_text(name, source)).map(str::to_owned)
+    };
+    let mut given_names: Vec<_> = given.iter().map(name_of).collect();
+    let (mut kept_names, mut next_index) = (Vec::new(), 0);
+    for item in current {
+        let name = name_of(&item);
+        if let Some(index) = given_names.iter().position(|given| *given == name) {
+            next_index = index + 1;
+            continue;
+        }
+        kept_names.extend(name.clone());
+        given_names.insert(next_index, name);
+        given.insert(next_index, item);
+        next_index += 1;
+    }
+    kept_names
 }

@@ -1,12 +1,12 @@
 //! Calculates the effect of a document on given accounts, without a store. `frontdesk ctl replay`
 //! uses it. It must not change the configuration.
 
-use super::mail::TakenMailAddresses;
-use super::yaml_format::YamlAgent;
-use super::{document_check, finish_problems, parse_config_document};
-use frontdesk_core::ids::{AgentId, SiteId};
+use super::accounts_of_document;
+use super::checks::TakenMailAddresses;
+use super::read_document::{DocumentBase, read_document};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
-use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// The configuration that a document would produce.
@@ -29,41 +29,20 @@ pub fn preview_config(
     site: &SiteId,
     accounts: &[AgentAccount],
 ) -> Result<ConfigPreview, Vec<SiteConfigProblem>> {
-    let empty = SiteConfig {
-        id: site.clone(),
-        title: String::new(),
-        mail: Default::default(),
-        widget_key: String::new(),
-        webhooks: Vec::new(),
-        widget: Default::default(),
-        origins: Vec::new(),
-        // Replaced by the document's first queue or the default queue that it names.
-        default_queue: "general".parse().expect("a slug"),
-        queues: Vec::new(),
-        routes: Vec::new(),
-        calendars: BTreeMap::new(),
-        privacy: Default::default(),
-        sign_in: Default::default(),
-        proof_of_work_bits: None,
-        tickets: Default::default(),
-        away_after_missed: None,
-        rules: Default::default(),
+    let base = DocumentBase {
+        site: &SiteConfig { id: site.clone(), ..SiteConfig::default() },
+        accounts,
+        kept_document: None,
+        taken_addresses: &TakenMailAddresses::default(),
     };
-    let (document, taken) = (parse_config_document(text)?, TakenMailAddresses::default());
-    let checked = document_check::check_document(document, &empty, accounts, &taken)
-        .map_err(|problems| finish_problems(text, problems))?;
-    let with_document_changes = |account: &AgentAccount| {
-        let yaml_agent = checked.agents.iter().find(|agent| agent.email == account.email);
-        yaml_agent.map_or_else(
-            || account.clone(),
-            |yaml_agent| document_check::account_with_document_changes(account, yaml_agent),
-        )
-    };
-    let is_new = |agent: &&YamlAgent| accounts.iter().all(|account| account.email != agent.email);
-    let new_accounts = checked.agents.iter().filter(is_new).zip(1..).map(|(agent, number)| {
-        agent.to_new_account(site, AgentId::from_uuid(Uuid::from_u128(number)))
+    let document = read_document(text, &base, Timestamp::ZERO)?.document;
+    let mut last_id = 0;
+    let (listed, new_accounts) = accounts_of_document(&document, accounts, || {
+        last_id += 1;
+        Uuid::from_u128(last_id)
     });
-    let new_accounts = new_accounts.collect();
-    let existing_accounts = accounts.iter().map(with_document_changes).collect();
-    Ok(ConfigPreview { site: checked.site, existing_accounts, new_accounts })
+    let with_changes =
+        |old: &AgentAccount| listed.iter().find(|new| new.id == old.id).unwrap_or(old).clone();
+    let existing_accounts = accounts.iter().map(with_changes).collect();
+    Ok(ConfigPreview { site: document.site, existing_accounts, new_accounts })
 }

@@ -11,7 +11,6 @@ use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
-use frontdesk_core::identity::sign_in_settings::AnonymousVisitors;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
@@ -42,11 +41,9 @@ pub(crate) fn resolve_visitor_selector(site: &SiteId, selector: &str) -> String 
 }
 
 pub(crate) fn check_anonymous_visitors_allowed(site: &SiteConfig) -> Result<(), ApiError> {
-    match site.sign_in.anonymous_visitors {
-        AnonymousVisitors::Allowed => Ok(()),
-        AnonymousVisitors::Refused => {
-            Err(ApiError::Forbidden("only signed-in customers may chat on this site".into()))
-        }
+    match site.identity.allow_anonymous {
+        true => Ok(()),
+        false => Err(ApiError::Forbidden("only signed-in customers may chat on this site".into())),
     }
 }
 
@@ -60,7 +57,7 @@ pub(crate) async fn issue_customer_token(
 ) -> Result<v1::Token, TokenRefusal> {
     let now = shared.now();
     let secrets = derive_valid_secrets(&shared.token_issuer, site, now);
-    let public_keys = &site.sign_in.identity_public_keys;
+    let public_keys = &site.identity.public_keys.iter().map(|key| key.0).collect::<Vec<_>>();
     let keys = IdentityKeys { site: &site.id, secrets: &secrets, public_keys };
     let identity = verify_identity_token(jwt, &keys, now)?;
     let customer = Arc::new(identity.customer);

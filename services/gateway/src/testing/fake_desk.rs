@@ -62,22 +62,13 @@ impl FakeDesk {
         Arc::new(SiteConfig {
             id: super::demo_site(),
             title: "Demo".into(),
-            mail: Default::default(),
             widget_key: SITE_KEY.into(),
-            webhooks: Vec::new(),
-            widget: Default::default(),
             origins: vec!["https://shop.example".parse().unwrap()],
             default_queue: queue,
-            routes: vec![],
             queues: vec![QueueConfig::queue_with_defaults("sales".parse().unwrap())],
-            calendars: BTreeMap::new(),
-            tickets: Default::default(),
-            away_after_missed: None,
-            privacy: Default::default(),
-            sign_in: Default::default(),
             proof_of_work_bits: Some(self.proof_of_work_bits.load(Ordering::SeqCst))
                 .filter(|bits| *bits > 0),
-            rules: Default::default(),
+            ..SiteConfig::default()
         })
     }
 

@@ -5,7 +5,7 @@ use frontdesk_core::conversation::{
     AlarmKind, Command, ConversationPhase, LocalizedText, QueuedReason, VisitorConnection,
 };
 use frontdesk_core::queue::AlarmRule;
-use frontdesk_core::rules::RuleAction;
+use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ConversationObserver, Queueing};
 use std::time::Duration;
@@ -42,7 +42,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
             alarm_rule(
                 AlarmKind::AnswerOverdue,
                 0,
-                &[RuleAction::RaisePriority(10), RuleAction::Notify],
+                &[RuleAction::Priority(PriorityChange::AddMinutes(10)), RuleAction::Notify],
             ),
             alarm_rule(
                 AlarmKind::LongWait,

@@ -190,22 +190,10 @@ impl Desk for QueueingFixture {
         };
         Ok(vec![Arc::new(SiteConfig {
             id: site_id(),
-            title: String::new(),
-            mail: Default::default(),
-            widget_key: String::new(),
-            webhooks: Vec::new(),
-            widget: Default::default(),
-            origins: vec![],
             default_queue: queue_id("sales"),
-            routes: vec![],
             queues: vec![sales, night],
             calendars,
-            tickets: Default::default(),
-            away_after_missed: None,
-            privacy: Default::default(),
-            sign_in: Default::default(),
-            proof_of_work_bits: None,
-            rules: Default::default(),
+            ..SiteConfig::default()
         })])
     }
     async fn sign_in_with_password(&self, _: PasswordSignIn) -> Result<AgentAccount, ApiError> {

@@ -22,7 +22,7 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
     let when_max_wait_reached = UnservedPolicy::Queue(queue_id("night"));
     let max_wait = Some(Millis::from_secs(60));
     fixture.set_queue_limits(
-        QueueLimits { max_wait, when_max_wait_reached, ..QueueLimits::default() },
+        QueueLimits { max_wait, when_max_wait_reached, ..QueueLimits::NONE },
         None,
     );
     let (queueing, _running) = fixture.start_queueing();
@@ -42,7 +42,7 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
 async fn visitor_is_asked_for_contact_details_during_an_unanswered_offer() {
     let fixture = QueueingFixture::new();
     let ask_for_contact_after = Some(Millis::from_secs(30));
-    fixture.set_queue_limits(QueueLimits { ask_for_contact_after, ..QueueLimits::default() }, None);
+    fixture.set_queue_limits(QueueLimits { ask_for_contact_after, ..QueueLimits::NONE }, None);
     let (queueing, _running) = fixture.start_queueing();
     sleep(Duration::from_secs(20)).await;
     fixture.open_conversation(1, 1);
@@ -58,7 +58,7 @@ async fn visitor_is_asked_for_contact_details_during_an_unanswered_offer() {
 #[tokio::test(start_paused = true)]
 async fn full_queue_asks_visitor_for_contact_details() {
     let fixture = QueueingFixture::new();
-    fixture.set_queue_limits(QueueLimits { max_waiting: Some(2), ..QueueLimits::default() }, None);
+    fixture.set_queue_limits(QueueLimits { max_waiting: Some(2), ..QueueLimits::NONE }, None);
     let (queueing, _running) = fixture.start_queueing();
     sleep(Duration::from_secs(1)).await;
     let updates = vec![
@@ -75,7 +75,7 @@ async fn full_queue_asks_visitor_for_contact_details() {
 #[tokio::test(start_paused = true)]
 async fn unserved_command_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
-    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::default() }, None);
+    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE }, None);
     let (queueing, _running) = fixture.start_queueing();
     sleep(Duration::from_secs(1)).await;
     let updates = vec![fixture.open_conversation(1, 1), fixture.open_conversation(2, 2)];
@@ -91,7 +91,7 @@ async fn unserved_command_is_retried_after_outage() {
 #[tokio::test(start_paused = true)]
 async fn many_unserved_conversations_do_not_block_other_sites() {
     let fixture = QueueingFixture::new();
-    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::default() }, None);
+    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE }, None);
     let shop = fixture.list_site_configs().await.unwrap().remove(0);
     let bank = Arc::new(SiteConfig { id: "bank".parse().unwrap(), ..SiteConfig::clone(&shop) });
     let group = fixture.start_site_group(ShardOwnership::owning_all_shards());
@@ -116,7 +116,7 @@ async fn closed_queue_reports_its_next_opening_time() {
     let mut hours = OpeningHours::new("UTC").unwrap();
     hours.set_weekday_shifts("thu", &["01:00-02:00"]).unwrap();
     fixture.set_queue_limits(
-        QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::default() },
+        QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::NONE },
         Some(hours),
     );
     let (queueing, _running) = fixture.start_queueing();

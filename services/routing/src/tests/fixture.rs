@@ -95,22 +95,9 @@ impl RoutingFixture {
         };
         let mut config = SiteConfig {
             id: site_id(),
-            title: String::new(),
-            mail: Default::default(),
-            widget_key: String::new(),
-            webhooks: Vec::new(),
-            widget: Default::default(),
-            origins: vec![],
             default_queue: sales_queue_id(),
-            routes: vec![],
             queues: vec![queue],
-            calendars: BTreeMap::new(),
-            tickets: Default::default(),
-            away_after_missed: None,
-            privacy: Default::default(),
-            sign_in: Default::default(),
-            proof_of_work_bits: None,
-            rules: Default::default(),
+            ..SiteConfig::default()
         };
         change(&mut config);
         let fixture = Arc::new_cyclic(|self_ref| Self {

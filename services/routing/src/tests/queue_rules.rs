@@ -59,7 +59,7 @@ async fn automatic_acceptance_assigns_at_once() {
 /// enough.
 #[tokio::test(start_paused = true)]
 async fn unservable_conversations_do_not_block_later_ones() {
-    let language = Some(LanguageRequirement { relax_after: None });
+    let language = Some(LanguageRequirement { require: true, relax_after: None });
     let fixture = RoutingFixture::with_site_config(matching_rules(MatchingRules {
         language_rule: language,
         ..MatchingRules::default()

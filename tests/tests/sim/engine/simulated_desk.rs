@@ -9,7 +9,6 @@ use frontdesk_rpc::{
     AgentAccount, ApiError, AttachmentRecord, Desk, PasswordSignIn, QueueConfig, SiteConfig,
     Statistics, VisitorData,
 };
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -34,21 +33,11 @@ impl SimulatedDesk {
         let site = SiteConfig {
             id: id.clone(),
             title: "Shop".into(),
-            mail: Default::default(),
             widget_key: SITE_KEY.into(),
-            webhooks: Vec::new(),
-            widget: Default::default(),
             origins: vec!["*".parse().expect("invalid origin rule")],
             default_queue: queue.id.clone(),
-            routes: vec![],
             queues: vec![queue],
-            calendars: BTreeMap::new(),
-            tickets: Default::default(),
-            away_after_missed: None,
-            privacy: Default::default(),
-            sign_in: Default::default(),
-            proof_of_work_bits: None,
-            rules: Default::default(),
+            ..SiteConfig::default()
         };
         let account = |n: usize| {
             let name: Arc<str> = Arc::from(format!("agent {n}"));

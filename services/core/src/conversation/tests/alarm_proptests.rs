@@ -2,6 +2,7 @@
 
 use super::alarms::localized_text;
 use super::*;
+use crate::rules::PriorityChange;
 use crate::time::Millis;
 use proptest::prelude::*;
 use std::collections::HashSet;
@@ -28,7 +29,7 @@ fn any_alarm_kind() -> impl Strategy<Value = AlarmKind> {
 
 fn any_alarm_actions() -> impl Strategy<Value = Vec<RuleAction>> {
     let one = prop_oneof![
-        (0..2_000u32).prop_map(RuleAction::RaisePriority),
+        (0..2_000u32).prop_map(|n| RuleAction::Priority(PriorityChange::AddMinutes(n))),
         prop_oneof![Just("sales"), Just("night")]
             .prop_map(|q| RuleAction::MoveToQueue(queue_id(q))),
         Just(RuleAction::Notify),

@@ -1,6 +1,7 @@
 //! Tests of alarms and returned transfers.
 
 use super::*;
+use crate::rules::PriorityChange;
 use crate::time::Millis;
 
 pub(super) fn localized_text(all: &[(&str, &str)]) -> LocalizedText {
@@ -48,7 +49,7 @@ fn alarm_applies_all_actions_once_in_one_append() {
     let (mut conversation, _) = new_conversation();
     let message = RuleAction::Message(localized_text(&[("de", "Gleich!"), ("en", "Soon!")]));
     let actions = [
-        RuleAction::RaisePriority(10),
+        RuleAction::Priority(PriorityChange::AddMinutes(10)),
         message,
         RuleAction::MoveToQueue(queue_id("night")),
         RuleAction::Notify,

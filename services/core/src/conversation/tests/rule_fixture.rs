@@ -64,22 +64,10 @@ pub(super) fn rules_with_questions(rules: Vec<Rule>) -> Arc<SiteRules> {
 pub(super) fn site_with_rules(rules: Arc<SiteRules>) -> SiteConfig {
     SiteConfig {
         id: SITE.parse().unwrap(),
-        title: String::new(),
-        mail: Default::default(),
-        widget_key: String::new(),
-        webhooks: Vec::new(),
-        origins: vec![],
-        widget: Default::default(),
         default_queue: queue_id("sales"),
         queues: ["sales", "support"].map(|q| QueueConfig::queue_with_defaults(queue_id(q))).into(),
-        routes: vec![],
         rules,
-        calendars: BTreeMap::new(),
-        tickets: Default::default(),
-        away_after_missed: None,
-        proof_of_work_bits: None,
-        privacy: Default::default(),
-        sign_in: Default::default(),
+        ..SiteConfig::default()
     }
 }
 

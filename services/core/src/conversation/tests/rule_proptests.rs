@@ -3,7 +3,7 @@
 use super::random_commands::any_command_sequence;
 use super::rule_fixture::*;
 use super::*;
-use crate::rules::{MAX_RULES_PER_CAUSE, Rule, RuleReplay, RuleTrigger};
+use crate::rules::{MAX_RULES_PER_CAUSE, PriorityChange, Rule, RuleReplay, RuleTrigger};
 use crate::time::Millis;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -15,7 +15,7 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
         ask_action("stars"),
         ask_action("email"),
         RuleAction::Tag("t".into()),
-        RuleAction::RaisePriority(1),
+        RuleAction::Priority(PriorityChange::AddMinutes(1)),
         RuleAction::MoveToQueue(queue_id("support")),
         RuleAction::Notify,
         RuleAction::Transcript,

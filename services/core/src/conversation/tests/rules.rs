@@ -2,7 +2,9 @@
 
 use super::rule_fixture::*;
 use super::*;
-use crate::rules::{ClosingSide, Invitation, NumberRange, Rule, RuleReplay, RuleTrigger};
+use crate::rules::{
+    ClosingSide, Invitation, NumberRange, PriorityChange, Rule, RuleReplay, RuleTrigger,
+};
 use crate::time::Millis;
 
 fn tag_action(tag: &str) -> RuleAction {
@@ -111,10 +113,12 @@ fn queue_gets_one_alarm_for_each_time_of_its_rules() {
     elsewhere.conditions.queue = vec![queue_id("support")];
     let rules = vec![late_rule("a", vec![]), late_rule("b", vec![]), elsewhere];
     let site = site_with_rules(rules_with_questions(rules));
-    let alarms = site.rules.extend_queue_alarms(&site.queues[0]).unwrap();
-    assert_eq!(alarms.iter().map(|alarm| alarm.kind).collect::<Vec<_>>(), [AlarmKind::LongWait]);
+    let alarms = site.rules.extend_queue_alarms(&site.queues[0]);
+    let kinds: Vec<_> = alarms.iter().map(|alarm| alarm.kind).collect();
+    assert_eq!(kinds, [AlarmKind::VisitorLost, AlarmKind::LongWait]);
+    assert_eq!(alarms[0].actions.last(), Some(&RuleAction::Close));
     let queue = crate::site::QueueConfig { alarms, ..site.queues[0].clone() };
-    assert_eq!(site.rules.extend_queue_alarms(&queue), None);
+    assert_eq!(site.rules.extend_queue_alarms(&queue), queue.alarms);
 }
 
 #[test]
@@ -154,9 +158,8 @@ fn closing_by_a_bot_or_a_rule_fires_nothing() {
 
 #[test]
 fn accepted_invitation_is_the_first_message() {
-    let variants = [("b".into(), english("Need help?"))].into();
-    let invitation = Some(Invitation { variants, control_percent: 0 });
-    let rule = Rule { invitation, ..Rule::new("help", RuleTrigger::Visit, vec![]) };
+    let invitation = Invitation { b: Some(english("Need help?")), ..Invitation::default() };
+    let rule = Rule::new("help", RuleTrigger::Visit, vec![RuleAction::Invite(invitation.into())]);
     let events_after = |variant: &str| {
         let Command::Start(start) = start_command() else { unreachable!() };
         let accepted = AcceptedInvitation { rule: "help".into(), variant: variant.into() };
@@ -196,7 +199,8 @@ fn replay_finds_when_new_rules_would_have_fired() {
 
 #[test]
 fn repeating_a_word_raises_the_priority_only_once() {
-    let rules = vec![keyword_rule("urgent", vec![RuleAction::RaisePriority(5)])];
+    let rules =
+        vec![keyword_rule("urgent", vec![RuleAction::Priority(PriorityChange::AddMinutes(5))])];
     let mut chat = ChatWithRules::start(rules, None);
     assert_eq!(chat.send_as_visitor("urgent"), ["urgent", "rule urgent", "PriorityChanged"]);
     assert_eq!(chat.send_as_visitor("urgent"), ["urgent"]);

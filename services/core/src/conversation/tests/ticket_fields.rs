@@ -2,7 +2,7 @@
 
 use super::rule_fixture::*;
 use super::*;
-use crate::rules::{Rule, RuleEngine, RuleTrigger};
+use crate::rules::{PriorityChange, Rule, RuleEngine, RuleTrigger};
 use crate::tickets::{FieldDefinition, FieldKind, NamedPriority, TicketPolicy, TicketSettings};
 
 /// Ann has it. The site requires the number `order`, and has the priority `urgent`.
@@ -24,7 +24,10 @@ fn chat_with_fields() -> ChatWithRules {
     });
     let rules = vec![
         Rule::new("done", RuleTrigger::Hand, vec![message_action("Bye"), RuleAction::Close]),
-        keyword_rule("fire", vec![RuleAction::SetPriority("urgent".parse().unwrap())]),
+        keyword_rule(
+            "fire",
+            vec![RuleAction::Priority(PriorityChange::Named("urgent".parse().unwrap()))],
+        ),
     ];
     let engine = RuleEngine::new(rules_with_questions(rules), BTreeMap::new())
         .with_ticket_policy(TicketPolicy { settings, ..TicketPolicy::default() });

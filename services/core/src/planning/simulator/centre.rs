@@ -56,7 +56,7 @@ impl SimulatedQueue {
             wrap_up: Millis::ZERO,
             rules: Arc::new(rules),
             hours: None,
-            limits: QueueLimits::default(),
+            limits: QueueLimits::NONE,
         }
     }
 

@@ -373,7 +373,7 @@ fn concurrent_chats_take_longer() {
 fn transferred_conversation_keeps_wait_and_refused_is_unserved() {
     let second = |secs: u64| Timestamp::ZERO + Millis::from_secs(secs);
     let full = SimulatedQueue {
-        limits: QueueLimits { max_waiting: Some(1), ..QueueLimits::default() },
+        limits: QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE },
         ..SimulatedQueue::queue_without_limits(MatchingRules::default())
     };
     let mut centre = single_queue_centre(1);

@@ -10,16 +10,13 @@ pub(crate) use word_index::WordIndex;
 use crate::conversation::{MAX_PAGE_URL_BYTES, MAX_TEXT_BYTES};
 use crate::ids::{CalendarId, QueueId};
 use crate::site::opening_hours::OpeningHours;
+use crate::site::schema::{Format, MaxBytes, MinutesText};
 use crate::time::Timestamp;
+use schemars::transform::Transform as _;
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// For one site.
-pub const MAX_ROUTES: usize = 256;
-/// For one condition.
-pub const MAX_ALTERNATIVES: usize = 64;
-pub const MAX_ALTERNATIVE_BYTES: usize = 256;
 
 /// What is known about a conversation before it begins.
 #[derive(Debug, Clone, Copy)]
@@ -38,44 +35,58 @@ pub struct VisitContext<'v> {
     pub calendars: &'v BTreeMap<CalendarId, Arc<OpeningHours>>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Route", extend("x-key" = "name"))]
 pub struct QueueRoute {
-    /// Shown to supervisors.
+    /// The name that supervisors see.
+    #[schemars(transform = MaxBytes(80))]
     pub name: String,
-    /// Without a condition, the rule always applies.
+    /// Without a condition, the route always matches.
+    #[serde(default, rename = "when")]
     pub conditions: RouteConditions,
+    /// The queue that gets the conversation.
     pub queue: QueueId,
-    /// Minutes of waiting time that are added to the queue's priority.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    /// A head start in addition to the queue's, in whole minutes of waiting time.
+    #[serde(default, rename = "priority", with = "MinutesText")]
+    #[schemars(extend("x-range" = ["0s", "1day"]))]
     pub priority_minutes: u32,
 }
 
-fn is_zero(minutes: &u32) -> bool {
-    *minutes == 0
+/// All given conditions must hold. A condition holds if any of its alternatives does.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Route conditions")]
+pub struct RouteConditions {
+    /// Patterns for the address of the page. `*` stands for any text.
+    #[schemars(transform = alternatives)]
+    pub page: Vec<String>,
+    /// The visitor's language. `de` also matches `de-AT`.
+    #[schemars(transform = alternatives, transform = Format::KnownLanguageTag)]
+    pub language: Vec<String>,
+    /// Values by the name of an attribute. `*` matches any value that is present.
+    #[schemars(transform = alternatives_by_name)]
+    pub attributes: BTreeMap<String, Vec<String>>,
+    /// Words of the message, in upper or lower case.
+    #[schemars(transform = alternatives)]
+    pub text: Vec<String>,
+    /// How the visitor comes, such as `web`.
+    #[schemars(transform = alternatives, transform = Format::Channel)]
+    pub channel: Vec<String>,
+    /// Holds while this calendar is open.
+    pub during: Option<CalendarId>,
 }
 
-/// All given conditions must hold. A condition holds if any of its alternatives does.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct RouteConditions {
-    /// Patterns for the URL of the page; `*` stands for any text.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub page: Vec<String>,
-    /// Language tags; `de` also matches `de-AT`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub language: Vec<String>,
-    /// Values of attributes; `*` matches any value that is present.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub attributes: BTreeMap<String, Vec<String>>,
-    /// Words of the first message, in upper or lower case.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub text: Vec<String>,
-    /// How visitors come, such as `web`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub channel: Vec<String>,
-    /// Holds while these hours are open.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub during: Option<CalendarId>,
+/// The bounds of a condition.
+pub(crate) fn alternatives(list: &mut Schema) {
+    list.insert("maxItems".into(), 64.into());
+    MaxBytes(256).transform(list);
+}
+
+fn alternatives_by_name(map: &mut Schema) {
+    if let Some(Ok(list)) = map.get_mut("additionalProperties").map(<&mut Schema>::try_from) {
+        list.insert("minItems".into(), 1.into());
+        alternatives(list);
+    }
 }
 
 /// A condition that does not hold.

@@ -54,9 +54,9 @@ pub struct RuleCountKey {
 impl RuleCountKey {
     /// Only such keys are counted. Otherwise a stranger could fill the table with invented names.
     pub fn exists_in(&self, rules: &SiteRules) -> bool {
-        rules.find_rule(&self.rule).is_some_and(|rule| match (self.step, &rule.invitation) {
+        rules.find_rule(&self.rule).is_some_and(|rule| match (self.step, rule.invitation()) {
             (CountedStep::Used, _) => rule.trigger == RuleTrigger::Hand && self.variant.is_empty(),
-            (_, invitation) => invitation.as_ref().is_some_and(|i| i.has_variant(&self.variant)),
+            (_, invitation) => invitation.is_some_and(|i| i.has_variant(&self.variant)),
         })
     }
 }

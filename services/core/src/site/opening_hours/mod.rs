@@ -13,13 +13,17 @@ pub use local_day::day_bounds;
 pub use named_time_zone::NamedTimeZone;
 pub use open_times::OpeningState;
 pub use shift::{OpeningHoursError, OpeningShift};
-pub use stored_format::StoredOpeningHours;
+
+pub(crate) use shift::parse_day_shifts;
+pub(crate) use stored_format::{CalendarList, parse_weekdays};
 
 use jiff::civil::{Date, Weekday};
 use jiff::tz::{TimeZone, TimeZoneDatabase};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
+use stored_format::StoredOpeningHours;
 
 /// For one day.
 pub const MAX_SHIFTS: usize = 12;
@@ -29,7 +33,7 @@ pub const MAX_HOLIDAYS: usize = 400;
 pub(crate) static TIME_ZONES: LazyLock<TimeZoneDatabase> = LazyLock::new(TimeZoneDatabase::bundled);
 
 /// Opening hours. Shifts of one day never overlap.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "StoredOpeningHours", into = "StoredOpeningHours")]
 pub struct OpeningHours {
     time_zone: TimeZone,
@@ -68,8 +72,8 @@ impl OpeningHours {
         days: &str,
         shifts: &[impl AsRef<str>],
     ) -> Result<(), OpeningHoursError> {
-        let shifts = shift::parse_day_shifts(shifts)?;
-        for day in stored_format::parse_weekdays(days)? {
+        let shifts = parse_day_shifts(shifts)?;
+        for day in parse_weekdays(days)? {
             let slot = &mut self.weekday_shifts[weekday_index(day)];
             if !slot.is_empty() {
                 return Err(OpeningHoursError::DuplicateDay(
@@ -96,7 +100,7 @@ impl OpeningHours {
         if self.holiday_shifts.len() >= MAX_HOLIDAYS {
             return Err(OpeningHoursError::TooManyHolidays);
         }
-        match self.holiday_shifts.insert(day, shift::parse_day_shifts(shifts)?) {
+        match self.holiday_shifts.insert(day, parse_day_shifts(shifts)?) {
             None => Ok(()),
             Some(_) => Err(OpeningHoursError::DuplicateDay(date.to_owned())),
         }

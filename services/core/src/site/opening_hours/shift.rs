@@ -77,7 +77,7 @@ fn parse_minute_of_day(text: &str) -> Option<u16> {
 }
 
 /// The shifts of one day, sorted.
-pub(super) fn parse_day_shifts(
+pub(crate) fn parse_day_shifts(
     texts: &[impl AsRef<str>],
 ) -> Result<Vec<OpeningShift>, OpeningHoursError> {
     if texts.len() > super::MAX_SHIFTS {

@@ -1,10 +1,14 @@
 //! The text form of opening hours, in settings and in storage.
 
 use super::shift::{OpeningHoursError, OpeningShift};
-use super::{OpeningHours, weekday_index};
+use super::{MAX_HOLIDAYS, OpeningHours, weekday_index};
+use crate::ids::CalendarId;
+use crate::site::schema::{Format, MapKeys};
 use jiff::civil::Weekday;
-use serde::{Deserialize, Serialize};
+use schemars::{JsonSchema, Schema};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 const WEEKDAYS: [(&str, Weekday); 7] = [
     ("mon", Weekday::Monday),
@@ -16,13 +20,63 @@ const WEEKDAYS: [(&str, Weekday); 7] = [
     ("sun", Weekday::Sunday),
 ];
 
-/// The stored form of opening hours.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct StoredOpeningHours {
-    pub zone: String,
-    pub week: BTreeMap<String, Vec<String>>,
-    pub holidays: BTreeMap<String, Vec<String>>,
+type ShiftsByDay = BTreeMap<String, Vec<String>>;
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub(super) struct StoredOpeningHours {
+    /// A name of the IANA database, such as `Europe/Berlin`.
+    #[schemars(transform = Format::TimeZone)]
+    zone: String,
+    /// Shifts such as `09:00-17:30`, by weekday (`mon`) or range of weekdays (`mon-fri`).
+    #[serde(default, serialize_with = "serialize_from_monday")]
+    #[schemars(transform = shifts_by_day, transform = MapKeys(Format::Weekdays, 7))]
+    week: ShiftsByDay,
+    /// Shifts that replace those of the week, by date (`2026-12-24`). `[]` closes the date.
+    #[serde(default)]
+    #[schemars(transform = shifts_by_day, transform = MapKeys(Format::Date, MAX_HOLIDAYS))]
+    holidays: ShiftsByDay,
+}
+
+fn shifts_by_day(days: &mut Schema) {
+    if let Some(shifts) = days.get_mut("additionalProperties") {
+        shifts["x-format"] = serde_json::json!(Format::Shifts);
+    }
+}
+
+fn serialize_from_monday<S: Serializer>(week: &ShiftsByDay, out: S) -> Result<S::Ok, S::Error> {
+    out.collect_map(WEEKDAYS.iter().filter_map(|(name, _)| week.get_key_value(*name)))
+}
+
+/// Opening hours.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Calendar", extend("x-key" = "name", "x-format" = Format::Calendar))]
+struct Calendar {
+    /// The name by which queues, routes and rules refer to the calendar.
+    name: CalendarId,
+    #[serde(flatten)]
+    hours: Arc<OpeningHours>,
+}
+
+/// Writes opening hours by name as a list.
+#[derive(JsonSchema)]
+#[schemars(with = "Vec<Calendar>")]
+pub(crate) struct CalendarList;
+
+impl CalendarList {
+    pub(crate) fn serialize<S: Serializer>(
+        calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let calendars = calendars.clone().into_iter();
+        serializer.collect_seq(calendars.map(|(name, hours)| Calendar { name, hours }))
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<BTreeMap<CalendarId, Arc<OpeningHours>>, D::Error> {
+        let calendars = Vec::<Calendar>::deserialize(deserializer)?.into_iter();
+        Ok(calendars.map(|calendar| (calendar.name, calendar.hours)).collect())
+    }
 }
 
 impl TryFrom<StoredOpeningHours> for OpeningHours {
@@ -59,7 +113,7 @@ impl From<OpeningHours> for StoredOpeningHours {
 }
 
 /// Reads `mon` or `mon-fri`. A range may go past Sunday.
-pub(super) fn parse_weekdays(text: &str) -> Result<Vec<Weekday>, OpeningHoursError> {
+pub(crate) fn parse_weekdays(text: &str) -> Result<Vec<Weekday>, OpeningHoursError> {
     let invalid_day = || OpeningHoursError::InvalidDay(text.to_owned());
     let index =
         |name: &str| WEEKDAYS.iter().position(|(known, _)| *known == name).ok_or_else(invalid_day);

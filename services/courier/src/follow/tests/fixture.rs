@@ -235,19 +235,8 @@ pub(crate) fn test_site_config() -> SiteConfig {
         id: test_site_id(),
         title: "Shop".into(),
         widget_key: "key".into(),
-        origins: Vec::new(),
-        widget: Default::default(),
-        mail: Default::default(),
         default_queue: "general".parse().unwrap(),
         queues: vec![QueueConfig::queue_with_defaults("general".parse().unwrap())],
-        routes: Vec::new(),
-        rules: Default::default(),
-        webhooks: Vec::new(),
-        calendars: BTreeMap::new(),
-        tickets: Default::default(),
-        away_after_missed: None,
-        proof_of_work_bits: None,
-        privacy: Default::default(),
-        sign_in: Default::default(),
+        ..SiteConfig::default()
     }
 }

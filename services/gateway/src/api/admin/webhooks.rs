@@ -181,7 +181,6 @@ async fn find_and_audit(
 mod tests {
     use super::*;
     use frontdesk_core::principal::Audience;
-    use frontdesk_core::webhooks::WebhookEvents;
 
     #[test]
     fn one_stuck_conversation_makes_the_webhook_stuck() {
@@ -190,7 +189,8 @@ mod tests {
             id: "crm".parse().unwrap(),
             url: String::new(),
             audience: Audience::Public,
-            events: WebhookEvents::All,
+            events: Vec::new(),
+            only_from_rules: false,
             secrets: Default::default(),
         };
         assert_eq!(webhook_status(&config, None, now).state(), WebhookState::NoSecret);

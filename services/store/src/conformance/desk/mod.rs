@@ -13,7 +13,6 @@ use crate::sqlite::DataFolder;
 use crate::sqlite::desk::DESK_FILE_NAME;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::{QueueConfig, SiteConfig};
-use std::collections::BTreeMap;
 use std::ops::Deref;
 use tempfile::TempDir;
 
@@ -134,21 +133,11 @@ pub fn sample_site(name: &str, key: &str) -> SiteConfig {
     SiteConfig {
         id: site_id(name),
         title: "Möbel & mehr".into(),
-        mail: Default::default(),
         widget_key: key.into(),
-        webhooks: Vec::new(),
-        widget: Default::default(),
         origins: vec!["https://shop.example".parse().expect("an origin")],
-        default_queue: "general".parse().expect("a queue"),
-        routes: vec![],
         queues: vec![QueueConfig::queue_with_defaults("general".parse().expect("a queue"))],
-        calendars: BTreeMap::new(),
-        tickets: Default::default(),
         away_after_missed: Some(3),
-        privacy: Default::default(),
-        sign_in: Default::default(),
-        proof_of_work_bits: None,
-        rules: Default::default(),
+        ..SiteConfig::default()
     }
 }
 

@@ -1,18 +1,30 @@
 //! Tests documents with the actual store: which are refused, and what they change when applied once
 //! and twice.
 
+mod agents_and_queues;
+mod export;
+mod history;
+mod hostile_documents;
+mod mail;
+mod privacy;
+mod rules;
+mod schema;
+mod tickets;
+mod webhooks;
+
+use super::change_lines::describe_changes;
+use super::export::export_json;
 use crate::tests::{demo_site_id, password_sign_in, start_desk};
 use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::conversation::AlarmKind;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::matching::SelectionPolicy;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::rules::RuleAction;
+use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApplyOptions, ApplySiteConfigResult, Desk, QueueConfig};
+use frontdesk_rpc::{ApplyOptions, ApplySiteConfigResult, Desk, SiteConfig, SiteConfigProblem};
 use uuid::Uuid;
 
-pub(super) const VALID_DOCUMENT: &str = "
+const VALID_DOCUMENT: &str = "
 title: Möbel
 default_queue: general
 queues:
@@ -43,11 +55,11 @@ agents:
 ";
 
 /// The section that the demo site has from the start.
-pub(super) const DEMO_MAIL: &str = "
+const DEMO_MAIL: &str = "
 mail: { sender_address: support@demo.example, unread_after: 30s, addresses: [{ address: support@demo.example }] }
 ";
 
-pub(super) fn supervisor_author() -> AuditAuthor {
+fn supervisor_author() -> AuditAuthor {
     AuditAuthor {
         at: Timestamp::ZERO,
         id: AgentId::from_uuid(Uuid::from_u128(1)),
@@ -55,6 +67,15 @@ pub(super) fn supervisor_author() -> AuditAuthor {
         role: UserRole::Supervisor,
         network_address: "".into(),
     }
+}
+
+fn check_text(text: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
+    crate::preview_config(text, &demo_site_id(), &[]).map(|preview| preview.site)
+}
+
+fn change_lines(before: &SiteConfig, now: &SiteConfig) -> Vec<String> {
+    let [before, now] = [before, now].map(|site| export_json(site, &[]).unwrap());
+    describe_changes(&before, &now)
 }
 
 /// Applies a document as a supervisor, and deletes what it leaves out.
@@ -80,22 +101,22 @@ async fn document_is_previewed_then_applied_once() {
     assert_eq!(
         planned.change_lines,
         [
-            "~ title: Demo shop -> Möbel",
+            "~ agent agent@demo.example: capacity 4 -> 6",
+            "~ agent agent@demo.example: queues [] -> [\"tax\",\"general\"]",
+            "~ agent agent@demo.example: skills.german null -> 3",
+            "~ agent agent@demo.example: skills.tax null -> 5",
+            "+ agent new@demo.example",
+            "+ calendar office",
             "~ queue general: hours null -> office",
             "~ queue general: max_wait null -> 10m",
             "~ queue general: max_waiting null -> 50",
-            "~ queue general: when_closed null -> {\"queue\":\"tax\"}",
-            "~ queue general: when_full null -> form",
-            "~ queue general: when_max_wait_reached null -> callback",
+            "~ queue general: when_closed form -> {\"queue\":\"tax\"}",
+            "~ queue general: when_max_wait_reached form -> callback",
             "+ queue tax",
             "- queue sales",
-            "+ calendar office",
             "+ route german",
             "+ route vip",
-            "~ agent agent@demo.example: capacity 4 -> 6",
-            "~ agent agent@demo.example: queues [] -> [\"tax\",\"general\"]",
-            "~ agent agent@demo.example: skills {} -> {\"german\":3,\"tax\":5}",
-            "+ agent new@demo.example",
+            "~ title: Demo shop -> Möbel",
         ]
     );
     assert_eq!(
@@ -181,7 +202,7 @@ async fn invalid_documents_are_refused_with_line() {
         (2, "colour", "queues:\n  - { name: a, colour: red }\n".to_owned()),
         (2, "a-z", "queues:\n  - { name: Ä }\n".to_owned()),
         (2, "not a duration", "queues:\n  - { name: a, wrap_up: soon }\n".to_owned()),
-        (2, "level 9", "queues:\n  - { name: a, skills: [{ require: { tax: 9 } }] }\n".to_owned()),
+        (2, "tax 9 is not within 1 to 5", "queues:\n  - { name: a, skills: [{ require: { tax: 9 } }] }\n".to_owned()),
         (3, "twice", "queues:\n  - name: a\n  - name: a\n".to_owned()),
         (3, "slots_per_chat 0", "queues:\n  - name: b\n  - { name: a, slots_per_chat: 0 }\n".to_owned()),
         (2, "slots_per_chat 101", "queues:\n  - { name: a, slots_per_chat: 101 }\n".to_owned()),
@@ -252,14 +273,14 @@ async fn invalid_documents_are_refused_with_line() {
         (1, "no longer connected", document_with_alarm("on: visitor-lost, after: 1m, do: [{ queue: b }]")),
         (1, "use max_wait", document_with_alarm("on: long-wait, after: 1m, do: [close]")),
         (1, "after close", document_with_alarm("on: visitor-lost, after: 1m, do: [close, notify]")),
-        (1, "at least one action", document_with_alarm("on: visitor-lost, after: 1m, do: []")),
+        (1, "do needs at least one", document_with_alarm("on: visitor-lost, after: 1m, do: []")),
         (1, "notify is listed twice", document_with_alarm("on: visitor-lost, after: 1m, do: [notify, notify]")),
         (1, "after 1s", document_with_alarm("on: visitor-lost, after: 1s, do: [notify]")),
         (1, "after 0s", document_with_alarm("on: unanswered, after: 0s, do: [notify]")),
         (1, "after 1month", document_with_alarm("on: long-wait, after: 1month, do: [notify]")),
         (1, "whole minutes", document_with_alarm("on: long-wait, after: 1m, do: [{ priority: 90s }]")),
-        (1, "whole minutes", document_with_alarm("on: long-wait, after: 1m, do: [{ priority: 2days }]")),
-        (1, "1 to 32 languages", document_with_alarm("on: long-wait, after: 1m, do: [{ message: {} }]")),
+        (1, "not within 1m to 1day", document_with_alarm("on: long-wait, after: 1m, do: [{ priority: 2days }]")),
+        (1, "message needs at least one", document_with_alarm("on: long-wait, after: 1m, do: [{ message: {} }]")),
         (1, "language tag", document_with_alarm("on: long-wait, after: 1m, do: [{ message: { english!: x } }]")),
         (1, "1 to 2000 bytes", document_with_alarm("on: long-wait, after: 1m, do: [{ message: { en: ' ' } }]")),
         (1, "unknown variant", document_with_alarm("on: long-wait, after: 1m, do: [explode]")),
@@ -302,7 +323,7 @@ async fn invalid_documents_are_refused_with_line() {
         ),
         (
             3,
-            "alternatives",
+            "t needs at least one",
             "queues: [{ name: a }]\nroutes:\n  - { name: r, queue: a, when: { attributes: { t: [] } } }\n"
                 .to_owned(),
         ),
@@ -335,7 +356,7 @@ async fn invalid_documents_are_refused_with_line() {
 }
 
 #[tokio::test]
-async fn alarms_are_stored_and_lost_visitors_have_a_default() {
+async fn alarms_are_stored() {
     let temp = tempfile::tempdir().unwrap();
     let desk = start_desk(temp.path()).await;
     desk.ensure_dev_site().await.unwrap();
@@ -360,17 +381,12 @@ queues:
         applied.change_lines.iter().find(|change| change.contains("sales: alarms")).unwrap();
     assert!(
         alarms
-            .contains("[{\"after\":\"5m\",\"do\":[{\"queue\":\"general\"}],\"on\":\"long-wait\"},")
+            .contains("[{\"after\":\"5m\",\"do\":[{\"queue\":\"general\"}],\"on\":\"long-wait\"}]")
     );
     let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
     let (general, sales) = (&site.queues[0], &site.queues[1]);
-    let alarm_kinds =
-        |queue: &QueueConfig| queue.alarms.iter().map(|rule| rule.kind).collect::<Vec<_>>();
-    assert_eq!(alarm_kinds(general), [AlarmKind::AnswerOverdue, AlarmKind::VisitorLost]);
-    assert_eq!(general.alarms[0].actions, [RuleAction::RaisePriority(10), RuleAction::Notify]);
-    assert_eq!(alarm_kinds(sales), [AlarmKind::LongWait, AlarmKind::VisitorLost]);
-    assert_eq!(sales.alarms[1].after, Some(Millis::from_mins(5)));
-    assert_eq!(sales.alarms[1].actions.last(), Some(&RuleAction::Close));
+    let raise = RuleAction::Priority(PriorityChange::AddMinutes(10));
+    assert_eq!(general.alarms[0].actions, [raise, RuleAction::Notify]);
     assert_eq!(
         (general.return_transfer_after, sales.return_transfer_after),
         (None, Some(Millis::from_mins(2)))

@@ -1,9 +1,7 @@
 //! Tests which rules and questions a document may contain.
 
-use super::describe_rule_changes;
+use super::{change_lines, check_text};
 use crate::configuration::export::{export_json, json_to_yaml};
-use crate::configuration::preview_config;
-use frontdesk_core::rules::SiteRules;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::SiteConfigProblem;
@@ -64,10 +62,6 @@ rules:
   - { name: refund, on: hand, do: [{ message: { en: 'Done, {name}.' } }, close] }
 ";
 
-fn check_text(text: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
-    preview_config(text, &"demo".parse().unwrap(), &[]).map(|preview| preview.site)
-}
-
 fn site_with_rules(rules: &str) -> SiteConfig {
     check_text(&format!("{QUEUES}{QUESTIONS}{rules}")).unwrap()
 }
@@ -95,7 +89,7 @@ fn follow_ups_are_exported_as_written() {
 
     let changed = FOLLOW_UPS.replace("60d", "90d").replace("park: reply", "park: 2h");
     let changed = check_text(&format!("{QUEUES}{MAIL_AND_WEBHOOKS}{changed}")).unwrap();
-    let lines = describe_rule_changes(&site.rules, &changed.rules);
+    let lines = change_lines(&site, &changed);
     assert_eq!(lines[0], "~ rule discount: after 60days -> 90days");
     assert!(lines[1].contains("reply") && lines[1].contains("2h"), "{lines:?}");
 }
@@ -120,8 +114,8 @@ fn actions_need_their_template_webhook_and_sender() {
         format!("queues: [{{ name: general, {alarms} }}]{MAIL_AND_WEBHOOKS}")
     };
     assert!(check_text(&with_alarm("{ mail: come-back }, { webhook: crm }")).is_ok());
-    assert_refused(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0]", "no webhook erp");
-    assert_refused(&with_alarm("{ park: 1h }"), "queues[0].alarms[0]", "only a rule");
+    assert_refused(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0].do[0]", "no webhook erp");
+    assert_refused(&with_alarm("{ park: 1h }"), "queues[0].alarms[0].do[0]", "only a rule");
 }
 
 #[test]
@@ -145,11 +139,11 @@ fn changes_name_the_rule_and_the_field() {
     let before = site_with_rules(RULES);
     let now = site_with_rules(&RULES.replace("disabled: true,", "").replace("slow", "late"));
     assert_eq!(
-        describe_rule_changes(&before.rules, &now.rules),
+        change_lines(&before, &now),
         ["+ rule late", "~ rule bad: disabled true -> false", "- rule slow"]
     );
-    let removed = describe_rule_changes(&before.rules, &SiteRules::default());
-    assert_eq!(removed.last().unwrap(), "- question nps");
+    let removed = change_lines(&before, &check_text(QUEUES).unwrap());
+    assert_eq!(removed[2], "- question nps");
 }
 
 #[test]
@@ -163,7 +157,7 @@ fn problems_of_rules_name_their_field() {
         ("when.rated", "never fire", "on: closed, when: { rated: false, rating: 4.. }, do: [{ tag: a }]"),
         ("when.agreed", "no question mood", "on: closed, when: { agreed: mood }, do: [{ tag: a }]"),
         ("when.agreed", "no choice yes", "on: closed, when: { agreed: topic }, do: [{ ask: topic }]"),
-        ("do[0]", "not within 1s to 365days", "on: hand, do: [{ park: 366d }]"),
+        ("do[0].park", "not within 1s to 365days", "on: hand, do: [{ park: 366d }]"),
         ("do[1]", "after park", "on: hand, do: [{ park: 1d }, close]"),
         ("do[0]", "must reach the staff", "on: message, do: [{ park: 1d }]"),
         ("do[0]", "use a duration", "on: started, do: [{ park: reply }]"),
@@ -172,11 +166,11 @@ fn problems_of_rules_name_their_field() {
         ("after", "can never fire", "on: late, when: { queue: [general] }, do: [notify]"),
         ("after", "can never fire", "on: late, after: 11m, when: { queue: [general] }, do: [notify]"),
         ("every", "only on visit", "on: started, every: 1d, do: [notify]"),
-        ("do", "at least one action", "on: started, do: []"),
+        ("do", "at least one", "on: started, do: []"),
         ("do", "more than 8", "on: hand, do: [close, close, close, close, close, close, close, close, close]"),
         ("do[0]", "no chat yet", "on: visit, do: [{ tag: a }]"),
         ("do[0]", "only visit and event", &format!("on: started, {invite}")),
-        ("do[0]", "0% to 90%", "on: visit, do: [{ invite: { a: { en: A }, nothing: 95% } }]"),
+        ("do[0].invite.nothing", "0% to 90%", "on: visit, do: [{ invite: { a: { en: A }, nothing: 95% } }]"),
         ("do[0]", "has ended", "on: closed, do: [close]"),
         ("do[1]", "after close", "on: started, do: [close, { tag: a }]"),
         ("do[1]", "listed twice", "on: started, do: [{ ask: topic }, { ask: nps }]"),
@@ -205,7 +199,7 @@ fn problems_of_questions_name_their_field() {
     let choice =
         |choice: &str| format!("kind: choice, choices: [{{ label: {{ en: L }}, {choice} }}]");
     for (field, reason, question) in [
-        ("choices", "1 to 10", "kind: choice".to_owned()),
+        ("choices", "at least one", "kind: choice".to_owned()),
         ("do", "answer itself", "kind: text, do: [{ ask: q }]".to_owned()),
         ("choices[0].name", "by itself", choice("name: person")),
         ("choices[0].do[0]", "no queue tax", choice("name: a, do: [{ queue: tax }]")),
@@ -226,7 +220,7 @@ fn numbers_of_rules_and_times_are_limited() {
     };
     let tagging = |_| "on: message, do: [{ tag: a }]".to_owned();
     assert!(check_text(&document(256, tagging)).is_ok());
-    assert_refused(&document(257, tagging), "rules[256]", "more than 256 rules");
+    assert_refused(&document(257, tagging), "rules", "more than 256");
     let timed = |n: usize| format!("on: unanswered, after: {}s, do: [notify]", n + 1);
     assert_refused(&document(9, timed), "rules[8].after", "8 different times");
     let inviting =

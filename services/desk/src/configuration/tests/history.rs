@@ -1,6 +1,6 @@
 //! Tests versions, the history, and what stays when a document leaves it out.
 
-use super::tests::{DEMO_MAIL, VALID_DOCUMENT, apply_document, supervisor_author};
+use super::{DEMO_MAIL, VALID_DOCUMENT, apply_document, supervisor_author};
 use crate::DeskService;
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_proto::v1;
@@ -35,7 +35,7 @@ async fn omitted_parts_stay_in_their_order_without_prune() {
         "queues: [{ name: new }]\nroutes: [{ name: german, when: { text: [x] }, queue: tax }]";
     let applied = apply_without_prune(&desk, text, None).await.unwrap();
     assert_eq!(applied.problems, []);
-    let kept = ["queue general", "queue tax", "calendar office", "route vip", "retention"];
+    let kept = ["calendar office", "route vip", "retention", "queue general", "queue tax"];
     assert_eq!(applied.kept_parts, kept);
     assert_eq!(applied.change_lines.len(), 3, "{:?}", applied.change_lines);
     let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
@@ -87,13 +87,23 @@ async fn earlier_version_is_restored() {
     let (desk, _temp) = start_demo_desk().await;
     let text = "queues: [{ name: sales }, { name: general }]\ndefault_queue: general";
     let text = format!("{text}{DEMO_MAIL}");
-    assert_eq!(apply_document(&desk, &text, false).await.change_lines, ["~ order of the entries"]);
+    assert_eq!(
+        apply_document(&desk, &text, false).await.change_lines,
+        ["~ queues: order general, sales -> sales, general"]
+    );
     apply_without_prune(&desk, "widget: { theme: dark }\norigins: ['*']", None).await.unwrap();
     let first = desk.export_site_document_version(&demo_site_id(), 1).await.unwrap();
     assert_eq!(apply_document(&desk, &first.yaml, false).await.version, 4);
     assert_eq!(export(&desk, 0).await.json, first.json);
     let history = desk.list_site_document_versions(&demo_site_id(), 5, 1).await.unwrap();
-    assert_eq!(history[0].changes, ["~ origins: [\"*\"] -> []", "~ widget: theme dark -> null"]);
+    assert_eq!(
+        history[0].changes,
+        [
+            "~ origins: [\"*\"] -> []",
+            "~ queues: order sales, general -> general, sales",
+            "~ widget: theme dark -> null"
+        ]
+    );
 }
 
 #[tokio::test]

@@ -1,9 +1,9 @@
 //! Tests that an exported document is tidy and means the same as the configuration in force, and
 //! that problems name their fields.
 
-use super::export::{export_json, json_to_yaml};
-use super::preview_config;
-use super::tests::{VALID_DOCUMENT, apply_document};
+use super::{VALID_DOCUMENT, apply_document};
+use crate::configuration::export::{export_json, json_to_yaml};
+use crate::preview_config;
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_rpc::{AgentAccount, Desk, SiteConfig};
 use proptest::prelude::*;

@@ -1,7 +1,6 @@
 //! Tests priorities, fields and targets in a document.
 
-use super::preview_config;
-use super::tests::apply_document;
+use super::{apply_document, check_text};
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_rpc::Desk;
 
@@ -50,14 +49,14 @@ fn wrong_ticket_settings_are_refused_at_their_field() {
         ("-60", "-1441", "priorities[1].minutes", "is not within"),
         ("name: cause", "name: order", "fields[1].name", "listed twice"),
         ("kind: choice", "kind: date", "fields[1].choices", "only the kind choice"),
-        ("[Bug, 'No']", "[]", "fields[1].choices", "needs 1 to 64"),
-        ("'No'", "Bug", "fields[1].choices", "listed twice"),
+        ("[Bug, 'No']", "[]", "fields[1].choices", "at least one choice"),
+        ("'No'", "Bug", "fields[1].choices[1]", "listed twice"),
         ("3d", "91d", "queues[0].solve_within", "is not within"),
         ("priority: urgent", "priority: high", "rules[0].do[0]", "no priority high"),
         (", reply_within: 4h, solve_within: 3d", "", "rules[0].on", "can never fire"),
     ] {
         let text = TICKET_DOCUMENT.replace(valid, wrong);
-        let problems = preview_config(&text, &demo_site_id(), &[]).err().unwrap_or_default();
+        let problems = check_text(&text).err().unwrap_or_default();
         if !problems.iter().any(|p| p.field == field && p.reason.contains(reason)) {
             failures.push(format!("{field}, {reason}: {problems:?}"));
         }
@@ -73,6 +72,6 @@ fn examples_of_the_guide_are_valid() {
     assert!(!examples.is_empty());
     for example in examples {
         let (text, _) = example.split_once("```").unwrap();
-        assert_eq!(preview_config(text, &demo_site_id(), &[]).err(), None, "{text}");
+        assert_eq!(check_text(text).err(), None, "{text}");
     }
 }

@@ -23,7 +23,7 @@ agents:
 ";
 
 async fn apply_document(desk: &crate::DeskService, text: &str) -> ApplySiteConfigResult {
-    super::tests::apply_document(desk, text, false).await
+    super::apply_document(desk, text, false).await
 }
 
 #[tokio::test]
@@ -54,7 +54,7 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
         (SelectionPolicy::RoundRobin, AcceptanceMode::Auto)
     );
     assert_eq!((general.max_active, tax.max_per_agent), (Some(50), Some(2)));
-    let relaxes = LanguageRequirement { relax_after: Some(Millis::from_mins(1)) };
+    let relaxes = LanguageRequirement { require: true, relax_after: Some(Millis::from_mins(1)) };
     assert_eq!(tax.language_rule, Some(relaxes));
     let route = &site.routes[0];
     assert_eq!((route.priority_minutes, route.conditions.channel.len()), (10, 2));
@@ -97,17 +97,17 @@ async fn invalid_agent_queue_rules_are_refused_with_line() {
         (2, "dialect", queue("language: { require: true, dialect: x }")),
         (3, "unknown language \"xx\"", agent("languages: [xx]")),
         (3, "unknown language \"de-AT\"", agent("languages: [de-AT]")),
-        (3, "language de is listed twice", agent("languages: [de, de]")),
+        (3, "de is listed twice", agent("languages: [de, de]")),
         (3, "no queue b", agent("queues: [{ name: b, max: 1 }]")),
         (3, "max 0", agent("queues: [{ name: a, max: 0 }]")),
         (3, "max 101", agent("queues: [{ name: a, max: 101 }]")),
         (3, "listed twice", agent("queues: [a, { name: a, max: 1 }]")),
-        (3, "a queue must be a name", agent("queues: [{ name: a, most: 1 }]")),
+        (3, "unknown field `most`", agent("queues: [{ name: a, most: 1 }]")),
         (3, "whole minutes", route("priority: 30s")),
-        (3, "more than a day", route("priority: 25h")),
+        (3, "not within 0s to 1day", route("priority: 25h")),
         (3, "no calendar night", route("when: { during: night }")),
-        (3, "channel: \"Web\"", route("when: { channel: [Web] }")),
-        (3, "alternatives", route(&format!("when: {{ channel: [{}] }}", ["web"; 65].join(", ")))),
+        (3, "channel: must have 1 to 32", route("when: { channel: [Web] }")),
+        (3, "more than 64", route(&format!("when: {{ channel: [{}] }}", ["web"; 65].join(", ")))),
         (3, "unknown language \"xx\"", route("when: { language: [xx-AT] }")),
         (
             4,

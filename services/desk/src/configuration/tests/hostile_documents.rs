@@ -1,6 +1,7 @@
 //! Tests documents that try to exhaust memory or time.
 
-use super::{MAX_DOCUMENT_BYTES, parse_config_document};
+use super::check_text;
+use crate::configuration::read_document::MAX_DOCUMENT_BYTES;
 use std::time::{Duration, Instant};
 
 #[test]
@@ -14,17 +15,24 @@ fn huge_deep_and_recursive_documents_are_refused() {
     let dashes = format!("queues:\n  {}x", "- ".repeat(100_000));
     let large = format!("title: {}", "x".repeat(MAX_DOCUMENT_BYTES));
     let self_reference = "title: &a [*a]".to_owned();
+    let long_text = "x".repeat(MAX_DOCUMENT_BYTES / 2);
+    let repeated_text = format!("title: &a {long_text}\norigins: [{}]", ["*a"; 90].join(", "));
+    let long_key = format!("queues: [{{ name: a }}]\n? {long_text}\n: 1");
+    let many_queues = format!("queues: [{}]", ["{ name: a }"; 10_000].join(", "));
     for (attack, text) in [
         ("aliases", nested_aliases),
         ("brackets", deep),
         ("dashes", dashes),
         ("size", large),
         ("itself", self_reference),
+        ("repeated text", repeated_text),
+        ("long key", long_key),
+        ("many queues", many_queues),
     ] {
         let began = Instant::now();
-        let problems = parse_config_document(&text).err().unwrap_or_default();
+        let problems = check_text(&text).err().unwrap_or_default();
         assert_eq!(problems.len(), 1, "{attack}");
-        assert!(problems[0].reason.len() < 500, "{attack}: {}", problems[0].reason.len());
+        assert!(problems[0].field.len() + problems[0].reason.len() < 500, "{attack}");
         assert!(began.elapsed() < Duration::from_secs(5), "{attack}: {:?}", began.elapsed());
     }
 }

@@ -1,0 +1,194 @@
+//! The checks of single values for which JSON Schema has no keyword. A setting names its check with
+//! `#[schemars(transform = Format::…)]`.
+
+use super::{DurationText, MinutesText, ParkingText, PercentText, innermost_schema};
+use crate::conversation::is_valid_channel_name;
+use crate::identity::page_origins::OriginRule;
+use crate::identity::sign_in_settings::IdentityPublicKey;
+use crate::ids::slug_problem;
+use crate::mail::MailAddress;
+use crate::matching::skills::SkillRequirements;
+use crate::rules::{NumberRange, PriorityChange};
+use crate::site::agents::{normalize_email, normalize_name};
+use crate::site::images::ImageId;
+use crate::site::language::Language;
+use crate::site::opening_hours::{OpeningHours, parse_day_shifts, parse_weekdays};
+use crate::webhooks::parse_webhook_url;
+use jiff::civil::Date;
+use schemars::Schema;
+use schemars::transform::Transform;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// Keeps a text short after the name is filled in.
+const MAX_NAMES_IN_TEXT: usize = 3;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Format {
+    AccountEmail,
+    Calendar,
+    Channel,
+    Color,
+    Date,
+    DisplayName,
+    Duration,
+    DurationOrNever,
+    FileExtension,
+    Id,
+    ImageId,
+    KnownLanguageTag,
+    Language,
+    LanguageCode,
+    LanguageTag,
+    Line,
+    Link,
+    MailAddress,
+    Message,
+    Minutes,
+    NumberRange,
+    Origin,
+    PageParameter,
+    Parking,
+    Percent,
+    Priority,
+    PublicKey,
+    Shifts,
+    SkillSteps,
+    TimeZone,
+    TrimmedLine,
+    WebhookUrl,
+    Weekdays,
+}
+
+/// Applies to each text of a list or map.
+impl Transform for Format {
+    fn transform(&mut self, schema: &mut Schema) {
+        let schema = innermost_schema(schema);
+        schema.insert("x-format".into(), json!(self));
+        if let Some(example) = self.example() {
+            schema.insert("examples".into(), json!([example]));
+        }
+    }
+}
+
+impl Format {
+    /// Returns the stored form of a text if it may differ, or what is wrong with the value.
+    pub fn check_value(self, value: &Value) -> Result<Option<String>, String> {
+        let text = value.as_str().unwrap_or_default();
+        let checked = match self {
+            Self::AccountEmail => return normalize_email(text).map(Some),
+            Self::DisplayName => return normalize_name(text).map(Some),
+            Self::Color => return check_color(text).map(|()| Some(text.to_ascii_lowercase())),
+            Self::FileExtension => {
+                return check_characters(text, "").map(|()| Some(text.to_ascii_lowercase()));
+            }
+            Self::MailAddress => {
+                let address = text.trim().parse::<MailAddress>().map_err(|e| e.to_string())?;
+                return Ok(Some(address.into()));
+            }
+            Self::Calendar => {
+                require(!read::<OpeningHours>(value)?.is_always_closed(), "never opens")
+            }
+            Self::Channel => {
+                require(is_valid_channel_name(text), "must have 1 to 32 characters: a-z, 0-9 and -")
+            }
+            Self::Date => require(text.parse::<Date>().is_ok(), "is not a date such as 2026-12-24"),
+            Self::Duration | Self::DurationOrNever => accept(DurationText::parse(text)),
+            Self::Id => slug_problem(text).map_or(Ok(()), |problem| Err(problem.into())),
+            Self::ImageId => accept(text.parse::<ImageId>()),
+            Self::KnownLanguageTag => {
+                accept(text.split('-').next().unwrap_or(text).to_lowercase().parse::<Language>())
+            }
+            Self::Language => accept(text.parse::<Language>()),
+            Self::LanguageCode => accept(read::<Language>(value)),
+            Self::LanguageTag => {
+                require(is_language_tag(text), "is not a language tag such as en or de-AT")
+            }
+            Self::Line => require(!text.contains(char::is_control), "must be one line"),
+            Self::Link => require(
+                text.is_empty() || is_web_address(text),
+                "must begin with https:// or http:// and have at most 500 bytes",
+            ),
+            Self::Message => require(
+                text.matches("{name}").count() <= MAX_NAMES_IN_TEXT,
+                &format!("{{name}} may appear only {MAX_NAMES_IN_TEXT} times"),
+            ),
+            Self::Minutes => accept(MinutesText::parse(text)),
+            Self::NumberRange => accept(read::<NumberRange>(value)),
+            Self::Origin => accept(text.parse::<OriginRule>()),
+            Self::PageParameter => check_characters(text, "_-.[]"),
+            Self::Parking => accept(ParkingText::parse(text)),
+            Self::Percent => accept(PercentText::parse(text)),
+            Self::Priority => accept(read::<PriorityChange>(value)),
+            Self::PublicKey => accept(read::<IdentityPublicKey>(value)),
+            Self::Shifts => accept(parse_day_shifts(&read::<Vec<String>>(value)?)),
+            Self::SkillSteps => accept(read::<SkillRequirements>(value)),
+            Self::TimeZone => accept(OpeningHours::new(text)),
+            Self::TrimmedLine => require(
+                text.trim() == text && !text.contains(char::is_control),
+                "must be one line without outer spaces",
+            ),
+            Self::WebhookUrl => accept(parse_webhook_url(text)),
+            Self::Weekdays => accept(parse_weekdays(text)),
+        };
+        checked.map(|()| None)
+    }
+
+    /// Also stands in for a refused value, so that the rest of a document can be checked.
+    pub fn example(self) -> Option<Value> {
+        Some(match self {
+            Self::Color => json!("#7a1fa2"),
+            Self::MailAddress => json!("support@shop.example"),
+            Self::Minutes => json!("5m"),
+            Self::Origin => json!("https://shop.example"),
+            Self::Percent => json!("20%"),
+            Self::PublicKey => json!("11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo="),
+            Self::Shifts => json!(["09:00-17:00"]),
+            Self::SkillSteps => json!([]),
+            Self::TimeZone => json!("Europe/Berlin"),
+            _ => return None,
+        })
+    }
+}
+
+fn read<T: DeserializeOwned>(value: &Value) -> Result<T, String> {
+    T::deserialize(value).map_err(|error| error.to_string())
+}
+
+fn accept<T>(parsed: Result<T, impl ToString>) -> Result<(), String> {
+    parsed.map(drop).map_err(|error| error.to_string())
+}
+
+fn require(holds: bool, problem: &str) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(problem.into()) }
+}
+
+fn check_color(text: &str) -> Result<(), String> {
+    let digits = text.strip_prefix('#').unwrap_or_default();
+    let is_color = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+    require(is_color, "must look like \"#7a1fa2\", with the quotes")
+}
+
+fn check_characters(text: &str, punctuation: &str) -> Result<(), String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || punctuation.contains(c);
+    require(
+        (1..=64).contains(&text.len()) && text.chars().all(is_allowed),
+        &format!("{text:?} must have 1 to 64 characters of a-zA-Z0-9{punctuation}"),
+    )
+}
+
+fn is_web_address(text: &str) -> bool {
+    (text.starts_with("https://") || text.starts_with("http://")) && text.len() <= 500
+}
+
+fn is_language_tag(tag: &str) -> bool {
+    let mut parts = tag.split('-');
+    let is_word = |part: &str| {
+        (1..=8).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_alphanumeric())
+    };
+    let is_language =
+        |part: &str| (2..=3).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_alphabetic());
+    parts.next().is_some_and(is_language) && parts.all(is_word)
+}

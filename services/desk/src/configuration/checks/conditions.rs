@@ -1,0 +1,142 @@
+//! Refuses conditions of a rule that can never hold.
+
+use super::{Problems, check_calendar_exists, check_queue_exists};
+use frontdesk_core::ids::QuestionId;
+use frontdesk_core::rules::{
+    AGREEING_CHOICE, MAX_COUNTED_CHATS, NumberRange, PERSON_CHOICE, Question, QuestionKind, Rule,
+    RuleAction, RuleConditions, RuleTrigger, SiteRules,
+};
+use frontdesk_core::site::SiteConfig;
+use serde_json::json;
+
+fn trigger_has_condition(trigger: RuleTrigger, condition: &str) -> bool {
+    use RuleTrigger::{Answered, Closed, Event, Hand, Message, Rated, Started, Visit};
+    match condition {
+        "page" | "language" | "during" | "outside" => trigger != Hand,
+        "visits" => matches!(trigger, Visit | Event),
+        "event" => trigger == Event,
+        "target" => trigger == RuleTrigger::Due,
+        "text" => matches!(trigger, Started | Message),
+        "question" | "answer" | "score" => trigger == Answered,
+        "by" | "rated" | "chats" => trigger == Closed,
+        "rating" => matches!(trigger, Rated | Closed),
+        "agreed" => !matches!(trigger, Visit | Event | Hand | Started),
+        _ => !matches!(trigger, Visit | Event | Hand),
+    }
+}
+
+pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &SiteConfig) {
+    let [given, absent] = [json!(rule.conditions), json!(RuleConditions::default())];
+    for (condition, value) in given.as_object().into_iter().flatten() {
+        if *value != absent[condition] && !trigger_has_condition(rule.trigger, condition) {
+            let trigger = rule.trigger.as_str();
+            let reason = format!("the condition {condition} is not possible on {trigger}");
+            problems.refuse(condition, reason);
+        }
+    }
+    check_condition_values(problems, &rule.conditions, site);
+    let mut refuse = |condition: &str, reason: String| problems.refuse(condition, reason);
+    let when = &rule.conditions;
+    let never = |reason: &str| format!("can never fire: {reason}");
+    if let Some(Err(reason)) =
+        when.agreed.as_ref().map(|name| check_visitor_can_agree(name, &site.rules))
+    {
+        refuse("agreed", never(&reason));
+    }
+    match rule.trigger {
+        RuleTrigger::Closed if when.chats.is_some() && rule.after.is_none() => {
+            refuse("chats", "the condition chats needs after".into());
+        }
+        RuleTrigger::Closed if when.rated == Some(false) && when.rating.is_some() => {
+            refuse("rated", never("a chat without a rating has no stars"));
+        }
+        RuleTrigger::Event if when.event.is_empty() => {
+            refuse("event", "needs the name of at least one event".into());
+        }
+        RuleTrigger::Started if !when.tag.is_empty() => {
+            refuse("tag", never("a new chat has no tags"));
+        }
+        RuleTrigger::Started if when.served == Some(true) => {
+            refuse("served", never("a new chat has had no agent"));
+        }
+        RuleTrigger::Unanswered if when.served == Some(false) => {
+            refuse("served", never("unanswered needs an agent, use late for waiting chats"));
+        }
+        RuleTrigger::Answered => {
+            if let Err((condition, reason)) = check_answer_can_come(when, &site.rules) {
+                refuse(condition, never(&reason));
+            }
+        }
+        _ => {}
+    }
+}
+
+fn check_condition_values(problems: &mut Problems, when: &RuleConditions, site: &SiteConfig) {
+    check_calendar_exists(problems, "during", &when.visit.during, site);
+    check_calendar_exists(problems, "outside", &when.outside, site);
+    if when.outside.is_some() && when.outside == when.visit.during {
+        problems.refuse("outside", "can never fire: during and outside name the same hours");
+    }
+    when.queue.iter().for_each(|queue| check_queue_exists(problems, "queue", queue, site));
+    let ranges = [
+        ("visits", when.visits, 1, u32::MAX),
+        ("score", when.score, 0, 10),
+        ("rating", when.rating, 1, 5),
+        ("chats", when.chats, 1, MAX_COUNTED_CHATS),
+    ];
+    for (condition, range, least, most) in ranges {
+        let Some(NumberRange { min, max }) = range else { continue };
+        if min.unwrap_or(least).max(least) > max.unwrap_or(most).min(most) {
+            problems
+                .refuse(condition, format!("can never fire: {condition} is never in this range"));
+        }
+    }
+}
+
+/// Includes the questions of disabled rules, so that a rule can be paused by itself.
+fn asked_questions(site_rules: &SiteRules) -> Vec<&QuestionId> {
+    let of_questions = site_rules.questions.iter().flat_map(Question::all_actions);
+    let all_actions = site_rules.rules.iter().flat_map(|rule| &rule.actions).chain(of_questions);
+    all_actions.filter_map(RuleAction::asked_question).collect()
+}
+
+fn check_visitor_can_agree(name: &QuestionId, site_rules: &SiteRules) -> Result<(), String> {
+    let question = site_rules.find_question(name);
+    let question = question.ok_or_else(|| format!("there is no question {name}"))?;
+    if question.choices.iter().all(|choice| &*choice.name != AGREEING_CHOICE) {
+        return Err(format!("the question {name} has no choice {AGREEING_CHOICE}"));
+    }
+    match asked_questions(site_rules).contains(&name) {
+        true => Ok(()),
+        false => Err(format!("no rule asks the question {name}")),
+    }
+}
+
+/// Checks that some question is asked whose answer can fulfil the conditions. The error names a
+/// condition and the reason.
+fn check_answer_can_come(
+    when: &RuleConditions,
+    site_rules: &SiteRules,
+) -> Result<(), (&'static str, String)> {
+    if let Some(name) = when.question.iter().find(|name| site_rules.find_question(name).is_none()) {
+        return Err(("question", format!("there is no question {name}")));
+    }
+    let asked = asked_questions(site_rules);
+    let mut questions: Vec<&Question> = site_rules.questions.iter().collect();
+    questions.retain(|q| asked.contains(&&q.name) && when.allows_question(&q.name));
+    if questions.is_empty() {
+        return Err(("question", "no rule asks such a question".into()));
+    }
+    questions.retain(|question| when.score.is_none() || question.kind.is_survey());
+    if questions.is_empty() {
+        return Err(("score", "only questions for stars or a score have a score".into()));
+    }
+    let has_choice = |question: &Question, name: &str| {
+        question.kind == QuestionKind::Choice && name == PERSON_CHOICE
+            || question.choices.iter().any(|choice| &*choice.name == name)
+    };
+    match when.answer.iter().find(|name| !questions.iter().any(|q| has_choice(q, name))) {
+        Some(name) => Err(("answer", format!("there is no choice {name}"))),
+        None => Ok(()),
+    }
+}

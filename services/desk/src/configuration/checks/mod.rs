@@ -1,0 +1,154 @@
+//! The checks that concern several settings at once: names must exist, and no setting may be
+//! without effect. The type of a setting declares the bounds of its own value.
+
+mod actions;
+mod agents;
+mod conditions;
+mod queues;
+mod rules;
+mod triggers;
+
+use super::problems::Problems;
+use super::read_document::DocumentBase;
+use frontdesk_core::ids::{CalendarId, QueueId, SiteId};
+use frontdesk_core::mail::MailAddress;
+use frontdesk_core::site::{SiteConfig, SiteDocument};
+use frontdesk_core::tickets::{FieldKind, TicketSettings};
+use frontdesk_core::webhooks::WebhookConfig;
+use frontdesk_proto::v1::event::Body;
+use serde::Serialize;
+use std::collections::HashSet;
+
+/// As JSON. Every page of the site loads the texts.
+const MAX_WIDGET_TEXTS_BYTES: usize = 6 * 1024;
+
+/// The addresses at which other sites receive mail or bounces, without plus tags.
+#[derive(Debug, Default)]
+pub(super) struct TakenMailAddresses(HashSet<MailAddress>);
+
+impl TakenMailAddresses {
+    pub(super) fn of_other_sites<'a>(
+        own_site: &SiteId,
+        sites: impl Iterator<Item = &'a SiteConfig>,
+    ) -> Self {
+        let addresses = sites.filter(|site| site.id != *own_site).flat_map(|site| {
+            let incoming = site.mail.addresses.iter().map(|incoming| &incoming.address);
+            incoming.chain(&site.mail.sender_address)
+        });
+        Self(addresses.map(MailAddress::without_plus_tag).collect())
+    }
+}
+
+pub(super) fn check_across_fields(
+    document: &SiteDocument,
+    base: &DocumentBase<'_>,
+    problems: &mut Problems,
+) {
+    let site = &document.site;
+    if site.queues.is_empty() {
+        return problems.refuse("queues", "a site needs at least one queue");
+    }
+    check_queue_exists(problems, "default_queue", &site.default_queue, site);
+    problems.for_each("queues", &site.queues, |p, queue, _| queues::check_queue(p, queue, site));
+    problems.for_each("webhooks", &site.webhooks, |p, webhook, _| check_webhook(p, webhook));
+    problems.within("mail", |problems| check_mail(problems, site, base.taken_addresses));
+    check_routes(problems, site);
+    check_priorities_and_fields(problems, &site.tickets);
+    rules::check_rules_and_questions(problems, site);
+    agents::check_agents(problems, document, base);
+    if json_bytes(&site.widget.texts) > MAX_WIDGET_TEXTS_BYTES {
+        let reason = format!("the texts together have more than {MAX_WIDGET_TEXTS_BYTES} bytes");
+        problems.refuse("widget.texts", reason);
+    }
+    let retention = site.privacy.retention;
+    if retention.closed_conversations.is_some_and(|closed| retention.attachments > Some(closed)) {
+        let reason = "attachments cannot be kept longer than closed chats";
+        problems.refuse("retention.attachments", reason);
+    }
+}
+
+fn check_queue_exists(problems: &mut Problems, field: &str, name: &QueueId, site: &SiteConfig) {
+    if site.find_queue(name).is_none() {
+        problems.refuse(field, format!("there is no queue {name}"));
+    }
+}
+
+fn check_calendar_exists(
+    problems: &mut Problems,
+    field: &str,
+    name: &Option<CalendarId>,
+    site: &SiteConfig,
+) {
+    if let Some(name) = name.as_ref().filter(|name| !site.calendars.contains_key(*name)) {
+        problems.refuse(field, format!("there is no calendar {name}"));
+    }
+}
+
+fn json_bytes(value: &impl Serialize) -> usize {
+    serde_json::to_vec(value).map_or(0, |json| json.len())
+}
+
+fn check_routes(problems: &mut Problems, site: &SiteConfig) {
+    problems.for_each("routes", &site.routes, |problems, route, earlier| {
+        check_queue_exists(problems, "queue", &route.queue, site);
+        check_calendar_exists(problems, "when.during", &route.conditions.during, site);
+        if let Some(first) = earlier.iter().find(|e| e.conditions.is_implied_by(&route.conditions))
+        {
+            let reason =
+                format!("can never match: route {} matches the same chats first", first.name);
+            problems.refuse("when", reason);
+        }
+    });
+}
+
+fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddresses) {
+    let check_is_free = |problems: &mut Problems, field: &str, address: &MailAddress| {
+        let reason = format!("another site already uses {address}, choose another address");
+        problems.refuse_if(taken.0.contains(&address.without_plus_tag()), field, reason);
+    };
+    if let Some(address) = &site.mail.sender_address {
+        check_is_free(problems, "sender_address", address);
+    }
+    problems.for_each("addresses", &site.mail.addresses, |problems, incoming, _| {
+        check_is_free(problems, "address", &incoming.address);
+        let has_tag = incoming.address.plus_tag().is_some();
+        problems.refuse_if(has_tag, "address", "an incoming address must not contain +");
+        if let Some(queue) = &incoming.queue {
+            check_queue_exists(problems, "queue", queue, site);
+        }
+    });
+}
+
+fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig) {
+    if let Some(name) =
+        webhook.events.iter().find(|name| !Body::TYPE_NAMES.contains(&name.as_str()))
+    {
+        problems
+            .refuse("events", format!("{name:?} is not one of {}", Body::TYPE_NAMES.join(", ")));
+    }
+    if webhook.only_from_rules && !webhook.events.is_empty() {
+        problems.refuse("events", "events cannot be used with only_from_rules");
+    }
+}
+
+fn check_priorities_and_fields(problems: &mut Problems, tickets: &TicketSettings) {
+    problems.for_each("priorities", &tickets.priorities, |problems, priority, earlier| {
+        // The action `priority` would read any other name as a duration.
+        let is_word = priority.name.as_str().starts_with(char::is_alphabetic);
+        problems.refuse_if(!is_word, "name", "the name must begin with a letter");
+        if let Some(same) = earlier.iter().find(|other| other.minutes == priority.minutes) {
+            problems.refuse("minutes", format!("has the same minutes as {}", same.name));
+        }
+    });
+    problems.for_each("fields", &tickets.fields, |problems, field, _| {
+        check_has_choices(problems, field.kind == FieldKind::Choice, &field.choices);
+    });
+}
+
+fn check_has_choices<T>(problems: &mut Problems, is_choice: bool, choices: &[T]) {
+    match (is_choice, choices.is_empty()) {
+        (true, true) => problems.refuse("choices", "needs at least one choice"),
+        (false, false) => problems.refuse("choices", "only the kind choice has choices"),
+        _ => {}
+    }
+}

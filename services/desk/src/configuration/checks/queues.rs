@@ -1,0 +1,121 @@
+//! Refuses limits and alarms of a queue that cannot take effect, and chains of queues that lead back
+//! to the start.
+
+use super::actions::check_action;
+use super::triggers::{check_delay, ends_wait_before};
+use super::{Problems, check_calendar_exists, check_queue_exists};
+use frontdesk_core::conversation::AlarmKind;
+use frontdesk_core::ids::QueueId;
+use frontdesk_core::queue::{AlarmRule, UnservedPolicy};
+use frontdesk_core::rules::RuleAction;
+use frontdesk_core::site::{QueueConfig, SiteConfig};
+use frontdesk_core::time::Millis;
+
+/// With a shorter time, visitors would count as lost whenever a conversation moves to another
+/// process.
+const MIN_LOST_VISITOR_DELAY: Millis = Millis::from_secs(5);
+const MAX_LOST_VISITOR_DELAY: Millis = Millis::from_mins(7 * 24 * 60);
+
+pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &SiteConfig) {
+    check_calendar_exists(problems, "hours", &queue.hours, site);
+    for (setting, policy, limit) in [
+        ("when_closed", &queue.limits.when_closed, None),
+        ("when_full", &queue.limits.when_full, Some("max_waiting")),
+        ("when_max_wait_reached", &queue.limits.when_max_wait_reached, Some("max_wait")),
+    ] {
+        match (policy, limit) {
+            (UnservedPolicy::Queue(name), _) => check_queue_exists(problems, setting, name, site),
+            (UnservedPolicy::Wait, Some(limit)) => {
+                let reason = format!("{setting}: wait has no effect, remove {limit} instead");
+                problems.refuse(setting, reason);
+            }
+            _ => {}
+        }
+    }
+    if queue.rules.language_rule.is_some_and(|rule| !rule.require && rule.relax_after.is_some()) {
+        problems.refuse("language", "language: relax_after needs require: true");
+    }
+    if let Some(cycle) = find_queue_cycle(&site.queues, &queue.id) {
+        let names = cycle.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(" -> ");
+        problems.refuse("", format!("unserved chats would move in a circle: {names}"));
+    }
+    problems.for_each("alarms", &queue.alarms, |problems, alarm, earlier| {
+        check_alarm_delay(alarm, queue).unwrap_or_else(|reason| problems.refuse("after", reason));
+        let is_same = |other: &AlarmRule| (other.kind, other.after) == (alarm.kind, alarm.after);
+        problems.refuse_if(earlier.iter().any(is_same), "", "the alarm is listed twice");
+        problems.for_each("do", &alarm.actions, |problems, action, earlier| {
+            let name = action.action_kind().as_str();
+            if let Some(reason) = ineffectiveness_reason(action, alarm.kind) {
+                problems.refuse("", format!("{name} is not possible: {reason}"));
+            }
+            check_action(problems, action, earlier, site);
+        });
+    });
+}
+
+fn check_alarm_delay(alarm: &AlarmRule, queue: &QueueConfig) -> Result<(), String> {
+    let reason = match (alarm.kind, alarm.after) {
+        (AlarmKind::AnswerOverdue, Some(_)) => "remove after: this alarm uses answer_within",
+        (AlarmKind::AnswerOverdue, None) if queue.answer_within.is_none() => {
+            "answer-overdue needs answer_within in the queue"
+        }
+        (AlarmKind::Abandoned, Some(_)) => "remove after: this alarm is raised at once",
+        (AlarmKind::AnswerOverdue | AlarmKind::Abandoned, None) => return Ok(()),
+        (_, None) => "after is missing",
+        (AlarmKind::LongWait, Some(after)) if ends_wait_before(queue, after) => {
+            "the alarm can never be raised: nobody waits longer than max_wait"
+        }
+        (AlarmKind::VisitorLost, Some(after)) => {
+            return check_delay(after, MIN_LOST_VISITOR_DELAY..=MAX_LOST_VISITOR_DELAY);
+        }
+        (AlarmKind::LongWait | AlarmKind::Unanswered, Some(_)) => return Ok(()),
+    };
+    Err(reason.into())
+}
+
+/// Returns the reason if this action can never take effect in such an alarm.
+const fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<&'static str> {
+    use AlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
+    use RuleAction::{
+        Ask, Close, Invite, Mail, Message, MoveToQueue, Notify, Park, Priority, Tag, Transcript,
+        Webhook,
+    };
+    match (on, action) {
+        (_, Notify | Mail(_) | Transcript | Webhook(_))
+        | (AnswerOverdue | LongWait, Priority(_) | MoveToQueue(_) | Message(_))
+        | (Unanswered, Message(_))
+        | (VisitorLost, Message(_) | Close) => None,
+        (_, Ask(_) | Tag(_) | Invite(_) | Park(_)) => Some("only a rule can do this"),
+        (AnswerOverdue | LongWait, Close) => Some("waiting chats cannot be closed, use max_wait"),
+        (Unanswered, _) => Some("an agent already has the chat"),
+        (Abandoned, _) => Some("the chat has ended"),
+        (VisitorLost, _) => Some("the visitor is no longer connected"),
+    }
+}
+
+/// Queues to which conversations in this one may move.
+fn direct_target_queues(queue: &QueueConfig) -> impl Iterator<Item = &QueueId> {
+    queue.limits.fallback_queues().chain(queue.alarms.iter().filter_map(AlarmRule::target_queue))
+}
+
+/// Finds a chain of moves from a queue back to itself.
+fn find_queue_cycle<'q>(queues: &'q [QueueConfig], start: &'q QueueId) -> Option<Vec<&'q QueueId>> {
+    let mut paths = vec![vec![start]];
+    let mut seen = Vec::new();
+    while let Some(path) = paths.pop() {
+        let last = *path.last()?;
+        let last_queue = queues.iter().find(|queue| queue.id == *last);
+        for next in last_queue.into_iter().flat_map(direct_target_queues) {
+            let mut longer_path = path.clone();
+            longer_path.push(next);
+            if next == start {
+                return Some(longer_path);
+            }
+            if !seen.contains(&next) {
+                seen.push(next);
+                paths.push(longer_path);
+            }
+        }
+    }
+    None
+}

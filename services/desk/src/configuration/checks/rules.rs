@@ -1,0 +1,92 @@
+//! Refuses a rule that can never fire, a question that would never end, and more of them than the
+//! other roles can bear.
+
+use super::actions::check_action;
+use super::{Problems, check_has_choices, conditions, json_bytes, triggers};
+use frontdesk_core::ids::QuestionId;
+use frontdesk_core::rules::{
+    MAX_QUESTIONS, PERSON_CHOICE, Question, QuestionKind, RuleAction, SiteRules,
+};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Every owner of conversations keeps the rules of all sites in memory.
+const MAX_SECTIONS_BYTES: usize = 1024 * 1024;
+/// Every page that shows the widget loads the invitations.
+const MAX_INVITATIONS_BYTES: usize = 8 * 1024;
+/// A conversation remembers a limited number of alarms, and each time takes one.
+const MAX_RULE_TIMES: usize = 8;
+/// The courier and the check of retention visit a conversation once for each delay.
+const MAX_DELAYS: usize = 8;
+
+pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConfig) {
+    let all = &site.rules;
+    problems.for_each("questions", &all.questions, |p, asked, _| check_question(p, asked, site));
+    let (mut times, mut delays) = (BTreeSet::new(), BTreeSet::new());
+    problems.for_each("rules", &all.rules, |problems, rule, _| {
+        problems.within("when", |problems| conditions::check_conditions(problems, rule, site));
+        problems.for_each("do", &rule.actions, |problems, action, earlier| {
+            check_action(problems, action, earlier, site);
+        });
+        triggers::check_trigger(problems, rule, site);
+        if rule.causing_alarm().is_some_and(|time| times.insert(time))
+            && times.len() > MAX_RULE_TIMES
+        {
+            let reason =
+                format!("late and unanswered may use only {MAX_RULE_TIMES} different times");
+            problems.refuse("after", reason);
+        }
+        if rule.delay_after_close().is_some_and(|delay| delays.insert(delay))
+            && delays.len() > MAX_DELAYS
+        {
+            problems.refuse("after", format!("closed may use only {MAX_DELAYS} different times"));
+        }
+    });
+    let invitations = all.public_invitations(&BTreeMap::new(), Timestamp::ZERO);
+    if json_bytes(&invitations) > MAX_INVITATIONS_BYTES
+        && let Some(last) = all.rules.iter().rposition(|rule| rule.invitation().is_some())
+    {
+        let reason = "all invitations together exceed 8 KiB: shorten or disable some";
+        problems.refuse(&format!("rules[{last}]"), reason);
+    }
+    if json_bytes(all) > MAX_SECTIONS_BYTES {
+        problems.refuse("rules", "all rules and questions together exceed 1 MiB");
+    }
+}
+
+fn check_question(problems: &mut Problems, question: &Question, site: &SiteConfig) {
+    let is_choice = question.kind == QuestionKind::Choice;
+    check_has_choices(problems, is_choice, &question.choices);
+    problems.for_each("choices", &question.choices, |problems, choice, _| {
+        let is_reserved = &*choice.name == PERSON_CHOICE;
+        problems.refuse_if(is_reserved, "name", "Frontdesk adds the choice person by itself");
+        check_answer_actions(problems, &choice.actions, site);
+    });
+    if is_choice && !question.actions.is_empty() {
+        return problems.refuse("do", "remove do: each choice has its own actions");
+    }
+    check_answer_actions(problems, &question.actions, site);
+    if leads_back_to_itself(&question.name, &site.rules) {
+        problems.refuse("do", "would answer itself: every answer leads to this question again");
+    }
+}
+
+fn check_answer_actions(problems: &mut Problems, actions: &[RuleAction], site: &SiteConfig) {
+    problems.for_each("do", actions, |problems, action, earlier| {
+        if let RuleAction::Notify | RuleAction::Invite(_) = action {
+            let name = action.action_kind().as_str();
+            problems.refuse("", format!("{name} is possible only in a rule"));
+        }
+        check_action(problems, action, earlier, site);
+    });
+}
+
+/// Follows the questions that come after every answer. A choice ends the chain.
+fn leads_back_to_itself(name: &QuestionId, site_rules: &SiteRules) -> bool {
+    let next_question = |name: &&QuestionId| {
+        site_rules.find_question(name)?.actions.iter().find_map(RuleAction::asked_question)
+    };
+    let chain = std::iter::successors(Some(name), next_question);
+    chain.skip(1).take(MAX_QUESTIONS).any(|next| next == name)
+}

@@ -1,0 +1,80 @@
+//! Turns the text of a document into the configuration that it would produce. Changes nothing.
+
+use super::checks::{TakenMailAddresses, check_across_fields};
+use super::document_tree::{DocumentNode, PositionedTree, escape_json_for_yaml};
+use super::problems::{Problems, problem_at};
+use super::{merge, schema_check};
+use frontdesk_core::site::SiteDocument;
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
+use serde_saphyr::NonFiniteFloatPolicy;
+
+/// 10,000 agents at 200 bytes are 2 MB.
+pub(super) const MAX_DOCUMENT_BYTES: usize = 3 * 1024 * 1024;
+/// A valid document has at most 9 levels. Each level takes much of the stack.
+const MAX_DEPTH: usize = 12;
+
+/// The state to which a document is applied.
+pub(super) struct DocumentBase<'b> {
+    pub(super) site: &'b SiteConfig,
+    pub(super) accounts: &'b [AgentAccount],
+    /// The export of `site`, if the parts that the document leaves out stay.
+    pub(super) kept_document: Option<&'b str>,
+    pub(super) taken_addresses: &'b TakenMailAddresses,
+}
+
+pub(super) struct CheckedDocument {
+    /// Has only the agents that the text lists.
+    pub(super) document: SiteDocument,
+    /// The names of the omitted parts that stay.
+    pub(super) kept_parts: Vec<String>,
+}
+
+pub(super) fn read_document(
+    text: &str,
+    base: &DocumentBase<'_>,
+    now: Timestamp,
+) -> Result<CheckedDocument, Vec<SiteConfigProblem>> {
+    if text.len() > MAX_DOCUMENT_BYTES {
+        let reason = format!("the document is longer than {MAX_DOCUMENT_BYTES} bytes");
+        return Err(vec![problem_at((1, 1), String::new(), &reason)]);
+    }
+    let source = escape_json_for_yaml(text.trim_start_matches('\u{feff}'));
+    let mut root = parse_yaml(&source).map_err(|problem| vec![problem])?;
+    let kept_parts = merge::complete_document(&mut root.value, &source, base);
+    let mut problems = Problems::default();
+    let is_bounded = schema_check::check_against_schema(&mut root, &source, &mut problems);
+    // The checks across fields compare each item with every other.
+    if is_bounded {
+        match serde_json::from_value::<SiteDocument>(root.value.to_value()) {
+            Ok(mut document) => {
+                document.site.inherit_hidden_fields(base.site, now);
+                check_across_fields(&document, base, &mut problems);
+                if problems.count() == 0 {
+                    return Ok(CheckedDocument { document, kept_parts });
+                }
+            }
+            Err(error) if problems.count() == 0 => problems.refuse("", error),
+            Err(_) => {}
+        }
+    }
+    Err(problems.locate_in(&root))
+}
+
+/// The parser's budget also counts the values that aliases repeat.
+fn parse_yaml(source: &str) -> Result<DocumentNode, SiteConfigProblem> {
+    let options = serde_saphyr::options! {
+        budget: serde_saphyr::budget! {
+            max_depth: MAX_DEPTH,
+            max_total_scalar_bytes: 2 * MAX_DOCUMENT_BYTES,
+        },
+        non_finite_float_policy: NonFiniteFloatPolicy::AsString,
+    };
+    let parsed = serde_saphyr::from_str_with_options(source, options);
+    parsed.map(PositionedTree::into_node).map_err(|error| {
+        let position = error.location().map_or((1, 1), |at| (at.line(), at.column()));
+        // Only the first line: the others repeat the position and the surrounding text.
+        let message = error.without_snippet().to_string();
+        problem_at(position, String::new(), message.lines().next().unwrap_or_default())
+    })
+}

@@ -1,0 +1,252 @@
+//! Checks each single value of a document against the schema of the settings, and brings it into
+//! its stored form. Knows only the keywords that this schema uses.
+
+use super::document_tree::{DocumentNode, DocumentTree, scalar_text};
+use super::history::shorten_line;
+use super::problems::{MAX_QUOTED_BYTES, Problems};
+use frontdesk_core::site::schema::{
+    DurationText, Format, SITE_SCHEMA, schema_variants, schema_words,
+};
+use frontdesk_core::time::Millis;
+use serde::Deserialize as _;
+use serde_json::Value;
+use std::collections::HashSet;
+
+/// Returns `false` if a list or a map is too long.
+pub(super) fn check_against_schema(
+    root: &mut DocumentNode,
+    source: &str,
+    problems: &mut Problems,
+) -> bool {
+    let mut checker = SchemaChecker { source, is_bounded: true };
+    checker.check_node(problems, root, &SITE_SCHEMA, "the document");
+    checker.is_bounded
+}
+
+struct SchemaChecker<'s> {
+    source: &'s str,
+    is_bounded: bool,
+}
+
+impl SchemaChecker<'_> {
+    /// `name` is the nearest key. Reasons begin with it.
+    fn check_node(
+        &mut self,
+        problems: &mut Problems,
+        node: &mut DocumentNode,
+        schema: &Value,
+        name: &str,
+    ) {
+        let Some(schema) = select_variant(schema, &node.value) else {
+            return problems.refuse("", unknown_variant(schema, name));
+        };
+        self.convert_to_type(node, schema);
+        let count = problems.count();
+        match (&mut node.value, main_type(schema)) {
+            (DocumentTree::Map(fields), "object") => self.check_map(problems, fields, schema, name),
+            (DocumentTree::List(items), "array") => self.check_list(problems, items, schema, name),
+            (DocumentTree::Scalar(Value::Bool(_)), "boolean") => {}
+            (DocumentTree::Scalar(Value::Number(number)), "integer") if !number.is_f64() => {
+                let (least, most) = (&schema["minimum"], &schema["maximum"]);
+                if !(least.as_f64()..=most.as_f64().or(Some(f64::MAX))).contains(&number.as_f64()) {
+                    problems.refuse("", format!("{name} {number} is not within {least} to {most}"));
+                }
+            }
+            (DocumentTree::Scalar(Value::String(text)), "string") => {
+                check_text(text, schema, name).unwrap_or_else(|reason| problems.refuse("", reason));
+            }
+            (_, wanted) => problems.refuse("", format!("{name} must be {}", describe_type(wanted))),
+        }
+        if problems.count() == count && self.is_bounded {
+            check_format(problems, &mut node.value, schema, name);
+        }
+    }
+
+    /// YAML guesses the type of a value without quotes, and only the schema knows the right one.
+    fn convert_to_type(&self, node: &mut DocumentNode, schema: &Value) {
+        let DocumentTree::Scalar(value) = &node.value else { return };
+        node.value = match (main_type(schema), value) {
+            ("object", Value::Null) => DocumentTree::Map(Vec::new()),
+            ("array", Value::Null) => DocumentTree::List(Vec::new()),
+            ("string", Value::Null | Value::Bool(_) | Value::Number(_)) => {
+                DocumentTree::Scalar(scalar_text(node, self.source).unwrap_or_default().into())
+            }
+            ("integer" | "boolean", Value::String(text)) => {
+                DocumentTree::Scalar(text.parse().unwrap_or_default())
+            }
+            _ => return,
+        };
+    }
+
+    fn check_count(&mut self, count: usize, bounds: [&Value; 2], name: &str) -> Result<(), String> {
+        match bounds.map(Value::as_u64) {
+            [_, Some(most)] if count as u64 > most => {
+                self.is_bounded = false;
+                Err(format!("{name} has more than {most} entries"))
+            }
+            [Some(1), _] if count == 0 => Err(format!("{name} needs at least one entry")),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_list(
+        &mut self,
+        problems: &mut Problems,
+        items: &mut [DocumentNode],
+        schema: &Value,
+        name: &str,
+    ) {
+        let bounds = [&schema["minItems"], &schema["maxItems"]];
+        if let Err(reason) = self.check_count(items.len(), bounds, name) {
+            return problems.refuse("", reason);
+        }
+        let (key, mut seen) = (schema["items"]["x-key"].as_str(), HashSet::new());
+        for (nth, item) in items.iter_mut().enumerate() {
+            problems.within(&format!("[{nth}]"), |problems| {
+                self.check_node(problems, item, &schema["items"], name);
+                let identity = match key {
+                    Some(key) => item.value.field(key),
+                    None => Some(&*item).filter(|_| schema["uniqueItems"] == true),
+                };
+                if let Some(Value::String(text)) = identity.map(|node| node.value.to_value())
+                    && !seen.insert(text.clone())
+                {
+                    problems.refuse(key.unwrap_or_default(), format!("{text} is listed twice"));
+                }
+            });
+        }
+    }
+
+    fn check_map(
+        &mut self,
+        problems: &mut Problems,
+        fields: &mut Vec<(String, DocumentNode)>,
+        schema: &Value,
+        name: &str,
+    ) {
+        let bounds = [&schema["minProperties"], &schema["maxProperties"]];
+        if let Err(reason) = self.check_count(fields.len(), bounds, name) {
+            return problems.refuse("", reason);
+        }
+        // Without quotes, YAML reads `#7a1fa2` as a comment. That must not pass as "no colour".
+        let may_be_empty = |field: &Value| text_format(field) != Some(Format::Color);
+        fields.retain(|(key, field)| {
+            !(field.value.is_null() && schema["properties"].get(key).is_some_and(may_be_empty))
+        });
+        for (key, field) in fields.iter_mut() {
+            let shown_key = shorten_line(key, MAX_QUOTED_BYTES);
+            problems.within(key, |problems| match find_field_schema(schema, key, &shown_key) {
+                Ok(schema) => self.check_node(problems, field, schema, &shown_key),
+                Err(reason) => problems.refuse("", reason),
+            });
+        }
+        let is_given = |name: &str| fields.iter().any(|(key, _)| key == name);
+        for missing in texts_in(&schema["required"]).filter(|name| !is_given(name)) {
+            problems.refuse(missing, format!("missing field `{missing}`"));
+        }
+        for (key, needed) in schema["dependencies"].as_object().into_iter().flatten() {
+            if let Some(missing) = texts_in(needed).find(|name| is_given(key) && !is_given(name)) {
+                problems.refuse(key, format!("{key} needs {missing}"));
+            }
+        }
+    }
+}
+
+fn texts_in(list: &Value) -> impl Iterator<Item = &str> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str)
+}
+
+/// Further types are only for editors.
+fn main_type(schema: &Value) -> &str {
+    schema["type"].as_str().or(schema["type"][0].as_str()).unwrap_or_default()
+}
+
+fn describe_type(name: &str) -> &'static str {
+    match name {
+        "object" => "a map",
+        "array" => "a list",
+        "boolean" => "true or false",
+        "integer" => "a whole number",
+        _ => "a text",
+    }
+}
+
+fn text_format(schema: &Value) -> Option<Format> {
+    Format::deserialize(schema.get("x-format")?).ok()
+}
+
+/// The schema itself unless it has variants.
+fn select_variant<'s>(schema: &'s Value, tree: &DocumentTree) -> Option<&'s Value> {
+    let Some(variants) = schema_variants(schema) else { return Some(schema) };
+    variants.iter().find(|variant| match tree {
+        DocumentTree::Scalar(value) => {
+            let words = schema_words(variant);
+            main_type(variant) == "string" && (words.is_empty() || words.iter().any(|w| value == w))
+        }
+        _ => tree.fields().iter().any(|(key, _)| variant["properties"].get(key).is_some()),
+    })
+}
+
+fn unknown_variant(schema: &Value, name: &str) -> String {
+    let variants = schema_variants(schema).into_iter().flatten();
+    let with_value = variants.flat_map(|variant| texts_in(&variant["required"]));
+    let words = schema_words(schema).into_iter().map(str::to_owned);
+    let all: Vec<_> = words.chain(with_value.map(|key| format!("{{ {key}: … }}"))).collect();
+    format!("{name}: unknown variant, expected one of {}", all.join(", "))
+}
+
+fn find_field_schema<'s>(schema: &'s Value, key: &str, shown: &str) -> Result<&'s Value, String> {
+    if let Some(known) = schema["properties"].as_object() {
+        return known.get(key).ok_or_else(|| {
+            let names: Vec<_> = known.keys().map(String::as_str).collect();
+            format!("unknown field `{shown}`, expected one of {}", names.join(", "))
+        });
+    }
+    let key_schema = &schema["propertyNames"];
+    check_text(key, key_schema, shown)?;
+    if let Some(format) = text_format(key_schema) {
+        format.check_value(&key.into()).map_err(|reason| format!("{shown}: {reason}"))?;
+    }
+    Ok(&schema["additionalProperties"])
+}
+
+fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), String> {
+    let words = schema_words(schema);
+    if !words.is_empty() && !words.contains(&text) {
+        return Err(unknown_variant(schema, name));
+    }
+    for (keyword, unit) in [("x-max-bytes", "bytes"), ("maxLength", "characters")] {
+        let Some(most) = schema[keyword].as_u64() else { continue };
+        let length = if unit == "bytes" { text.len() } else { text.chars().count() };
+        if text.trim().is_empty() || length as u64 > most {
+            return Err(format!("{name} must have 1 to {most} {unit}"));
+        }
+    }
+    let [Some(least), Some(most)] = [0, 1].map(|end| schema["x-range"][end].as_str()) else {
+        return Ok(());
+    };
+    // The format decides about a text that is no duration.
+    match [text, least, most].map(DurationText::parse) {
+        [Ok(Millis::ZERO), ..] if text_format(schema) == Some(Format::DurationOrNever) => Ok(()),
+        [Ok(time), Ok(shortest), Ok(longest)] if !(shortest..=longest).contains(&time) => {
+            Err(format!("{name} {text} is not within {least} to {most}"))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn check_format(problems: &mut Problems, tree: &mut DocumentTree, schema: &Value, name: &str) {
+    let Some(format) = text_format(schema) else { return };
+    let replacement = match format.check_value(&tree.to_value()) {
+        Ok(stored_form) => stored_form.map(Value::from),
+        Err(reason) => {
+            // The problems of a named item begin with its name anyway.
+            let is_named = schema.get("x-key").is_some();
+            problems.refuse("", if is_named { reason } else { format!("{name}: {reason}") });
+            format.example()
+        }
+    };
+    if let Some(Ok(replacement)) = replacement.map(DocumentTree::deserialize) {
+        *tree = replacement;
+    }
+}

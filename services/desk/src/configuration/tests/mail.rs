@@ -1,0 +1,80 @@
+//! Tests the section `mail` of a document.
+
+use super::{change_lines, check_text};
+use crate::configuration::export;
+use crate::tests::{demo_site_id, operator_author, start_desk};
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::{ApplyOptions, Desk as _, SiteConfig, SiteConfigProblem};
+
+const REST: &str = "queues: [{ name: billing }]
+agents: [{ email: sue@shop.example, name: Sue, role: supervisor }]";
+
+fn check_section(mail: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
+    check_text(&format!("{REST}\nmail: {mail}"))
+}
+
+#[test]
+fn mail_section_round_trips_and_has_change_lines() {
+    let site = check_section(
+        "{ sender_address: Help@Shop.example, sender_name: Shop, unread_after: 2m,
+  addresses: [{ address: pay@shop.example, queue: billing }],
+  templates: { come-back: { subject: { en: Hello }, text: { en: \"Hi {name}\" } } } }",
+    )
+    .unwrap();
+    let exported: serde_json::Value =
+        serde_json::from_str(&export::export_json(&site, &[]).unwrap()).unwrap();
+    assert_eq!(check_section(&exported["mail"].to_string()).unwrap().mail, site.mail);
+    let changes = change_lines(&check_section("{}").unwrap(), &site);
+    for line in [
+        "~ mail: sender_address null -> help@shop.example",
+        "~ mail: templates.come-back.subject.en null -> Hello",
+    ] {
+        assert!(changes.iter().any(|change| change == line), "{changes:?}");
+    }
+}
+
+#[tokio::test]
+async fn address_of_another_site_is_refused_until_it_is_released() {
+    let temp = tempfile::tempdir().unwrap();
+    let desk = start_desk(temp.path()).await;
+    let (owner, other) = (demo_site_id(), "other".parse::<SiteId>().unwrap());
+    for site in [&owner, &other] {
+        desk.ensure_example_site(site, &[]).await.unwrap();
+    }
+    let apply_mail = async |site: &SiteId, mail: &str| {
+        let text = format!("queues: [{{ name: general }}]\nmail: {mail}");
+        let options = ApplyOptions { prune: true, expected_version: None };
+        let author = Some(operator_author());
+        desk.apply_site_config(site, &text, options, author).await.unwrap().problems
+    };
+    let owned = "{ sender_address: out@a.example, addresses: [{ address: in@a.example }] }";
+    for _ in 0..2 {
+        assert_eq!(apply_mail(&owner, owned).await, []);
+    }
+    for (mail, field) in [
+        ("{ addresses: [{ address: IN@a.example }] }", "mail.addresses[0].address"),
+        ("{ addresses: [{ address: out@a.example }] }", "mail.addresses[0].address"),
+        ("{ sender_address: out@a.example }", "mail.sender_address"),
+        ("{ sender_address: in+tag@a.example }", "mail.sender_address"),
+    ] {
+        let problems = apply_mail(&other, mail).await;
+        assert_eq!(problems.iter().map(|p| &*p.field).collect::<Vec<_>>(), [field]);
+        assert!(problems[0].reason.contains("another site already uses"), "{problems:?}");
+    }
+    assert_eq!(apply_mail(&owner, "{}").await, []);
+    assert_eq!(apply_mail(&other, owned).await, []);
+}
+
+#[test]
+fn mistakes_in_the_mail_section_name_their_field() {
+    for (mail, field) in [
+        ("{ sender_address: nobody }", "mail.sender_address"),
+        ("{ unread_after: 3d }", "mail.unread_after"),
+        ("{ addresses: [{ address: a+b@shop.example }] }", "mail.addresses[0].address"),
+        ("{ addresses: [{ address: a@shop.example, queue: x }] }", "mail.addresses[0].queue"),
+        ("{ templates: { a: { text: { en: Hi } } } }", "mail.templates.a.subject"),
+    ] {
+        let problems = check_section(mail).unwrap_err();
+        assert_eq!(problems.iter().map(|p| &*p.field).collect::<Vec<_>>(), [field]);
+    }
+}

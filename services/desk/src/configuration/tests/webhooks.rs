@@ -1,0 +1,54 @@
+//! Tests the section `webhooks` of a document.
+
+use super::{change_lines, check_text};
+use crate::configuration::export::export_json;
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::webhooks::{MAX_WEBHOOKS, WebhookKey};
+use frontdesk_rpc::{SiteConfig, SiteConfigProblem};
+
+fn preview(webhooks: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
+    check_text(&format!("queues: [{{name: general}}]\nwebhooks: [{webhooks}]"))
+}
+
+#[test]
+fn secrets_are_stored_and_inherited_but_not_exported() {
+    let mut applied = preview("{name: a, url: 'https://a'}").unwrap();
+    let mut stored = SiteConfig { widget_key: "pk_key".into(), ..applied.clone() };
+    stored.sign_in.last_api_key_id.0 = 7;
+    stored.webhooks[0].secrets.rotate(WebhookKey([9; 32]), Timestamp::ZERO, Timestamp::ZERO);
+    assert_eq!(export_json(&stored, &[]).unwrap(), export_json(&applied, &[]).unwrap());
+    applied.inherit_hidden_fields(&stored, Timestamp::ZERO);
+    assert_eq!(serde_json::from_value::<SiteConfig>(serde_json::json!(applied)).unwrap(), stored);
+}
+
+#[test]
+fn webhooks_that_cannot_work_are_refused() {
+    let valid = "{name: a, url: 'https://a.example'}";
+    let many = (0..=MAX_WEBHOOKS).map(|n| format!("{{name: w{n}, url: 'https://a'}}"));
+    for (webhooks, reason) in [
+        ("{name: a, url: 'file:///etc'}".to_owned(), "url must look like"),
+        ("{name: a, url: 'https://u:p@a'}".to_owned(), "password"),
+        ("{name: a, url: 'https://a', secret: b}".to_owned(), "secret"),
+        ("{name: a, url: 'https://a', events: [mesage]}".to_owned(), "one of started, message"),
+        ("{name: a, url: 'https://a', events: [note, note]}".to_owned(), "listed twice"),
+        (
+            "{name: a, url: 'https://a', events: [note], only_from_rules: true}".to_owned(),
+            "only_from_rules",
+        ),
+        (format!("{valid}, {valid}"), "listed twice"),
+        (many.collect::<Vec<_>>().join(", "), "more than 32"),
+    ] {
+        let problems = format!("{:?}", preview(&webhooks).unwrap_err());
+        assert!(problems.contains(reason), "{webhooks}: {problems}");
+    }
+}
+
+#[test]
+fn changes_name_the_webhook_and_the_field() {
+    let convert = |webhooks: &str| preview(webhooks).unwrap();
+    let before = convert("{name: a, url: 'https://a'}, {name: b, url: 'https://b'}");
+    let now =
+        convert("{name: a, url: 'https://a', audience: internal}, {name: c, url: 'https://c'}");
+    let expected = ["~ webhook a: audience public -> internal", "+ webhook c", "- webhook b"];
+    assert_eq!(change_lines(&before, &now), expected);
+}
