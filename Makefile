@@ -44,6 +44,7 @@ verify: pages deny ## Check format, lints, dependencies and the rules of the rep
 	cargo fmt --all --check
 	tests/build.sh --deny-warnings --examples
 	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --test tidy
+	target/debug/frontdesk schema | node $(WEB)/scripts/document-types.mjs
 	npm run check
 	tests/python/lint.sh
 
@@ -116,5 +117,5 @@ $(NATS_SERVER): | rivals-needs
 
 clean: ## Remove everything that was built.
 	cargo clean
-	rm -rf $(WEB)/dist $(CLIENT)/dist $(CLIENT)/docs $(CLIENT)/src/generated
+	rm -rf $(WEB)/dist $(CLIENT)/dist $(CLIENT)/docs $(CLIENT)/src/generated $(WEB)/src/generated
 	rm -rf node_modules tests/browser/node_modules $(RIVALS)/node_modules

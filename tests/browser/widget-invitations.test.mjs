@@ -132,7 +132,7 @@ test("the launcher waits a moment for its colour, and works without the document
 
   await context.clock.resume();
   const headers = { "Access-Control-Allow-Origin": "*" };
-  const damaged = '{"appearance":{"color":"red;","logo":"../x"},"texts":{"en":7},"invitations":[7]}';
+  const damaged = '{"color":"red;","logo":"../x","texts":{"en":7},"invitations":[7]}';
   for (const response of [{ status: 404 }, { body: "<html>" }, { body: damaged }]) {
     answer = (route) => route.fulfill({ headers, ...response });
     await page.goto(address);

@@ -41,6 +41,7 @@ fn main() -> ExitCode {
             | FrontdeskCommand::Config(_)
             | FrontdeskCommand::Doctor(_)
             | FrontdeskCommand::Docs { .. }
+            | FrontdeskCommand::Schema
     ) {
         closed_output::exit_quietly_when_output_is_closed();
     }
@@ -113,6 +114,10 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
         },
         FrontdeskCommand::Docs { page } => {
             print!("{}", reference::render_page(page));
+            ExitCode::SUCCESS
+        }
+        FrontdeskCommand::Schema => {
+            println!("{:#}", *frontdesk_core::site::schema::SITE_SCHEMA);
             ExitCode::SUCCESS
         }
         FrontdeskCommand::Doctor(args) => {

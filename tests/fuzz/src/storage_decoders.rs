@@ -22,7 +22,8 @@ pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
     let [group, segment] = store::sample_group_and_segment();
     let site = r#"{"id":"demo","title":"Demo","widget_key":"k","origins":["*"],
         "widget":{"texts":{},"show_typing_text":false},
-        "default_queue":"general","queues":[],"routes":[],"calendars":{},"privacy":{}}"#;
+        "default_queue":"general","queues":[{"name":"general","wrap_up":"10s"}],
+        "calendars":[{"name":"office","zone":"UTC","week":{"mon":["09:00-17:00"]}}]}"#;
     let profile = r#"{"name":"Ana","capacity":3,"queues":["general"],"supervisor":false}"#;
     let manifest = r#"{"format":1,"frontdesk_version":"0.1.0","created_at":1,"journal_format":1,
         "desk_format":1,"contents":{"conversations":1,"events":2,"sites":3,"accounts":4,

@@ -87,7 +87,7 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
     let answer = http.send_request(from_shop(), Bytes::new()).await.expect_ok();
     assert_eq!(answer.header("access-control-allow-origin"), "*");
     let document: Value = answer.parse_json_body();
-    assert_eq!(document["appearance"], json!({ "color": "#7a1fa2", "logo": logo }));
+    assert_eq!((&document["color"], &document["logo"]), (&json!("#7a1fa2"), &logo));
     assert_eq!(document["texts"], widget["texts"]);
     let again = from_shop().header("if-none-match", answer.header("etag"));
     assert_eq!(http.send_request(again, Bytes::new()).await.status, 304);

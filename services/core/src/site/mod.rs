@@ -19,7 +19,7 @@ use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, Sit
 use crate::mail::MailSettings;
 use crate::presence::AgentProfile;
 use crate::principal::UserRole;
-use crate::queue::routes::QueueRoute;
+use crate::queue::routes::{MAX_ROUTES, QueueRoute};
 use crate::rules::SiteRules;
 use crate::site::agents::AgentSettings;
 use crate::site::opening_hours::{CalendarList, OpeningHours};
@@ -77,7 +77,7 @@ pub struct SiteConfig {
     #[schemars(length(max = 64))]
     pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     /// Choose the queue if a conversation names none. The first route that matches decides.
-    #[schemars(length(max = 256))]
+    #[schemars(length(max = MAX_ROUTES))]
     pub routes: Vec<QueueRoute>,
     #[serde(flatten)]
     pub tickets: Arc<TicketSettings>,

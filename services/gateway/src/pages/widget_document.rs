@@ -16,14 +16,13 @@ use bytes::Bytes;
 use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::PublicInvitation;
-use frontdesk_core::site::images::ImageId;
-use frontdesk_core::site::widget::{WidgetPosition, WidgetTheme};
+use frontdesk_core::site::widget::WidgetSettings;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, SiteConfig};
 use frontdesk_telemetry::tasks;
 use parking_lot::Mutex;
 use serde::Serialize;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -36,46 +35,19 @@ const ORIGIN_REPORT_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_REPORTED_ORIGINS: usize = 16;
 
 #[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
 struct WidgetDocument<'s> {
-    appearance: WidgetAppearance<'s>,
-    texts: &'s BTreeMap<String, BTreeMap<String, String>>,
-    show_typing_text: bool,
+    #[serde(flatten)]
+    settings: &'s WidgetSettings,
     invitations: Vec<PublicInvitation>,
     /// Whether a chat may start without a first message.
     #[serde(rename = "quick_replies")]
     has_quick_replies: bool,
 }
 
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-struct WidgetAppearance<'s> {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    color: Option<&'s str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    position: Option<WidgetPosition>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    theme: Option<WidgetTheme>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    logo: Option<ImageId>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    team_picture: Option<ImageId>,
-}
-
 impl<'s> WidgetDocument<'s> {
     fn of_site(site: &'s SiteConfig, now: Timestamp) -> Self {
-        let widget = &site.widget;
-        let appearance = WidgetAppearance {
-            color: widget.color.as_deref(),
-            position: widget.position,
-            theme: widget.theme,
-            logo: widget.logo,
-            team_picture: widget.team_picture,
-        };
         Self {
-            appearance,
-            texts: &widget.texts,
-            show_typing_text: widget.show_typing_text,
+            settings: &site.widget,
             invitations: site.rules.public_invitations(&site.calendars, now),
             has_quick_replies: site.rules.has_quick_replies(),
         }

@@ -75,6 +75,8 @@ pub(crate) enum FrontdeskCommand {
         /// The page to print.
         page: ReferencePage,
     },
+    /// Print the JSON Schema of a site's document, with which editors complete and check it.
+    Schema,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

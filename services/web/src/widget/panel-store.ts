@@ -111,8 +111,8 @@ export class PanelStore extends ObservableStore {
     return !this.#knowsPerson && hasOpenChat(this.host.siteKey);
   }
 
-  findImageUrl(name: "logo" | "teamPicture"): string | undefined {
-    return imageUrl(this.host.baseUrl, this.host.siteDocument.appearance?.[name]);
+  findImageUrl(name: "logo" | "team_picture"): string | undefined {
+    return imageUrl(this.host.baseUrl, this.host.siteDocument[name]);
   }
 
   findAgentPictureUrl({ id = "" }: Participant): string | undefined {

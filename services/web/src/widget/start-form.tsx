@@ -88,7 +88,7 @@ function Greeting({ store }: { store: PanelStore }) {
   const { invitation } = store.host;
   return (
     <div class="greeting">
-      <Picture class="team-picture" url={store.findImageUrl("teamPicture")} />
+      <Picture class="team-picture" url={store.findImageUrl("team_picture")} />
       {invitation ? (
         <SiteMessage text={invitation.text} />
       ) : (

@@ -16,7 +16,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
   const field = useRef<HTMLTextAreaElement>(null);
   const { uploads, texts, draft } = store;
   const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
-  const sharesTyping = store.host.siteDocument.showTypingText === true;
+  const sharesTyping = store.host.siteDocument.show_typing_text === true;
   const hasContent = draft.trim() !== "" || uploads.uploadedAttachments.length > 0;
   const canSend = hasContent && !uploads.isUploading && !error;
 

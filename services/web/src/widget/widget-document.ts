@@ -9,6 +9,7 @@ import {
   mapDecoder,
   messageDecoder,
 } from "@frontdesk/client/decode";
+import type { DocumentWidget } from "../generated/site-document";
 
 const patternDecoder =
   <Text extends string>(pattern: RegExp): Decoder<Text> =>
@@ -18,23 +19,32 @@ const patternDecoder =
 /** The id of an image. A preview has the `blob:` address of a file that is not saved yet. */
 const decodeImage = patternDecoder(/^([\w-]+$|blob:)/);
 
-export const decodeWidgetDocument = messageDecoder({
-  appearance: messageDecoder({
-    color: patternDecoder(/^#[\da-f]{6}$/i),
-    position: patternDecoder<"left" | "right">(/^(left|right)$/),
-    theme: patternDecoder<"light" | "dark">(/^(light|dark)$/),
-    logo: decodeImage,
-    teamPicture: decodeImage,
-  }),
+const CHECKED_MEMBERS = {
+  color: patternDecoder(/^#[\da-f]{6}$/i),
+  position: patternDecoder<"left" | "right">(/^(left|right)$/),
+  theme: patternDecoder<"light" | "dark">(/^(light|dark)$/),
+  logo: decodeImage,
+  team_picture: decodeImage,
   /** By language, and then by the key in `texts/en.json`. */
   texts: mapDecoder(mapDecoder(decodeString)),
-  showTypingText: decodeBool,
   /** Whether a chat may start without a message, because the site then offers choices. */
   quick_replies: decodeBool,
   /** The code for invitations decodes them. Only sites that have some load it. */
-  invitations: (value) => (Array.isArray(value) && value[0] ? (value as unknown[]) : undefined),
-});
-export type WidgetDocument = Decoded<typeof decodeWidgetDocument>;
+  invitations: (value: unknown) =>
+    Array.isArray(value) && value[0] ? (value as unknown[]) : undefined,
+};
+const decodeCheckedMembers = messageDecoder(CHECKED_MEMBERS);
+
+/** The section `widget` of the site's document, and what follows from the site's rules. */
+export type WidgetDocument = DocumentWidget & Decoded<typeof decodeCheckedMembers>;
+
+/** A setting that is on or off needs no decoder of its own. */
+export function decodeWidgetDocument(json: unknown): WidgetDocument {
+  const switches = Object.entries(json ?? {}).filter(
+    ([name, value]) => typeof value === "boolean" && !(name in CHECKED_MEMBERS),
+  );
+  return { ...Object.fromEntries(switches), ...decodeCheckedMembers(json) };
+}
 
 export function imageUrl(baseUrl: string, image: string | undefined): string | undefined {
   return !image || image.startsWith("blob:") ? image : `${baseUrl}/v1/images/${image}`;

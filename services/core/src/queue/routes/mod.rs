@@ -18,6 +18,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// For one site.
+pub const MAX_ROUTES: usize = 256;
+
 /// What is known about a conversation before it begins.
 #[derive(Debug, Clone, Copy)]
 pub struct VisitContext<'v> {

@@ -119,8 +119,7 @@ async fn invalid_agent_queue_rules_are_refused_with_line() {
         ),
     ] {
         let applied = apply_document(&desk, &text).await;
-        let first = applied.problems.first();
-        if first.is_none_or(|first| first.line != line || !first.reason.contains(word)) {
+        if !applied.problems.iter().any(|p| p.line == line && p.reason.contains(word)) {
             failures.push((line, word, applied.problems, text));
         }
         assert!(applied.change_lines.is_empty());

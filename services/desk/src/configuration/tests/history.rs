@@ -37,7 +37,7 @@ async fn omitted_parts_stay_in_their_order_without_prune() {
     assert_eq!(applied.problems, []);
     let kept = ["calendar office", "route vip", "retention", "queue general", "queue tax"];
     assert_eq!(applied.kept_parts, kept);
-    assert_eq!(applied.change_lines.len(), 3, "{:?}", applied.change_lines);
+    assert_eq!(applied.change_lines.len(), 4, "{:?}", applied.change_lines);
     let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
     let queues: Vec<_> = site.queues.iter().map(|queue| queue.id.as_str()).collect();
     assert_eq!(queues, ["general", "tax", "new"]);

@@ -35,7 +35,7 @@ async fn ticket_settings_are_exported_and_their_changes_described() {
     let changed = TICKET_DOCUMENT.replace("-60", "-30").replace("name: order", "name: invoice");
     assert_eq!(
         apply_document(&desk, &changed, false).await.change_lines,
-        ["~ priority low: minutes -60 -> -30", "+ field invoice", "- field order"]
+        ["+ field invoice", "- field order", "~ priority low: minutes -60 -> -30"]
     );
 }
 

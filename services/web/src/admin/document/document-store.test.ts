@@ -33,7 +33,8 @@ async function openStore(first: SiteDocument) {
 }
 
 it("saves on top of a version that it has not seen yet, and keeps unknown fields", async () => {
-  const { store, server, host, saveAsColleague } = await openStore({ future: { a: 1 } });
+  const ofNewerServer = { future: { a: 1 } } as SiteDocument;
+  const { store, server, host, saveAsColleague } = await openStore(ofNewerServer);
   store.set(["title"], "Mine");
   saveAsColleague({ origins: ["*"] });
   expect(await store.save()).toBe(true);

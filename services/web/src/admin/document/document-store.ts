@@ -121,6 +121,12 @@ export class DocumentStore {
     return { value: this.get<Value>(path), onChange, path };
   }
 
+  /** The same for a switch. The draft leaves out the default, as the server does. */
+  bindSwitch(path: DocumentPath, isOnByDefault = false) {
+    const onChange = (isOn: boolean) => this.set(path, isOn === isOnByDefault ? undefined : isOn);
+    return { value: this.get<boolean>(path) ?? isOnByDefault, onChange, path };
+  }
+
   problemsAt(path: DocumentPath): string[] {
     const problems = this.problems.filter(({ field }) => isFieldWithin(field, path));
     return problems.map(({ reason }) => reason);

@@ -71,8 +71,7 @@ export function PersonPage({ email, isInvited }: { email: string; isInvited: boo
         <SwitchField
           label={t("disable")}
           help={t("disableHelp")}
-          {...document.bind<boolean>(at("disabled"))}
-          onChange={(isDisabled) => document.set(at("disabled"), isDisabled || undefined)}
+          {...document.bindSwitch(at("disabled"))}
         />
       </Card>
     </Page>

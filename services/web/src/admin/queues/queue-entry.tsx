@@ -3,7 +3,11 @@
 import { useState } from "preact/hooks";
 import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
-import { type DocumentQueue, queueTitle, type UnservedPolicy } from "../document/site-document";
+import {
+  type DocumentQueue,
+  type DocumentUnservedPolicy,
+  queueTitle,
+} from "../document/site-document";
 import {
   Badge,
   ConfirmDialog,
@@ -77,7 +81,7 @@ function QueueFields({ queue, index }: QueueProps) {
   const { calendars = [] } = useAdmin().document.draft;
   const setting = useQueueSettings(index);
   const hours = calendars.map(({ name }) => ({ value: name, label: calendarTitle(name) }));
-  const policyField = (limit: string) =>
+  const policyField = (limit: keyof DocumentQueue) =>
     queue[limit] !== undefined && <PolicyField {...{ queue, index, limit }} />;
   return (
     <>
@@ -150,7 +154,7 @@ function AssignmentFields({ index }: { index: number }) {
 /** Chooses how a visitor is handled when the queue's `limit` is reached. */
 function PolicyField({ queue, index, limit }: QueueProps & { limit: string }) {
   const { queues = [] } = useAdmin().document.draft;
-  const policy = useQueueSettings(index)<UnservedPolicy>(POLICY_OF_LIMIT[limit] ?? "");
+  const policy = useQueueSettings(index)<DocumentUnservedPolicy>(POLICY_OF_LIMIT[limit] ?? "");
   const options = [
     { value: "", label: common("value.form") },
     { value: "callback", label: common("value.callback") },
@@ -166,7 +170,7 @@ function PolicyField({ queue, index, limit }: QueueProps & { limit: string }) {
     policy.onChange(
       chosen?.startsWith(QUEUE_PREFIX)
         ? { queue: chosen.slice(QUEUE_PREFIX.length) }
-        : (chosen as UnservedPolicy | undefined),
+        : (chosen as DocumentUnservedPolicy | undefined),
     );
   const value = typeof policy.value === "object" ? QUEUE_PREFIX + policy.value.queue : policy.value;
   return <SelectField<string> {...policy} options={options} value={value} onChange={choose} />;

@@ -7,6 +7,7 @@ import {
   parseRange,
   type Question,
   type Rule,
+  type RuleSections,
   toPagePattern,
   withQuestionKind,
   withRuleMoved,
@@ -15,12 +16,22 @@ import {
 } from "./rule-document";
 
 const message = { message: { en: "Hello" } };
-const rule = (name: string, on: string, rest = {}): Rule => ({ name, on, do: [message], ...rest });
+const rule = (name: string, on: Rule["on"], rest = {}): Rule => ({
+  name,
+  on,
+  do: [message],
+  ...rest,
+});
 
 describe("pageOfRule", () => {
   it("lists each rule on one page", () => {
     const macro = rule("macro", "hand", { do: [message, "close"] });
-    const rules = [rule("a", "visit"), rule("b", "hand"), macro, rule("c", "unknown")];
+    const rules = [
+      rule("a", "visit"),
+      rule("b", "hand"),
+      macro,
+      rule("c", "unknown" as Rule["on"]),
+    ];
     expect(rules.map(pageOfRule)).toEqual(["greetings", "replies", "rules", "rules"]);
   });
 });
@@ -71,7 +82,10 @@ describe("withTemplate", () => {
   it("overwrites no rule and no question", () => {
     const own: Question = { name: "email", kind: "email", text: { en: "Mine" } };
     const site = { rules: [rule("a", "hand"), rule("a 2", "hand")], questions: [own] };
-    const template = { rules: [rule("a", "late")], questions: [{ name: "email", kind: "email" }] };
+    const template: RuleSections = {
+      rules: [rule("a", "late")],
+      questions: [{ name: "email", kind: "email" }],
+    };
     const rules = [...site.rules, rule("a 3", "late")];
     expect(withTemplate(site, template)).toEqual({ rules, questions: [own] });
   });
@@ -81,7 +95,11 @@ describe("createSurveyRule", () => {
   it("asks a second survey after the answer to the first", () => {
     const first = { name: "a", ...createSurveyRule("rating", []) };
     expect(first.on).toBe("closed");
-    const second = { on: "answered", when: { question: ["rating"] }, do: [{ ask: "nps" }] };
+    const second: Omit<Rule, "name"> = {
+      on: "answered",
+      when: { question: ["rating"] },
+      do: [{ ask: "nps" }],
+    };
     expect(createSurveyRule("nps", [first])).toEqual(second);
     const third = createSurveyRule("offers", [first, { name: "b", ...second }]);
     expect(third.when).toEqual({ question: ["nps"] });
@@ -104,7 +122,11 @@ describe("withRuleMoved", () => {
 describe("findQuestionUsers", () => {
   it("finds rules, conditions and choices, but not the question itself", () => {
     const choices = [{ name: "again", do: [{ ask: "topic" }] }];
-    const questions = ["topic", "other"].map((name) => ({ name, kind: "choice", choices }));
+    const questions: Question[] = ["topic", "other"].map((name) => ({
+      name,
+      kind: "choice",
+      choices,
+    }));
     const asks = rule("asks", "started", { do: [message, { ask: "topic" }] });
     const waits = rule("waits", "answered", { when: { question: ["topic"] } });
     const users = findQuestionUsers("topic", {

@@ -1,52 +1,30 @@
 // The sections `rules` and `questions` of the site's document, and what each trigger allows. The
 // forms change single members, so everything that they do not know stays as it is. Pure.
 
-export type LocalizedText = Record<string, string>;
+import type {
+  DocumentAction,
+  DocumentChoice,
+  DocumentLocalizedText,
+  DocumentMailTemplate,
+  DocumentQuestion,
+  DocumentQueue,
+  DocumentRule,
+  SiteDocument,
+} from "../document/site-document";
 
-export type RuleAction = string | Record<string, unknown>;
+export type LocalizedText = DocumentLocalizedText;
+export type RuleAction = DocumentAction;
+export type Rule = DocumentRule;
+export type Choice = DocumentChoice;
+export type Question = DocumentQuestion;
+export type MailTemplate = DocumentMailTemplate;
 
-export interface Rule {
-  name: string;
-  on: string;
-  after?: string | undefined;
-  every?: string | undefined;
-  disabled?: boolean | undefined;
-  when?: Record<string, unknown> | undefined;
-  do?: RuleAction[] | undefined;
-}
-
-export interface Choice {
-  name: string;
-  label?: LocalizedText | undefined;
-  do?: RuleAction[] | undefined;
-}
-
-export interface Question {
-  name: string;
-  kind: string;
-  text?: LocalizedText | undefined;
-  choices?: Choice[] | undefined;
-  do?: RuleAction[] | undefined;
-}
-
-export interface RuleSections {
-  rules: Rule[];
-  questions: Question[];
-}
-
-export interface MailTemplate {
-  subject?: LocalizedText | undefined;
-  text?: LocalizedText | undefined;
-}
+export type RuleSections = Required<Pick<SiteDocument, "rules" | "questions">>;
 
 /** Everything that a rule can refer to. */
-export interface RuleContext extends RuleSections {
-  queues: { name: string; title?: string; [setting: string]: unknown }[];
-  calendars: { name: string }[];
-  priorities?: { name: string; title?: string; minutes: number }[] | undefined;
-  webhooks?: { name: string }[] | undefined;
-  mail?: { sender_address?: string; templates?: Record<string, MailTemplate> } | undefined;
-}
+export type RuleContext = SiteDocument &
+  RuleSections &
+  Required<Pick<SiteDocument, "queues" | "calendars">>;
 
 export const ACTION_KINDS = [
   "message",
@@ -169,7 +147,7 @@ export function isPriorityName(value: unknown): boolean {
   return /^[a-z]/.test(String(value ?? ""));
 }
 
-export function hasTarget(queue: RuleContext["queues"][number]): boolean {
+export function hasTarget(queue: DocumentQueue): boolean {
   return TARGETS.some((target) => queue[`${target}_within`] !== undefined);
 }
 
@@ -183,7 +161,7 @@ export function pageOfRule({ on, do: actions = [] }: Rule): RulePage {
 }
 
 /** Drops the delay and the conditions that the new trigger does not have. Keeps typed actions. */
-export function withTrigger(rule: Rule, on: string): Rule {
+export function withTrigger(rule: Rule, on: Rule["on"]): Rule {
   const { conditions, delay } = abilitiesOf(on);
   const { after, when = {}, ...rest } = rule;
   const kept = Object.entries(when).filter(
@@ -201,7 +179,7 @@ export function withTrigger(rule: Rule, on: string): Rule {
 }
 
 /** Keeps name and text. Choices belong to the kind `choice`, and actions to the other kinds. */
-export function withQuestionKind(question: Question, kind: string): Question {
+export function withQuestionKind(question: Question, kind: Question["kind"]): Question {
   const { choices, do: actions, ...rest } = question;
   if (kind === "choice") return { ...rest, kind, choices: choices ?? [{ name: "choice" }] };
   return { ...rest, kind, ...(actions && { do: actions }) };

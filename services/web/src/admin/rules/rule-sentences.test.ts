@@ -41,7 +41,10 @@ describe("describeRule", () => {
       { on: "hand", do: ["transcript", { park: "reply" }] },
       "When an agent picks this rule: mail the transcript and park the chat until the visitor answers.",
     ],
-    [{ on: "moon", when: { phase: 1 }, do: [{ howl: "x" }] }, "moon, if phase: howl."],
+    [
+      JSON.parse('{ "on": "moon", "when": { "phase": 1 }, "do": [{ "howl": "x" }] }'),
+      "moon, if phase: howl.",
+    ],
     [{ on: "started" }, "When a chat starts: …."],
   ])("describes %j", (rule, sentence) => {
     expect(describeRule({ name: "a rule", ...rule }, site)).toBe(sentence);

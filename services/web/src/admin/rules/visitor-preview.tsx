@@ -18,11 +18,7 @@ interface VisitorPreviewProps {
 }
 
 export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProps) {
-  const {
-    texts,
-    team_picture: teamPicture,
-    ...appearance
-  } = useAdmin().document.draft.widget ?? {};
+  const { widget = {} } = useAdmin().document.draft;
   const [chosen, setChosen] = useState(TEXTS_LANGUAGE);
   const languages = Object.keys(invitation ?? message?.text ?? mail?.text ?? {});
   const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);
@@ -65,7 +61,7 @@ export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProp
       {invitation || question ? (
         <WidgetPreview
           title={t("preview")}
-          document={{ appearance: { ...appearance, teamPicture }, texts }}
+          document={widget}
           language={language}
           invitation={invitation && show(invitation)}
           question={question}

@@ -11,7 +11,7 @@ it("gives a new priority a name and minutes that no other has", () => {
 });
 
 it("drops the choices of a field that is no longer a choice", () => {
-  const field = { name: "cause", kind: "choice", choices: ["Bug"], required: true } as const;
+  const field = { name: "cause", kind: "choice" as const, choices: ["Bug"], required: true };
   expect(withFieldKind(field, "date")).toEqual({ name: "cause", kind: "date", required: true });
 });
 

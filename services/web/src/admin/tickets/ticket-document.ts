@@ -1,5 +1,6 @@
 // The sections `priorities` and `fields` of the document, and changes that keep them valid. Pure.
 
+import type { DocumentField, DocumentPriority } from "../document/site-document";
 import { toUniqueName } from "../queues/queue-edits";
 
 export const FIELD_KINDS = ["text", "number", "date", "choice"] as const;
@@ -9,20 +10,6 @@ export type FieldKind = (typeof FIELD_KINDS)[number];
 export const MAX_PRIORITIES = 16;
 export const MAX_FIELDS = 32;
 export const MAX_PRIORITY_MINUTES = 1_440;
-
-export interface DocumentPriority {
-  readonly name: string;
-  readonly title?: string;
-  readonly minutes?: number;
-}
-
-export interface DocumentField {
-  readonly name: string;
-  readonly title?: string;
-  readonly kind?: FieldKind;
-  readonly choices?: readonly string[];
-  readonly required?: boolean;
-}
 
 /** No two priorities may have the same minutes, so a new one takes the first free half hour. */
 export function createPriority(

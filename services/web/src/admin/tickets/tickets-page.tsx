@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { createIcon, PriorityIcon } from "../../ui/icons";
 import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
+import type { DocumentField, DocumentPriority } from "../document/site-document";
 import {
   Card,
   EmptyState,
@@ -24,8 +25,6 @@ import { t } from "./texts";
 import {
   createField,
   createPriority,
-  type DocumentField,
-  type DocumentPriority,
   FIELD_KINDS,
   type FieldKind,
   MAX_FIELDS,
@@ -110,7 +109,7 @@ function PrioritiesCard() {
       {priorities.length === 0 ? (
         <EmptyState title={t("noPriorities")} Icon={PriorityIcon} action={usualButton} />
       ) : (
-        <ListEditor
+        <ListEditor<DocumentPriority>
           value={priorities}
           onChange={setPriorities}
           itemLabel={titleOf}
@@ -189,8 +188,7 @@ function FieldForm({ field, index }: { field: DocumentField; index: number }) {
       )}
       <SwitchField
         label={common("field.required")}
-        value={field.required}
-        onChange={(required) => document.set([...path, "required"], required || undefined)}
+        {...document.bindSwitch([...path, "required"])}
       />
     </>
   );

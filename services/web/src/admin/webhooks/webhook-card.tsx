@@ -4,11 +4,12 @@ import type { WebhookStatus } from "@frontdesk/client/admin";
 import { useState } from "preact/hooks";
 import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
+import type { DocumentWebhook } from "../document/site-document";
 import { Badge } from "../kit";
 import { describeTime } from "../kit/dates";
 import { t } from "./texts";
 import { WebhookActions } from "./webhook-actions";
-import { type DocumentWebhook, describeDeliveryError, webhooksOf } from "./webhook-document";
+import { describeDeliveryError, webhooksOf } from "./webhook-document";
 import { WebhookSettings } from "./webhook-settings";
 
 const STATE_BADGES = {

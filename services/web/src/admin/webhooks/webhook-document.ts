@@ -1,20 +1,12 @@
 // A webhook in the site's document, and the server's errors in plain words.
 
-import type { SiteDocument } from "../document/site-document";
+import type { DocumentWebhook, SiteDocument } from "../document/site-document";
 import { t } from "./texts";
-
-export interface DocumentWebhook {
-  readonly name: string;
-  readonly url?: string;
-  readonly audience?: "public" | "internal";
-  readonly events?: readonly string[];
-  readonly only_from_rules?: boolean;
-}
 
 export const MAX_WEBHOOKS = 32;
 
 export function webhooksOf(document: SiteDocument): readonly DocumentWebhook[] {
-  return (document.webhooks as DocumentWebhook[] | undefined) ?? [];
+  return document.webhooks ?? [];
 }
 
 export function isWebhookUrl(text: string): boolean {

@@ -2,10 +2,11 @@
 
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
+import type { DocumentWebhook } from "../document/site-document";
 import { CheckboxGroup, ConfirmDialog, SegmentedField, SwitchField, TextField } from "../kit";
 import { t as common } from "../texts";
 import { t } from "./texts";
-import { type DocumentWebhook, isWebhookUrl, webhooksOf } from "./webhook-document";
+import { isWebhookUrl, webhooksOf } from "./webhook-document";
 
 type EventMode = "all" | "chosen" | "rules";
 const EVENT_MODES: readonly EventMode[] = ["all", "chosen", "rules"];

@@ -15,7 +15,6 @@ import { WidgetTextsCard } from "./widget-texts-card";
 export function WidgetPage() {
   const { document } = useAdmin();
   const [language, setLanguage] = useState(TEXTS_LANGUAGE);
-  const typingText = document.bind<boolean>(["widget", "show_typing_text"]);
   return (
     <Page title={common("page.widget")} description={t("intro")} wide>
       <div class="widget-editor">
@@ -26,8 +25,7 @@ export function WidgetPage() {
           <SwitchField
             label={common("field.show_typing_text")}
             help={t("typingHelp")}
-            {...typingText}
-            onChange={(isOn) => typingText.onChange(isOn || undefined)}
+            {...document.bindSwitch(["widget", "show_typing_text"])}
           />
         </Card>
       </div>
@@ -58,13 +56,7 @@ function AppearanceCard() {
 
 function Preview({ language }: { language: string }) {
   const { widget = {} } = useAdmin().document.draft;
-  const { color, position, theme, logo, team_picture: teamPicture, texts } = widget;
   const [view, setView] = useState<"button">();
-  const publicDocument = {
-    appearance: { color, position, theme, logo, teamPicture },
-    texts,
-    showTypingText: widget.show_typing_text,
-  };
   return (
     <section class="widget-stage" aria-label={t("preview")}>
       <div class="widget-stage-bar">
@@ -82,7 +74,7 @@ function Preview({ language }: { language: string }) {
       </div>
       <WidgetPreview
         title={t("previewFrame")}
-        document={publicDocument}
+        document={widget}
         language={language}
         open={view === undefined}
       />

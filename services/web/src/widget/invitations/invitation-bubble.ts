@@ -41,8 +41,7 @@ export class InvitationBubble {
   /** Without a text, the bubble disappears. */
   show(text: string | undefined): void {
     const { baseUrl, siteDocument, wantedLanguages } = this.#host;
-    const { teamPicture, logo } = siteDocument.appearance ?? {};
-    const picture = imageUrl(baseUrl, teamPicture ?? logo);
+    const picture = imageUrl(baseUrl, siteDocument.team_picture ?? siteDocument.logo);
     const label = chooseTranslation(DISMISS_LABELS, wantedLanguages) ?? "";
     const content = text ? [text, picture, label].join("\n") : "";
     if (content === this.#shownContent) return;

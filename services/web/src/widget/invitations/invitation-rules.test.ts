@@ -86,7 +86,7 @@ describe("findDueRule", () => {
     const anyDocument = fc.oneof(fc.jsonValue(), fc.record({ invitations: fc.array(anyRule) }));
     fc.assert(
       fc.property(anyDocument, fc.json(), (json, stored) => {
-        const rules = decodeInvitationRules(decodeWidgetDocument(json)?.invitations) ?? [];
+        const rules = decodeInvitationRules(decodeWidgetDocument(json).invitations) ?? [];
         const rule = findDueRule(rules, VIEW, resumeHistory(stored, NOW_MS));
         expect(rule?.rule ?? "help").toBe("help");
       }),

@@ -233,7 +233,7 @@ export class WidgetController implements WidgetHost, InviterHost {
   // ---- Internals -----------------------------------------------------------
 
   #applyDocument(json: unknown): void {
-    this.siteDocument = decodeWidgetDocument(json) ?? {};
+    this.siteDocument = decodeWidgetDocument(json);
     this.#refresh();
   }
 
@@ -332,7 +332,7 @@ export class WidgetController implements WidgetHost, InviterHost {
   #showElement(): void {
     this.#element.show({
       settings: this.#settings,
-      appearance: this.siteDocument.appearance,
+      appearance: this.siteDocument,
       awaitsDocument: this.#awaitsDocument,
       openLabel: this.#siteTexts?.openChat,
       textsLanguage: this.#textsLanguage,

@@ -15,7 +15,7 @@ const RIGHT_TO_LEFT_LANGUAGES = /^(ar|fa|he|ur)\b/;
 export interface ElementState {
   settings: PageSettings;
   /** The page's settings win over it. */
-  appearance: WidgetDocument["appearance"];
+  appearance: WidgetDocument;
   awaitsDocument: boolean;
   /** The site's own label of the launcher. */
   openLabel: string | undefined;
@@ -99,11 +99,11 @@ export class WidgetElement {
     this.#frame.dir =
       isPageRightToLeft || RIGHT_TO_LEFT_LANGUAGES.test(textsLanguage) ? "rtl" : "ltr";
     dataset.position =
-      settings.position ?? appearance?.position ?? (isPageRightToLeft ? "left" : "right");
+      settings.position ?? appearance.position ?? (isPageRightToLeft ? "left" : "right");
     const systemTheme = this.#darkScheme.matches ? "dark" : "light";
-    const theme = settings.theme ?? appearance?.theme ?? "auto";
+    const theme = settings.theme ?? appearance.theme ?? "auto";
     dataset.theme = theme === "auto" ? systemTheme : theme;
-    this.#frame.style.setProperty("--site-accent", appearance?.color ?? null);
+    this.#frame.style.setProperty("--site-accent", appearance.color ?? null);
     this.#applyAccentColors();
 
     // The open panel takes the launcher's place and has the one button that closes it.
