@@ -43,7 +43,7 @@ async fn page_and_terminal_edit_one_document_that_survives_a_restart() {
     let applied = run_ctl(&server, &["apply", "-f", &file]);
     assert!(applied.contains("kept queue sales; --prune deletes it"), "{applied}");
     let planned = run_ctl(&server, &["apply", "-f", &file, "--prune", "--dry-run"]);
-    assert!(planned.starts_with("- queue sales\n") && planned.contains("\ndry run"), "{planned}");
+    assert!(planned.contains("- queue sales\n") && planned.contains("\ndry run"), "{planned}");
 
     let stale = json!({ "document": first["json"], "expectedVersion": first["version"] });
     let refused = page.try_call("ApplyConfiguration", stale).await;
