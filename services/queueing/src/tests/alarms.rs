@@ -239,7 +239,7 @@ async fn unaccepted_transfer_returns_when_its_agent_is_online() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_alarm_rules_no_summary_is_requested() {
+async fn without_alarm_rules_only_the_open_chat_is_checked_for_a_lost_visitor() {
     let fixture = QueueingFixture::new();
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
@@ -258,6 +258,8 @@ async fn without_alarm_rules_no_summary_is_requested() {
         )])
         .await
         .unwrap();
-    sleep_secs(3_600).await;
+    sleep_secs(290).await;
     assert_eq!(fixture.summary_request_count(), 0);
+    sleep_secs(20).await;
+    assert_eq!(fixture.summary_request_count(), 1);
 }
