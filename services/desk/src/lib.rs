@@ -12,8 +12,6 @@ mod configuration;
 mod conversation_links;
 mod error;
 mod expiring_cache;
-#[cfg(test)]
-mod fake_sessions;
 mod identity_secrets;
 mod images;
 mod metrics;
@@ -24,6 +22,8 @@ mod settings;
 mod sign_in;
 mod statistics;
 mod store;
+#[cfg(test)]
+mod test_chats;
 #[cfg(test)]
 mod tests;
 mod validate;

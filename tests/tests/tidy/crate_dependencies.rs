@@ -57,6 +57,7 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
         role if ROLE_CRATES.contains(&role) => SHARED_CRATES.to_vec(),
         "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web"]].concat(),
+        "fakes" => vec!["bus", "core", "proto", "rpc"],
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
         "rivals" => vec!["client", "loadtest", "proto", "store"],
@@ -93,7 +94,10 @@ fn crates_have_only_allowed_imports() {
         let name = crate_short_name(&package.name)
             .expect("the crate's name does not begin with frontdesk-");
         let allowed = allowed_imports(name);
-        for dependency in package.dependencies.iter().filter_map(|d| crate_short_name(&d.name)) {
+        let is_fakes_for_tests =
+            |d: &&CargoDependency| d.name == "frontdesk-fakes" && d.kind.as_deref() == Some("dev");
+        let dependencies = package.dependencies.iter().filter(|d| !is_fakes_for_tests(d));
+        for dependency in dependencies.filter_map(|d| crate_short_name(&d.name)) {
             if !allowed.contains(&dependency) {
                 violations.push(format!("{name} imports {dependency}"));
             }

@@ -23,9 +23,6 @@ mod subscriptions;
 #[cfg(test)]
 mod tests;
 
-#[cfg(test)]
-pub(crate) use tests::test_site_config;
-
 pub(crate) use cursors::Cursors;
 pub(crate) use follower::Follower;
 pub(crate) use subscriber::{

@@ -108,14 +108,13 @@ impl AttachmentSweep {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fake_sessions::TestClock;
     use crate::tests::{demo_site_id, start_desk};
     use AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
     use bytes::Bytes;
     use frontdesk_core::ids::{AttachmentId, ConversationId};
+    use frontdesk_fakes::{TestClock, at_minute};
     use frontdesk_store::attachments::LocalAttachments;
     use std::path::Path;
-    use std::sync::atomic::AtomicU64;
     use uuid::Uuid;
 
     const HOUR_MS: u64 = 3_600_000;
@@ -125,7 +124,7 @@ mod tests {
         let desk = Arc::new(start_desk(folder).await);
         desk.ensure_dev_site().await.unwrap();
         let files = Arc::new(LocalAttachments::open(folder.join("files")).unwrap());
-        AttachmentSweep::new(desk, files, Arc::new(TestClock(AtomicU64::new(2 * HOUR_MS))))
+        AttachmentSweep::new(desk, files, TestClock::stopped_at(at_minute(120)))
     }
 
     async fn add_file(

@@ -1,36 +1,39 @@
 //! Tests reports, today's counts and recorded conversations of the same site.
 
 use super::StatisticsService;
-use crate::fake_sessions::FakeSessions;
+use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_core::ids::VisitorId;
-use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::at_minute;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Statistics as _};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use uuid::Uuid;
 
-const MINUTE_MS: u64 = 60_000;
+async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir) {
+    let (folder, sessions) = (tempfile::tempdir().unwrap(), TestChats::new());
+    let desk = Arc::new(start_desk(folder.path()).await);
+    desk.ensure_dev_site().await.unwrap();
+    (StatisticsService::new(desk, sessions.role.clone(), sessions.clock.clone()), sessions, folder)
+}
 
 #[tokio::test]
 async fn report_and_arrivals_cover_the_same_conversations() {
     let folder = tempfile::tempdir().unwrap();
     let desk = Arc::new(start_desk(folder.path()).await);
     let accounts = desk.ensure_dev_site().await.unwrap().accounts.len();
-    let sessions = Arc::new(FakeSessions::default());
-    let statistics = StatisticsService::new(desk, sessions.clone(), sessions.clock.clone());
+    let sessions = TestChats::new();
+    let statistics = StatisticsService::new(desk, sessions.role.clone(), sessions.clock.clone());
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
     for minute in 1..=5 {
-        sessions.clock.0.store(minute * MINUTE_MS, Ordering::Relaxed);
+        sessions.clock.set(at_minute(minute));
         sessions.start_conversation(visitor, "");
     }
-    sessions.clock.0.store(10 * MINUTE_MS, Ordering::Relaxed);
+    sessions.clock.set(at_minute(10));
 
-    let minute_to_proto =
-        |minute: u64| Some(timestamp_to_proto(Timestamp::from_millis(minute * MINUTE_MS)));
+    let minute_to_proto = |minute: u64| Some(timestamp_to_proto(at_minute(minute)));
     let request = v1::GetStatisticsRequest {
         from: minute_to_proto(2),
         to: minute_to_proto(5),
@@ -66,11 +69,7 @@ async fn report_and_arrivals_cover_the_same_conversations() {
 
 #[tokio::test]
 async fn todays_counts_are_cached_for_ten_seconds() {
-    let folder = tempfile::tempdir().unwrap();
-    let desk = Arc::new(start_desk(folder.path()).await);
-    desk.ensure_dev_site().await.unwrap();
-    let sessions = Arc::new(FakeSessions::default());
-    let statistics = StatisticsService::new(desk, sessions.clone(), sessions.clock.clone());
+    let (statistics, sessions, _folder) = start_statistics().await;
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
     let arrivals = async || {
         let days = statistics.read_today_queue_counts(&demo_site_id()).await.unwrap();
@@ -89,20 +88,16 @@ async fn todays_counts_are_cached_for_ten_seconds() {
 
 #[tokio::test]
 async fn trial_of_rules_reports_when_it_read_only_the_newest_conversations() {
-    let folder = tempfile::tempdir().unwrap();
-    let desk = Arc::new(start_desk(folder.path()).await);
-    desk.ensure_dev_site().await.unwrap();
-    let sessions = Arc::new(FakeSessions::default());
-    let statistics = StatisticsService::new(desk, sessions.clone(), sessions.clock.clone());
+    let (statistics, sessions, _folder) = start_statistics().await;
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
     let ids = [1, 2, 3].map(|minute| {
-        sessions.clock.0.store(minute * MINUTE_MS, Ordering::Relaxed);
+        sessions.clock.set(at_minute(minute));
         sessions.start_conversation(visitor, "").to_string()
     });
     for (first_minute, is_partial) in [(1, true), (2, false)] {
         let request = v1::TryRulesRequest {
             document: "rules: [{ name: all, on: started, do: [{ tag: new }] }]".into(),
-            from: Some(timestamp_to_proto(Timestamp::from_millis(first_minute * MINUTE_MS))),
+            from: Some(timestamp_to_proto(at_minute(first_minute))),
             prune: false,
         };
         let tried = statistics.try_rules(&demo_site_id(), request).await.unwrap();
@@ -114,23 +109,19 @@ async fn trial_of_rules_reports_when_it_read_only_the_newest_conversations() {
 
 #[tokio::test]
 async fn trial_counts_delayed_rules_of_chats_that_ended_before_the_period() {
-    let folder = tempfile::tempdir().unwrap();
-    let desk = Arc::new(start_desk(folder.path()).await);
-    desk.ensure_dev_site().await.unwrap();
-    let sessions = Arc::new(FakeSessions::default());
-    let statistics = StatisticsService::new(desk, sessions.clone(), sessions.clock.clone());
+    let (statistics, sessions, _folder) = start_statistics().await;
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
     for minute in [1, 2] {
-        sessions.clock.0.store(minute * MINUTE_MS, Ordering::Relaxed);
+        sessions.clock.set(at_minute(minute));
         sessions.close_conversation(sessions.start_conversation(visitor, ""), visitor);
     }
-    sessions.clock.0.store(20 * MINUTE_MS, Ordering::Relaxed);
+    sessions.clock.set(at_minute(20));
     let document = "
 rules:
   - { name: all, on: closed, after: 10m, do: [{ tag: a }] }
   - { name: returning, on: closed, after: 10m, when: { chats: 2.. }, do: [{ tag: b }] }
   - { name: not yet, on: closed, after: 1h, do: [{ tag: c }] }";
-    let from = Some(timestamp_to_proto(Timestamp::from_millis(5 * MINUTE_MS)));
+    let from = Some(timestamp_to_proto(at_minute(5)));
     let request = v1::TryRulesRequest { document: document.into(), from, prune: false };
     let tried = statistics.try_rules(&demo_site_id(), request).await.unwrap();
     let count = |name| tried.rules.iter().find(|rule| rule.name == name).unwrap().fired_count;

@@ -2,8 +2,8 @@
 
 use super::VisitorDataService;
 use super::retention::RetentionProgress;
-use crate::fake_sessions::FakeSessions;
 use crate::service::DeskService;
+use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, start_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -11,21 +11,24 @@ use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditQuery};
 use frontdesk_core::conversation::{Customer, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::at_minute;
+use frontdesk_rpc::Clock as _;
 use frontdesk_rpc::{ApiError, AttachmentRecord, Desk as _, VisitorData as _};
 use frontdesk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile, LocalAttachments,
 };
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use tempfile::TempDir;
 use uuid::Uuid;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+fn at_day(day: u64) -> Timestamp {
+    at_minute(day * 24 * 60)
+}
 
 struct VisitorDataFixture {
     _folder: TempDir,
     desk: Arc<DeskService>,
-    sessions: Arc<FakeSessions>,
+    sessions: TestChats,
     files: Arc<AttachmentsWithLock>,
     service: VisitorDataService,
 }
@@ -35,12 +38,12 @@ impl VisitorDataFixture {
         let folder = tempfile::tempdir().unwrap();
         let desk = Arc::new(start_desk(folder.path()).await);
         desk.ensure_dev_site().await.unwrap();
-        let sessions = Arc::new(FakeSessions::default());
+        let sessions = TestChats::new();
         let files = LocalAttachments::open(folder.path().join("files")).unwrap();
         let files = Arc::new(AttachmentsWithLock { files, locked_file: Mutex::default() });
         let service = VisitorDataService::new(
             desk.clone(),
-            sessions.clone(),
+            sessions.role.clone(),
             files.clone(),
             sessions.clock.clone(),
         );
@@ -56,7 +59,7 @@ impl VisitorDataFixture {
             file_name: "f.txt".into(),
             media_type: "text/plain".into(),
             size_bytes: 1,
-            created_at: Timestamp::from_millis(self.sessions.clock.0.load(Ordering::Relaxed)),
+            created_at: self.sessions.clock.now(),
             state: frontdesk_rpc::AttachmentState::Sent,
         };
         self.files.store_file(&demo_site_id(), id, Bytes::from_static(b"f").into()).await.unwrap();
@@ -72,7 +75,7 @@ impl VisitorDataFixture {
     }
 
     fn count_erasures(&self, id: ConversationId) -> usize {
-        let events = self.sessions.conversation_events(id);
+        let events = self.sessions.role.events(id);
         events.iter().filter(|event| matches!(event.body, EventBody::Erased { .. })).count()
     }
 
@@ -133,7 +136,7 @@ fn new_visitor_id() -> VisitorId {
 async fn retention_erases_old_conversations_and_files_once() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
-    let set_day = |day: u64| sessions.clock.0.store(day * DAY_MS, Ordering::Relaxed);
+    let set_day = |day: u64| sessions.clock.set(at_day(day));
     set_day(1);
     let (closed, open) =
         (sessions.start_conversation(visitor, ""), sessions.start_conversation(visitor, ""));
@@ -167,15 +170,15 @@ async fn event_of_a_delayed_rule_does_not_postpone_retention() {
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
     let rules = "rules: [{ name: later, on: closed, after: 7d, do: [{ tag: old }] }]";
     fixture.configure_retention(&format!("{{ closed: 10d }}\n{rules}")).await;
-    sessions.clock.0.store(20 * DAY_MS, Ordering::Relaxed);
+    sessions.clock.set(at_day(20));
     let id = sessions.start_conversation(visitor, "");
     sessions.close_conversation(id, visitor);
     // The fake has no rules, so a rating stands for the rule's event.
-    sessions.clock.0.store(27 * DAY_MS, Ordering::Relaxed);
+    sessions.clock.set(at_day(27));
     sessions.rate_conversation(id, visitor);
     let mut progress = RetentionProgress::new();
     for (day, erasures) in [(29, 0), (30, 1), (40, 1)] {
-        sessions.clock.0.store(day * DAY_MS, Ordering::Relaxed);
+        sessions.clock.set(at_day(day));
         fixture.service.erase_expired_data(&mut progress).await.unwrap();
         assert_eq!(fixture.count_erasures(id), erasures, "day {day}");
     }
@@ -185,7 +188,7 @@ async fn event_of_a_delayed_rule_does_not_postpone_retention() {
 async fn failed_retention_is_repeated_and_blocks_no_other_data() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
-    sessions.clock.0.store(DAY_MS, Ordering::Relaxed);
+    sessions.clock.set(at_day(1));
     let chats = [(); 3].map(|()| sessions.start_conversation(visitor, ""));
     let mut files = Vec::new();
     for chat in chats {
@@ -195,7 +198,7 @@ async fn failed_retention_is_repeated_and_blocks_no_other_data() {
     sessions.close_conversation(first, visitor);
     sessions.close_conversation(second, visitor);
     fixture.configure_retention("{ closed: 10d, attachments: 10d }").await;
-    sessions.clock.0.store(12 * DAY_MS, Ordering::Relaxed);
+    sessions.clock.set(at_day(12));
     let mut progress = RetentionProgress::new();
     for locked_file in [Some(files[0]), None] {
         *fixture.files.locked_file.lock().unwrap() = locked_file;
@@ -212,21 +215,21 @@ async fn failed_retention_is_repeated_and_blocks_no_other_data() {
 async fn retention_skips_failing_conversations_and_resumes_them() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
-    sessions.clock.0.store(DAY_MS, Ordering::Relaxed);
+    sessions.clock.set(at_day(1));
     let chats = [(); 13].map(|()| sessions.start_conversation(visitor, "ada@shop.example"));
     chats.iter().for_each(|chat| sessions.close_conversation(*chat, visitor));
-    sessions.damaged_conversations.lock().unwrap().extend(&chats[..12]);
+    sessions.role.damaged_conversations.lock().extend(&chats[..12]);
     fixture.configure_retention("{ closed: 10d }").await;
-    sessions.clock.0.store(12 * DAY_MS, Ordering::Relaxed);
-    let has_content = |chat| format!("{:?}", sessions.conversation_events(chat)).contains("ada@");
+    sessions.clock.set(at_day(12));
+    let has_content = |chat| format!("{:?}", sessions.role.events(chat)).contains("ada@");
 
     fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
     assert!(has_content(chats[0]) && !has_content(chats[12]));
-    assert_eq!(sessions.pending_erasures.lock().unwrap().len(), 12);
-    sessions.damaged_conversations.lock().unwrap().retain(|chat| *chat == chats[0]);
+    assert_eq!(sessions.role.pending_erasures.lock().len(), 12);
+    sessions.role.damaged_conversations.lock().retain(|chat| *chat == chats[0]);
     fixture.service.resume_pending_erasures().await.unwrap();
     assert_eq!(chats.into_iter().filter(|chat| has_content(*chat)).collect::<Vec<_>>(), [chats[0]]);
-    assert_eq!(sessions.pending_erasures.lock().unwrap().len(), 1);
+    assert_eq!(sessions.role.pending_erasures.lock().len(), 1);
 }
 
 #[tokio::test]
@@ -245,7 +248,7 @@ async fn interrupted_visitor_erasure_is_resumed() {
     assert_eq!(fixture.count_erasures(chats[2]), 0);
     fixture.service.resume_pending_erasures().await.unwrap();
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1, 1]);
-    assert!(!fixture.has_file(file).await && sessions.pending_erasures.lock().unwrap().is_empty());
+    assert!(!fixture.has_file(file).await && sessions.role.pending_erasures.lock().is_empty());
 }
 
 #[tokio::test]

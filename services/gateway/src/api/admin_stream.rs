@@ -116,7 +116,6 @@ mod tests {
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Millis;
     use frontdesk_proto::v1::{self, admin_service_server::AdminService as _};
-    use std::sync::atomic::Ordering;
     use tokio::time::timeout;
     use tonic::{Code, Request};
     use uuid::Uuid;
@@ -154,7 +153,7 @@ mod tests {
         let (pages, receiver) = mpsc::channel::<Result<(), Status>>(1);
         let mut stream = permit.unwrap().forward_until_token_ends(receiver);
         assert!(timeout(3 * REVOCATION_CHECK_INTERVAL, stream.next()).await.is_err());
-        fixture.desk.account_generation.store(1, Ordering::SeqCst);
+        fixture.desk.change_accounts(|account| account.token_generation = 1);
         let last = timeout(2 * REVOCATION_CHECK_INTERVAL, stream.next()).await.unwrap();
         assert_eq!(last.unwrap().unwrap_err().code(), Code::Unauthenticated);
         assert!(pages.is_closed());

@@ -161,7 +161,7 @@ mod tests {
         let id = fixture.sessions.start_conversation(&visitor);
         let summary = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
         let found = [(VisitorId::from_uuid(visitor.id), vec![summary])].into();
-        *fixture.desk.visitor_conversations.lock().unwrap() = found;
+        *fixture.desk.visitor_conversations.lock() = found;
         let supervisor = test_principal(UserRole::Supervisor, test_supervisor_id().as_uuid());
         let (shared, peer) = (&fixture.gateway.shared, PeerAddress::default());
         let (pages, stream) = mpsc::channel(1);

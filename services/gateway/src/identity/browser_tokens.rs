@@ -72,7 +72,6 @@ mod tests {
     use super::*;
     use crate::testing::{GatewayFixture, demo_site, test_agent_id};
     use frontdesk_rpc::Desk as _;
-    use std::sync::atomic::Ordering;
 
     #[tokio::test]
     async fn browser_token_is_valid_only_for_its_account_generation_and_purpose() {
@@ -90,7 +89,7 @@ mod tests {
         assert!(shared.token_issuer.verify(&sign_in.browser_token, now).is_err());
         let other = SignInRequest { email: "other@b".into(), ..sign_in.clone() };
         assert!(!is_known_browser(shared, &other, now).await);
-        fixture.desk.account_generation.store(1, Ordering::SeqCst);
+        fixture.desk.change_accounts(|account| account.token_generation = 1);
         assert!(!is_known_browser(shared, &sign_in, now).await);
     }
 }

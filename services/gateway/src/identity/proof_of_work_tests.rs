@@ -5,7 +5,6 @@ use crate::testing::{GatewayFixture, SITE_KEY};
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::{IssueVisitorChallengeRequest, IssueVisitorTokenRequest};
 use frontdesk_rpc::Desk as _;
-use std::sync::atomic::Ordering;
 use tonic::Code;
 use tonic::transport::Channel;
 
@@ -18,7 +17,7 @@ fn first_proof_with(challenge: &VisitorChallenge, zero_bits: u32) -> ProofOfWork
 
 async fn start_gateway_that_requires_proof() -> GatewayFixture {
     let fixture = GatewayFixture::start().await;
-    fixture.desk.proof_of_work_bits.store(BITS, Ordering::SeqCst);
+    fixture.desk.change_config(|site| site.proof_of_work_bits = Some(BITS));
     fixture
 }
 

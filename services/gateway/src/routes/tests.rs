@@ -3,7 +3,9 @@
 use super::routes_of_all_rooms;
 use crate::api::OPENAPI_JSON;
 use crate::settings::DemoSettings;
-use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY, TestClient, test_agent_id};
+use crate::testing::{
+    AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, SITE_KEY, TestClient, test_agent_id,
+};
 use crate::testing::{HttpAnswer, request_transcript_status, send_get, send_request};
 use axum::body::Body;
 use axum::http::{Method, StatusCode, header};
@@ -12,7 +14,6 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1::{self, client_frame::Request as Ask, server_frame::Frame};
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 use uuid::Uuid;
 
 async fn request_visitor_token(
@@ -200,7 +201,10 @@ async fn uploaded_file_is_served_as_a_download() {
     let downloaded = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(downloaded.status, StatusCode::OK);
     assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::READ_CONVERSATION);
-    fixture.desk.audit_log_fails.store(true, Ordering::SeqCst);
+    fixture.calls.inject(
+        "record_audit_entry",
+        Fault::Refuse(frontdesk_rpc::ApiError::Internal("no log".into())),
+    );
     let refused = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);
 

@@ -1,17 +1,11 @@
-//! A gateway with small fakes of the other roles, for tests in this crate.
+//! A gateway between the fake roles, for tests in this crate.
 
-mod fake_desk;
-mod fake_roles;
+mod fake_blobs;
 mod http_calls;
-mod in_memory_sessions;
 mod test_client;
 
-pub(crate) use fake_desk::{
-    AGENT_EMAIL, FakeDesk, PASSWORD, SITE_KEY, test_agent_id, test_supervisor_id,
-};
-pub(crate) use fake_roles::{FakeAttachmentBlobs, FakePresence, FakeQueueing, FakeRouting};
+pub(crate) use frontdesk_fakes::*;
 pub(crate) use http_calls::{HttpAnswer, request_transcript_status, send_get, send_request};
-pub(crate) use in_memory_sessions::InMemorySessions;
 pub(crate) use test_client::TestClient;
 
 use crate::deps::GatewayDeps;
@@ -24,12 +18,12 @@ use crate::server::{Gateway, RunningGateway};
 use crate::settings::{GatewaySettings, TokenAlgorithm, TokenKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use frontdesk_bus::LocalBus;
-use frontdesk_core::ids::{ConnectionId, SiteId};
-use frontdesk_core::principal::{Principal, UserRole};
+use fake_blobs::FakeAttachmentBlobs;
+use frontdesk_core::ids::ConnectionId;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{Clock as _, SystemClock};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::{mpsc, watch};
 use tonic::{Code, Status};
 use uuid::Uuid;
@@ -37,7 +31,8 @@ use uuid::Uuid;
 /// A running gateway and its fakes.
 pub(crate) struct GatewayFixture {
     pub(crate) gateway: RunningGateway,
-    pub(crate) sessions: Arc<InMemorySessions>,
+    pub(crate) sessions: Arc<FakeSessions>,
+    pub(crate) calls: Arc<Calls>,
     pub(crate) presence: Arc<FakePresence>,
     pub(crate) desk: Arc<FakeDesk>,
     pub(crate) blobs: Arc<FakeAttachmentBlobs>,
@@ -46,13 +41,8 @@ pub(crate) struct GatewayFixture {
     tokens: TokenIssuer,
 }
 
-pub(crate) fn demo_site() -> SiteId {
-    "demo".parse().unwrap()
-}
-
 pub(crate) fn system_time() -> Timestamp {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-    Timestamp::from_millis(u64::try_from(since.as_millis()).unwrap())
+    SystemClock.now()
 }
 
 pub(crate) fn test_token_key() -> TokenKey {
@@ -62,10 +52,6 @@ pub(crate) fn test_token_key() -> TokenKey {
         secret: STANDARD.encode([7; 32]),
         public_key: String::new(),
     }
-}
-
-pub(crate) fn test_principal(role: UserRole, id: Uuid) -> Principal {
-    Principal { site: demo_site(), role, id, name: "".into(), is_bot: false }
 }
 
 /// A connection without a socket.
@@ -102,32 +88,32 @@ impl GatewayFixture {
         // On a busy machine, a debug build would reach this limit by chance.
         settings.limits.set_limit("network_busy_microseconds_per_second", u64::MAX).unwrap();
         change(&mut settings);
-        let bus = Arc::new(LocalBus::new());
-        let sessions = Arc::new(InMemorySessions::new(bus.clone()));
-        let presence = Arc::new(FakePresence::default());
-        let desk = Arc::new(FakeDesk::default());
+        let FakeRoles { calls, bus, sessions, presence, queueing, routing, desk } =
+            FakeRoles::new(Arc::new(SystemClock));
+        *sessions.page_length.lock() = usize::MAX;
         let blobs = Arc::new(FakeAttachmentBlobs::default());
         let (rejoin_count, rejoin_count_receiver) = watch::channel(0);
         let deps = GatewayDeps {
             sessions: sessions.clone(),
             presence: presence.clone(),
-            queueing: Arc::new(FakeQueueing),
-            routing: Arc::new(FakeRouting { sessions: sessions.clone() }),
+            queueing,
+            routing,
             desk: desk.clone(),
             statistics: desk.clone(),
             visitor_data: desk.clone(),
             courier: frontdesk_rpc::CourierCalls::absent(),
             bus,
             blobs: blobs.clone(),
-            node_id: "gateway-1".parse().unwrap(),
+            node_id: test_gateway_id(),
             rejoin_count: rejoin_count_receiver,
             check_readiness: Arc::new(|| Box::pin(async { Ok(()) })),
-            clock: Arc::new(system_time),
+            clock: Arc::new(SystemClock),
         };
         let gateway = Gateway::start(settings, deps).await.unwrap();
         Self {
             gateway,
             sessions,
+            calls,
             presence,
             desk,
             blobs,

@@ -2,14 +2,11 @@
 
 use super::fixture::*;
 use frontdesk_core::conversation::{
-    AlarmKind, Command, ConversationPhase, LocalizedText, QueuedReason, VisitorConnection,
+    AlarmKind, ConversationPhase, LocalizedText, QueuedReason, VisitorConnection,
 };
 use frontdesk_core::queue::AlarmRule;
 use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ConversationObserver, Queueing};
-use std::time::Duration;
-use tokio::time::sleep;
 
 fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[RuleAction]) -> AlarmRule {
     AlarmRule { kind, after: Some(Millis::from_secs(after_secs)), actions: actions.to_vec() }
@@ -17,10 +14,6 @@ fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[RuleAction]) -> Alarm
 
 fn soon_message() -> RuleAction {
     RuleAction::Message(LocalizedText::new([("en".into(), "Soon!".into())].into()).unwrap())
-}
-
-async fn sleep_secs(seconds: u64) {
-    sleep(Duration::from_secs(seconds)).await;
 }
 
 /// The alarms that were raised on a conversation, in order.
@@ -37,24 +30,21 @@ fn raised_alarms(fixture: &QueueingFixture, n: u128) -> Vec<AlarmKind> {
 #[tokio::test(start_paused = true)]
 async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules(
-        vec![
-            alarm_rule(
-                AlarmKind::AnswerOverdue,
-                0,
-                &[RuleAction::Priority(PriorityChange::AddMinutes(10)), RuleAction::Notify],
-            ),
-            alarm_rule(
-                AlarmKind::LongWait,
-                90,
-                &[soon_message(), RuleAction::MoveToQueue(queue_id("night"))],
-            ),
-        ],
-        None,
-    );
+    fixture.set_alarm_rules([
+        alarm_rule(
+            AlarmKind::AnswerOverdue,
+            0,
+            &[RuleAction::Priority(PriorityChange::AddMinutes(10)), RuleAction::Notify],
+        ),
+        alarm_rule(
+            AlarmKind::LongWait,
+            90,
+            &[soon_message(), RuleAction::MoveToQueue(queue_id("night"))],
+        ),
+    ]);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(59).await;
     assert_eq!(raised_alarms(&fixture, 1), []);
     sleep_secs(2).await;
@@ -66,22 +56,21 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
     assert_eq!(fixture.latest_summary(1).queue, queue_id("sales"));
     sleep_secs(2).await;
     let latest = fixture.latest_summary(1);
-    assert_eq!((&latest.queue, latest.waiting_since), (&queue_id("night"), timestamp(1)));
+    assert_eq!((&latest.queue, latest.waiting_since), (&queue_id("night"), at_second(1)));
     assert_eq!(latest.arrival.reason, QueuedReason::Alarm);
     // The queues were not notified. Their repeated attempts have no effect, and the comparison
     // corrects their state.
     let head = latest.head_seq;
     sleep_secs(30).await;
     assert_eq!(fixture.latest_summary(1).head_seq, head, "each alarm is raised only once");
-    let night = queueing.list_waiting_conversations(&queue_key("night"), 10).await.unwrap();
+    let night = waiting_in(&queueing, "night").await;
     assert_eq!(night[0].extra_priority_minutes, 10);
 }
 
 #[tokio::test(start_paused = true)]
 async fn unanswered_message_is_found_without_notification() {
     let fixture = QueueingFixture::new();
-    fixture
-        .set_alarm_rules(vec![alarm_rule(AlarmKind::Unanswered, 60, &[RuleAction::Notify])], None);
+    fixture.set_alarm_rules([alarm_rule(AlarmKind::Unanswered, 60, &[RuleAction::Notify])]);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
     let updates = [
@@ -90,7 +79,7 @@ async fn unanswered_message_is_found_without_notification() {
         fixture.accept_conversation(1, 3),
     ];
     for update in updates {
-        queueing.observe_changed_conversations(vec![update]).await.unwrap();
+        notify(&queueing, [update]).await;
     }
     sleep_secs(29).await;
     fixture.send_message(1, true);
@@ -115,23 +104,16 @@ async fn unanswered_message_is_found_without_notification() {
 #[tokio::test(start_paused = true)]
 async fn lost_visitor_closes_conversation_as_abandoned() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules(
-        vec![
-            alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Close]),
-            AlarmRule {
-                kind: AlarmKind::Abandoned,
-                after: None,
-                actions: vec![RuleAction::Notify],
-            },
-        ],
-        None,
-    );
+    fixture.set_alarm_rules([
+        alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Close]),
+        AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: vec![RuleAction::Notify] },
+    ]);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
     fixture.set_visitor_connection(VisitorConnection::Connected);
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(200).await;
-    fixture.set_visitor_connection(VisitorConnection::Disconnected { since: timestamp(201) });
+    fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(201) });
     sleep_secs(59).await;
     assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Waiting);
     sleep_secs(3).await;
@@ -146,7 +128,7 @@ async fn abandonment_during_downtime_raises_one_alarm() {
     let fixture = QueueingFixture::new();
     let notify = vec![RuleAction::Notify];
     let rule = AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: notify };
-    fixture.set_alarm_rules(vec![rule], None);
+    fixture.set_alarm_rules([rule]);
     for n in 1..=5 {
         fixture.open_conversation(n, 0);
         fixture.close_as_visitor(n, 1);
@@ -174,11 +156,11 @@ async fn abandonment_during_downtime_raises_one_alarm() {
 async fn visitor_who_returns_in_time_raises_no_alarm() {
     let fixture = QueueingFixture::new();
     let close = [RuleAction::Close];
-    fixture.set_alarm_rules(vec![alarm_rule(AlarmKind::VisitorLost, 60, &close)], None);
+    fixture.set_alarm_rules([alarm_rule(AlarmKind::VisitorLost, 60, &close)]);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
-    fixture.set_visitor_connection(VisitorConnection::Disconnected { since: timestamp(1) });
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
+    fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(1) });
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(50).await;
     fixture.set_visitor_connection(VisitorConnection::Connected);
     sleep_secs(600).await;
@@ -193,15 +175,15 @@ async fn visitor_who_returns_in_time_raises_no_alarm() {
 #[tokio::test(start_paused = true)]
 async fn alarm_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules(vec![alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])], None);
+    fixture.set_alarm_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(30).await;
-    fixture.set_unavailable(true);
+    fixture.roles.calls.inject("sessions", Fault::Unavailable);
     sleep_secs(60).await;
     assert_eq!(raised_alarms(&fixture, 1), []);
-    fixture.set_unavailable(false);
+    fixture.roles.calls.heal();
     sleep_secs(12).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::LongWait]);
 }
@@ -212,7 +194,7 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
     fixture.open_conversation(1, 1);
     let (_queueing, _running) = fixture.start_queueing();
     sleep_secs(100).await;
-    fixture.set_alarm_rules(vec![alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])], None);
+    fixture.set_alarm_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
     sleep_secs(11).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::LongWait]);
 }
@@ -220,20 +202,22 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
 #[tokio::test(start_paused = true)]
 async fn unaccepted_transfer_returns_when_its_agent_is_online() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules(vec![], Some(Millis::from_secs(120)));
+    for queue in &mut fixture.roles.desk.site.lock().config.queues {
+        queue.return_transfer_after = Some(Millis::from_secs(120));
+    }
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
     fixture.open_conversation(1, 1);
     fixture.offer_conversation(1, 2);
     fixture.accept_conversation(1, 3);
     let transferred = fixture.transfer_to_queue(1, "night", 10);
-    queueing.observe_changed_conversations(vec![transferred]).await.unwrap();
+    notify(&queueing, [transferred]).await;
     sleep_secs(200).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("night"), "the agent is away");
-    fixture.connect_agent(1, 0, 1);
+    fixture.connect_agent(1);
     sleep_secs(20).await;
     let returned = fixture.latest_summary(1);
-    assert_eq!((&returned.queue, returned.waiting_since), (&queue_id("sales"), timestamp(1)));
+    assert_eq!((&returned.queue, returned.waiting_since), (&queue_id("sales"), at_second(1)));
     assert!(returned.reserved_for.is_some() && returned.alarm_tracker.pending_transfer.is_none());
     assert_eq!(returned.arrival.reason, QueuedReason::TransferReturned);
 }
@@ -243,21 +227,8 @@ async fn without_alarm_rules_only_the_open_chat_is_checked_for_a_lost_visitor() 
     let fixture = QueueingFixture::new();
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
-    queueing
-        .observe_changed_conversations(vec![
-            fixture.open_conversation(1, 1),
-            fixture.open_conversation(2, 1),
-        ])
-        .await
-        .unwrap();
-    queueing
-        .observe_changed_conversations(vec![fixture.apply_command(
-            2,
-            &Command::Close,
-            timestamp(2),
-        )])
-        .await
-        .unwrap();
+    notify(&queueing, [fixture.open_conversation(1, 1), fixture.open_conversation(2, 1)]).await;
+    notify(&queueing, [fixture.close_conversation(2, 2)]).await;
     sleep_secs(290).await;
     assert_eq!(fixture.summary_request_count(), 0);
     sleep_secs(20).await;

@@ -8,7 +8,6 @@ use frontdesk_core::conversation::{UnservedAction, UnservedReason};
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::Queueing as _;
 use futures::FutureExt as _;
-use std::time::Duration;
 
 fn quiet_site() -> SiteId {
     "quiet".parse().unwrap()
@@ -19,8 +18,8 @@ async fn request_of_a_quiet_site_overtakes_a_full_mailbox() {
     let fixture = QueueingFixture::new();
     let settings = QueueingSettings { site_groups: 1, ..Default::default() };
     let (queueing, _running) = crate::service::start_queueing(fixture.queueing_deps(), &settings);
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    let busy_site = site_id();
+    sleep_secs(1).await;
+    let busy_site = demo_site();
     for _ in 0..2_000 {
         // The request stays in the mailbox when its caller gives up.
         drop(queueing.find_queue_position(&busy_site, conversation_id(1)).now_or_never());
@@ -33,20 +32,20 @@ async fn request_of_a_quiet_site_overtakes_a_full_mailbox() {
 
 #[tokio::test(start_paused = true)]
 async fn running_alarms_of_a_busy_site_leave_room_for_another_site() {
-    let mut runner = DueActionRunner::new(QueueingFixture::new());
-    while runner.free_capacity(&site_id()) > 0 {
-        runner.start_due_actions(&site_id(), conversation_id(1), vec![]);
+    let mut runner = DueActionRunner::new(QueueingFixture::new().roles.sessions);
+    while runner.free_capacity(&demo_site()) > 0 {
+        runner.start_due_actions(&demo_site(), conversation_id(1), vec![]);
     }
     assert_eq!(runner.free_capacity(&quiet_site()), 32);
     while runner.next_result().await.is_some() {}
-    assert_eq!(runner.free_capacity(&site_id()), 128);
+    assert_eq!(runner.free_capacity(&demo_site()), 128);
 }
 
 #[tokio::test(start_paused = true)]
 async fn unserved_conversations_of_a_busy_site_leave_room_for_another_site() {
     let fixture = QueueingFixture::new();
-    fixture.set_unavailable(true);
-    let mut sender = UnservedCommandSender::new(fixture);
+    fixture.roles.calls.inject("sessions", Fault::Unavailable);
+    let mut sender = UnservedCommandSender::new(fixture.roles.sessions);
     let mut send = |site: &SiteId, n| {
         let unserved = UnservedConversation {
             conversation: conversation_id(n),
@@ -56,6 +55,6 @@ async fn unserved_conversations_of_a_busy_site_leave_room_for_another_site() {
         };
         sender.send_unserved_command(site, &queue_id("sales"), unserved)
     };
-    assert_eq!((0..1_000).filter(|n| send(&site_id(), *n)).count(), 128);
+    assert_eq!((0..1_000).filter(|n| send(&demo_site(), *n)).count(), 128);
     assert!(send(&quiet_site(), 1_000));
 }

@@ -1,141 +1,97 @@
-//! The other roles, as lists that a test can change.
+//! Queueing between the fake roles. Conversation `n` belongs to visitor `n`, and times are seconds
+//! since the start of the test. Queueing learns of a change only from `notify` or by itself.
 
 use crate::service::{QueueingDeps, QueueingService, RunningQueueing, start_queueing};
 use crate::settings::QueueingSettings;
 use crate::site_group::{SiteGroup, SiteGroupMessage};
 use frontdesk_core::conversation::{
-    Command, Conversation, ConversationSummary, Event, StartRequest, TransferTarget,
-    VisitorConnection,
+    Command, ConversationSummary, TransferTarget, VisitorConnection,
 };
-use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
-use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
-use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
+use frontdesk_core::ids::{ConversationId, OfferId};
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::{Origin, Participant, UserRole};
 use frontdesk_core::queue::{AlarmRule, QueueLimits};
-use frontdesk_core::site::opening_hours::OpeningHours;
-use frontdesk_core::statistics::{ConversationRecord, RecordBuilder};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::v1::QueuePosition;
-use frontdesk_rpc::{PresenceChange, QueueKey, ShardOwnership};
+use frontdesk_fakes::{FakeRoles, TestClock, new_message, start_request, test_principal};
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::{
+    Clock as _, ConversationObserver as _, QueueKey, QueuePosition, Queueing as _, ShardOwnership,
+    WaitingEntry,
+};
 use frontdesk_telemetry::tasks;
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::{broadcast, mpsc};
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-pub(super) fn site_id() -> SiteId {
-    "shop".parse().unwrap()
-}
-
-pub(super) fn queue_id(name: &str) -> QueueId {
-    name.parse().unwrap()
-}
+pub(super) use frontdesk_fakes::{
+    Fault, at_second, conversation_id, demo_site, queue_id, test_agent_id,
+};
 
 pub(super) fn queue_key(name: &str) -> QueueKey {
-    QueueKey { site: site_id(), queue: queue_id(name) }
+    QueueKey { site: demo_site(), queue: queue_id(name) }
 }
 
-pub(super) fn conversation_id(n: u128) -> ConversationId {
-    ConversationId::from_uuid(Uuid::from_u128(n))
+pub(super) async fn sleep_secs(seconds: u64) {
+    tokio::time::sleep(Duration::from_secs(seconds)).await;
 }
 
-pub(super) fn timestamp(secs: u64) -> Timestamp {
-    Timestamp::from_millis(secs * 1_000)
+pub(super) async fn notify(
+    queueing: &QueueingService,
+    changed: impl Into<Vec<Arc<ConversationSummary>>>,
+) {
+    queueing.observe_changed_conversations(changed.into()).await.unwrap();
 }
 
-fn ann() -> Participant {
-    Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(10)), "Ann")
+pub(super) async fn waiting_in(queueing: &QueueingService, queue: &str) -> Vec<WaitingEntry> {
+    queueing.list_waiting_conversations(&queue_key(queue), 10).await.unwrap()
 }
 
-fn opened_conversation(n: u128, waiting_since: u64) -> (Conversation, Vec<Event>) {
-    let start = StartRequest {
-        queue: queue_id("sales"),
-        attributes: BTreeMap::new(),
-        page: "".into(),
-        language: "".into(),
-        channel: None,
-        time_zone: None,
-        consent_version: None,
-        extra_priority_minutes: 0,
-        first_message: None,
-        customer: None,
-        invitation: None,
-    };
-    let (site, role, name) = (site_id(), UserRole::Visitor, "".into());
-    let origin =
-        Origin::Client(Principal { site, role, id: Uuid::from_u128(n), name, is_bot: false });
-    let opened = Conversation::start_conversation(
-        conversation_id(n),
-        &origin,
-        &Command::Start(start),
-        timestamp(waiting_since),
-    );
-    let (conversation, step) = opened.unwrap();
-    (conversation, step.events)
+pub(super) async fn position_of(queueing: &QueueingService, n: u128) -> QueuePosition {
+    queueing.find_queue_position(&demo_site(), conversation_id(n)).await.unwrap().unwrap()
 }
 
-#[derive(Default)]
-pub(super) struct QueueingFixtureState {
-    pub(super) conversations: BTreeMap<ConversationId, Conversation>,
-    pub(super) agents: Vec<Arc<AgentView>>,
-    pub(super) hints: Vec<QueuePosition>,
-    pub(super) is_unavailable: bool,
-    pub(super) priority_minutes: u32,
-    /// Alarms of the queue `sales`, whose target is one minute.
-    pub(super) alarm_rules: Vec<AlarmRule>,
-    /// Applies to every queue.
-    pub(super) return_transfer_after: Option<Millis>,
-    /// The visitor state that conversation owners report.
-    pub(super) visitor_connection: Option<VisitorConnection>,
-    /// Number of requests for a conversation's state.
-    pub(super) summary_requests: usize,
-    /// Applies to the queue `sales`.
-    pub(super) limits: QueueLimits,
-    /// Applies to the queue `sales`.
-    pub(super) opening_hours: Option<OpeningHours>,
-    pub(super) records: Vec<ConversationRecord>,
+fn visitor(n: u128) -> Origin {
+    Origin::Client(test_principal(UserRole::Visitor, Uuid::from_u128(n)))
+}
+
+fn agent() -> Origin {
+    Origin::Client(test_principal(UserRole::Agent, test_agent_id().as_uuid()))
 }
 
 pub(super) struct QueueingFixture {
-    state: Mutex<QueueingFixtureState>,
-    pub(super) agent_changes: broadcast::Sender<PresenceChange>,
-    started_at: Instant,
+    pub(super) roles: FakeRoles,
+    clock: Arc<TestClock>,
 }
 
 impl QueueingFixture {
-    pub(super) fn new() -> Arc<Self> {
-        Arc::new(Self {
-            state: Mutex::default(),
-            agent_changes: broadcast::channel(16).0,
-            started_at: Instant::now(),
-        })
+    /// The site has the queues `sales`, whose target is one minute, and `night`.
+    pub(super) fn new() -> Self {
+        let clock = TestClock::running_from(Timestamp::ZERO);
+        let roles = FakeRoles::new(clock.clone());
+        roles.desk.site.lock().queue("sales").answer_within = Some(Millis::from_secs(60));
+        roles.desk.site.lock().queue("night");
+        Self { roles, clock }
     }
 
-    pub(super) fn lock_state(&self) -> MutexGuard<'_, QueueingFixtureState> {
-        self.state.lock().unwrap()
-    }
-
-    pub(super) fn queueing_deps(self: &Arc<Self>) -> QueueingDeps {
+    pub(super) fn queueing_deps(&self) -> QueueingDeps {
         QueueingDeps {
-            sessions: self.clone(),
-            presence: self.clone(),
-            desk: self.clone(),
+            sessions: self.roles.sessions.clone(),
+            presence: self.roles.presence.clone(),
+            desk: self.roles.desk.clone(),
             owned_shards: ShardOwnership::owning_all_shards(),
-            clock: {
-                let fixture = self.clone();
-                Arc::new(move || fixture.now())
-            },
+            clock: self.clock.clone(),
         }
     }
 
-    pub(super) fn start_queueing(self: &Arc<Self>) -> (Arc<QueueingService>, RunningQueueing) {
+    pub(super) fn start_queueing(&self) -> (Arc<QueueingService>, RunningQueueing) {
         start_queueing(self.queueing_deps(), &QueueingSettings::default())
     }
 
     /// Starts a single group. It ends when its mailbox is dropped.
     pub(super) fn start_site_group(
-        self: &Arc<Self>,
+        &self,
         owned_shards: ShardOwnership,
     ) -> mpsc::Sender<SiteGroupMessage> {
         let deps = QueueingDeps { owned_shards, ..self.queueing_deps() };
@@ -147,207 +103,121 @@ impl QueueingFixture {
         mailbox
     }
 
-    /// Seconds since the start of the test.
     pub(super) fn now(&self) -> Timestamp {
-        timestamp(0) + Millis::from(self.started_at.elapsed())
-    }
-
-    pub(super) fn set_queue_limits(
-        &self,
-        limits: QueueLimits,
-        opening_hours: Option<OpeningHours>,
-    ) {
-        let mut state = self.lock_state();
-        (state.limits, state.opening_hours) = (limits, opening_hours);
+        self.clock.now()
     }
 
     /// Applies to the queue `sales`.
-    pub(super) fn set_alarm_rules(
-        &self,
-        alarm_rules: Vec<AlarmRule>,
-        return_transfer_after: Option<Millis>,
-    ) {
-        let mut state = self.lock_state();
-        (state.alarm_rules, state.return_transfer_after) = (alarm_rules, return_transfer_after);
+    pub(super) fn set_queue_limits(&self, limits: QueueLimits) {
+        self.roles.desk.site.lock().queue("sales").limits = limits;
     }
 
-    /// Sets the visitor state that conversation owners report.
+    /// Applies to the queue `sales`.
+    pub(super) fn set_alarm_rules(&self, rules: impl Into<Vec<AlarmRule>>) {
+        self.roles.desk.site.lock().queue("sales").alarms = rules.into();
+    }
+
     pub(super) fn set_visitor_connection(&self, connection: VisitorConnection) {
-        self.lock_state().visitor_connection = Some(connection);
+        *self.roles.sessions.visitor_connection.lock() = Some(connection);
     }
 
     pub(super) fn summary_request_count(&self) -> usize {
-        self.lock_state().summary_requests
+        self.roles.calls.count("read_conversation_summary")
     }
 
-    /// The visitor or the agent sends a message now.
-    pub(super) fn send_message(&self, n: u128, by_visitor: bool) {
-        let now = self.now();
-        let mut state = self.lock_state();
-        let conversation = state.conversations.get_mut(&conversation_id(n)).unwrap();
-        let (role, sender_id) = match by_visitor {
-            true => (UserRole::Visitor, Uuid::from_u128(n)),
-            false => (UserRole::Agent, ann().id),
-        };
-        let principal =
-            Principal { site: site_id(), role, id: sender_id, name: "".into(), is_bot: false };
-        let client_msg_id = now.as_millis().to_string().parse().unwrap();
-        let (text, attachments, previous_message) = ("hm".into(), vec![], None);
-        let command = Command::Send { client_msg_id, text, attachments, previous_message };
-        conversation.apply_command(&Origin::Client(principal), &command, now).unwrap();
-    }
-
-    /// The agent transfers the conversation to another queue.
-    pub(super) fn transfer_to_queue(
-        &self,
-        n: u128,
-        queue_name: &str,
-        now: u64,
-    ) -> Arc<ConversationSummary> {
-        let mut state = self.lock_state();
-        let conversation = state.conversations.get_mut(&conversation_id(n)).unwrap();
-        let role = UserRole::Agent;
-        let principal =
-            Principal { site: site_id(), role, id: ann().id, name: "Ann".into(), is_bot: false };
-        let target = TransferTarget::Queue(queue_id(queue_name));
-        let command = Command::Transfer { target, note: "".into(), warm: false };
-        conversation.apply_command(&Origin::Client(principal), &command, timestamp(now)).unwrap();
-        Arc::new(conversation.summary())
+    pub(super) fn connect_agent(&self, capacity: u32) {
+        let profile = AgentProfile { capacity, ..AgentProfile::default() };
+        self.roles.presence.connect_agent(test_agent_id(), profile);
     }
 
     pub(super) fn latest_summary(&self, n: u128) -> Arc<ConversationSummary> {
-        Arc::new(self.lock_state().conversations[&conversation_id(n)].summary())
+        Arc::new(self.roles.sessions.summary(conversation_id(n)))
     }
 
-    /// The opening times that visitors received since the last call.
-    pub(super) fn take_opening_times(&self) -> Vec<(ConversationId, Option<u64>)> {
-        let hints = std::mem::take(&mut self.lock_state().hints);
-        let opening_seconds = |h: &QueuePosition| Some(h.opens_at.as_ref()?.seconds.unsigned_abs());
-        hints.iter().map(|h| (h.conversation_id.parse().unwrap(), opening_seconds(h))).collect()
-    }
-
-    /// Records a finished conversation, with the times when it started to wait, was accepted and
-    /// was closed.
-    pub(super) fn record_finished_chat(
+    fn apply_as(
         &self,
+        origin: &Origin,
         n: u128,
-        [waiting_since, accepted_at, closed_at]: [u64; 3],
-    ) {
-        let (mut conversation, events) = opened_conversation(n, waiting_since);
-        let mut record_builder = RecordBuilder::new(conversation_id(n));
-        events.iter().for_each(|event| record_builder.apply_event(event));
-        let offer = OfferId::from_uuid(Uuid::from_u128(n));
-        let offer_command =
-            Command::Offer { offer, agent: ann(), expires_at: timestamp(accepted_at + 20) };
-        let accept_command = Command::Accept { offer, agent: ann().agent_id().unwrap() };
-        for (command, now) in [
-            (offer_command, accepted_at),
-            (accept_command, accepted_at),
-            (Command::Close, closed_at),
-        ] {
-            let step =
-                conversation.apply_command(&Origin::System, &command, timestamp(now)).unwrap();
-            step.events.iter().for_each(|event| record_builder.apply_event(event));
-        }
-        self.lock_state().records.push(record_builder.into_record());
-    }
-
-    /// Opens a conversation that has waited since this time.
-    pub(super) fn open_conversation(
-        &self,
-        n: u128,
-        waiting_since: u64,
+        command: &Command,
+        at: Timestamp,
     ) -> Arc<ConversationSummary> {
-        let conversation = opened_conversation(n, waiting_since).0;
-        let summary = Arc::new(conversation.summary());
-        self.lock_state().conversations.insert(conversation_id(n), conversation);
-        summary
+        self.roles.sessions.apply_command_at(conversation_id(n), origin, command, at).unwrap();
+        self.latest_summary(n)
     }
 
     pub(super) fn apply_command(
         &self,
         n: u128,
         command: &Command,
-        now: Timestamp,
+        at: Timestamp,
     ) -> Arc<ConversationSummary> {
-        let mut state = self.lock_state();
-        let conversation = state.conversations.get_mut(&conversation_id(n)).unwrap();
-        conversation.apply_command(&Origin::System, command, now).unwrap();
-        Arc::new(conversation.summary())
+        self.apply_as(&Origin::System, n, command, at)
     }
 
-    pub(super) fn offer_conversation(&self, n: u128, now: u64) -> Arc<ConversationSummary> {
+    pub(super) fn open_conversation(&self, n: u128, at: u64) -> Arc<ConversationSummary> {
+        self.apply_as(&visitor(n), n, &Command::Start(start_request("sales")), at_second(at))
+    }
+
+    pub(super) fn offer_conversation(&self, n: u128, at: u64) -> Arc<ConversationSummary> {
+        let (offer, expires_at) = (OfferId::from_uuid(Uuid::from_u128(n)), at_second(at + 20));
+        let agent = Participant::agent_participant(test_agent_id(), "Ana");
+        self.apply_command(n, &Command::Offer { offer, agent, expires_at }, at_second(at))
+    }
+
+    pub(super) fn accept_conversation(&self, n: u128, at: u64) -> Arc<ConversationSummary> {
         let offer = OfferId::from_uuid(Uuid::from_u128(n));
-        let expires_at = timestamp(now + 20);
-        self.apply_command(n, &Command::Offer { offer, agent: ann(), expires_at }, timestamp(now))
+        self.apply_command(n, &Command::Accept { offer, agent: test_agent_id() }, at_second(at))
     }
 
-    pub(super) fn accept_conversation(&self, n: u128, now: u64) -> Arc<ConversationSummary> {
-        let offer = OfferId::from_uuid(Uuid::from_u128(n));
-        let agent = ann().agent_id().unwrap();
-        self.apply_command(n, &Command::Accept { offer, agent }, timestamp(now))
+    pub(super) fn close_conversation(&self, n: u128, at: u64) -> Arc<ConversationSummary> {
+        self.apply_command(n, &Command::Close, at_second(at))
     }
 
-    pub(super) fn close_conversation(&self, n: u128, now: u64) -> Arc<ConversationSummary> {
-        self.apply_command(n, &Command::Close, timestamp(now))
+    pub(super) fn close_as_visitor(&self, n: u128, at: u64) {
+        self.apply_as(&visitor(n), n, &Command::Close, at_second(at));
     }
 
-    /// The visitor ends the conversation.
-    pub(super) fn close_as_visitor(&self, n: u128, now: u64) {
-        let mut state = self.lock_state();
-        let conversation = state.conversations.get_mut(&conversation_id(n)).unwrap();
-        let role = UserRole::Visitor;
-        let principal = Principal {
-            site: site_id(),
-            role,
-            id: Uuid::from_u128(n),
-            name: "".into(),
-            is_bot: false,
-        };
-        conversation
-            .apply_command(&Origin::Client(principal), &Command::Close, timestamp(now))
-            .unwrap();
+    pub(super) fn record_finished_chat(&self, n: u128, [opened, accepted, closed]: [u64; 3]) {
+        self.open_conversation(n, opened);
+        self.offer_conversation(n, accepted);
+        self.accept_conversation(n, accepted);
+        self.close_conversation(n, closed);
     }
 
-    pub(super) fn erase_conversation(&self, n: u128) {
-        self.lock_state().conversations.remove(&conversation_id(n));
+    /// The visitor or the agent sends a message now.
+    pub(super) fn send_message(&self, n: u128, by_visitor: bool) {
+        let sender = if by_visitor { visitor(n) } else { agent() };
+        self.apply_as(&sender, n, &new_message("hm"), self.now());
     }
 
-    pub(super) fn set_unavailable(&self, is_unavailable: bool) {
-        self.lock_state().is_unavailable = is_unavailable;
+    pub(super) fn transfer_to_queue(
+        &self,
+        n: u128,
+        queue: &str,
+        at: u64,
+    ) -> Arc<ConversationSummary> {
+        let target = TransferTarget::Queue(queue_id(queue));
+        let transfer = Command::Transfer { target, note: "".into(), warm: false };
+        self.apply_as(&agent(), n, &transfer, at_second(at))
     }
 
-    /// Sets the priority of every queue, in minutes.
-    pub(super) fn set_priority_minutes(&self, minutes: u32) {
-        self.lock_state().priority_minutes = minutes;
+    fn take_pushes(&self) -> impl Iterator<Item = (ConversationId, v1::QueuePosition)> {
+        let hints = std::mem::take(&mut *self.roles.sessions.hints.lock());
+        hints.into_iter().map(|hint| match hint {
+            (id, false, Frame::QueuePosition(push)) if push.conversation_id == id.to_string() => {
+                (id, push)
+            }
+            other => panic!("queueing sends only positions, each to its visitor: {other:?}"),
+        })
     }
 
-    pub(super) fn connect_agent(&self, capacity: u32, used_slots: u32, revision: u64) {
-        let view = Arc::new(AgentView {
-            site: site_id(),
-            id: ann().agent_id().unwrap(),
-            profile: AgentProfile { name: "".into(), capacity, ..AgentProfile::default() },
-            status: AgentStatus::Online,
-            status_reason: "".into(),
-            status_since: timestamp(0),
-            used_slots,
-            reservations: vec![],
-            idle_since: timestamp(0),
-            last_assigned_at: timestamp(0),
-            missed_offers: 0,
-            gateways: vec![("gw-1".parse().unwrap(), 1)],
-            revision,
-        });
-        self.lock_state().agents = vec![view.clone()];
-        let _ = self.agent_changes.send(PresenceChange { agent: view });
+    /// The opening times that visitors received since the last call.
+    pub(super) fn take_opening_times(&self) -> Vec<(ConversationId, Option<i64>)> {
+        self.take_pushes().map(|(id, push)| (id, push.opens_at.map(|at| at.seconds))).collect()
     }
 
     /// The updates that visitors received since the last call.
     pub(super) fn take_position_updates(&self) -> Vec<(ConversationId, u32, bool)> {
-        let hints = std::mem::take(&mut self.lock_state().hints);
-        hints
-            .into_iter()
-            .map(|h| (h.conversation_id.parse().unwrap(), h.position, h.has_agents_online))
-            .collect()
+        self.take_pushes().map(|(id, push)| (id, push.position, push.has_agents_online)).collect()
     }
 }

@@ -2,7 +2,6 @@
 
 mod alarms;
 mod fairness;
-mod fake_roles;
 mod fixture;
 mod parking;
 mod queues;

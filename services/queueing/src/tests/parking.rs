@@ -8,19 +8,12 @@ use frontdesk_core::conversation::{
 use frontdesk_core::queue::AlarmRule;
 use frontdesk_core::rules::RuleAction;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ConversationObserver, Queueing};
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::sleep;
 
 fn park_until(fixture: &QueueingFixture, n: u128, secs: u64) -> Arc<ConversationSummary> {
-    let until = Some(timestamp(secs));
+    let until = Some(at_second(secs));
     let park = Command::Park(ParkRequest { wakes_on: WakesOn::Time, until, seen_seq: None });
     fixture.apply_command(n, &park, fixture.now())
-}
-
-async fn sleep_secs(seconds: u64) {
-    sleep(Duration::from_secs(seconds)).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -28,10 +21,10 @@ async fn parked_conversation_leaves_its_queue_and_wakes_on_time() {
     let fixture = QueueingFixture::new();
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(1).await;
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
-    queueing.observe_changed_conversations(vec![park_until(&fixture, 1, 4)]).await.unwrap();
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
+    notify(&queueing, [park_until(&fixture, 1, 4)]).await;
     sleep_secs(2).await;
-    assert_eq!(queueing.list_waiting_conversations(&queue_key("sales"), 9).await.unwrap(), []);
+    assert_eq!(waiting_in(&queueing, "sales").await, []);
     sleep_secs(2).await;
     assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Waiting);
 }
@@ -50,25 +43,22 @@ async fn new_owner_finds_distant_timers_in_the_journal() {
     sleep_secs(2).await;
     assert!((1..=5).all(|n| fixture.latest_summary(n).phase == ConversationPhase::Waiting));
     sleep_secs(10).await;
-    assert_eq!(queueing.list_waiting_conversations(&queue_key("sales"), 9).await.unwrap().len(), 5);
+    assert_eq!(waiting_in(&queueing, "sales").await.len(), 5);
 }
 
 #[tokio::test(start_paused = true)]
 async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
     let fixture = QueueingFixture::new();
     let (after, actions) = (Some(Millis::from_secs(60)), vec![RuleAction::Close]);
-    fixture.set_alarm_rules(vec![AlarmRule { kind: AlarmKind::VisitorLost, after, actions }], None);
-    fixture.set_visitor_connection(VisitorConnection::Disconnected { since: timestamp(0) });
+    fixture.set_alarm_rules([AlarmRule { kind: AlarmKind::VisitorLost, after, actions }]);
+    fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(0) });
     fixture.open_conversation(1, 0);
     let contact = ContactDetails { email: "a@b.test".into(), phone: "".into(), text: "".into() };
-    fixture.apply_command(1, &Command::ProvideContact(contact), timestamp(0));
+    fixture.apply_command(1, &Command::ProvideContact(contact), at_second(0));
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(600).await;
     fixture.offer_conversation(1, 600);
-    queueing
-        .observe_changed_conversations(vec![fixture.accept_conversation(1, 600)])
-        .await
-        .unwrap();
+    notify(&queueing, [fixture.accept_conversation(1, 600)]).await;
     sleep_secs(205).await;
     fixture.send_message(1, false);
     sleep_secs(58).await;

@@ -4,10 +4,11 @@
 use super::fixture::*;
 use crate::site_group::SiteGroupMessage;
 use frontdesk_core::conversation::{ContactStatus, ConversationPhase, ConversationSummary};
+use frontdesk_core::ids::CalendarId;
 use frontdesk_core::queue::{QueueLimits, UnservedPolicy};
 use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ConversationObserver, Desk as _, Queueing, ShardOwnership, SiteConfig};
+use frontdesk_rpc::{ShardOwnership, SiteConfig};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -21,20 +22,17 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
     let fixture = QueueingFixture::new();
     let when_max_wait_reached = UnservedPolicy::Queue(queue_id("night"));
     let max_wait = Some(Millis::from_secs(60));
-    fixture.set_queue_limits(
-        QueueLimits { max_wait, when_max_wait_reached, ..QueueLimits::NONE },
-        None,
-    );
+    fixture.set_queue_limits(QueueLimits { max_wait, when_max_wait_reached, ..QueueLimits::NONE });
     let (queueing, _running) = fixture.start_queueing();
-    sleep(Duration::from_secs(1)).await;
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
+    sleep_secs(1).await;
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep(Duration::from_millis(59_900)).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("sales"));
     sleep(Duration::from_millis(200)).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("night"));
     // The queues were not notified, so the comparison must find the change.
-    sleep(Duration::from_secs(11)).await;
-    let night = queueing.list_waiting_conversations(&queue_key("night"), 10).await.unwrap();
+    sleep_secs(11).await;
+    let night = waiting_in(&queueing, "night").await;
     assert_eq!(night.len(), 1);
 }
 
@@ -42,14 +40,14 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
 async fn visitor_is_asked_for_contact_details_during_an_unanswered_offer() {
     let fixture = QueueingFixture::new();
     let ask_for_contact_after = Some(Millis::from_secs(30));
-    fixture.set_queue_limits(QueueLimits { ask_for_contact_after, ..QueueLimits::NONE }, None);
+    fixture.set_queue_limits(QueueLimits { ask_for_contact_after, ..QueueLimits::NONE });
     let (queueing, _running) = fixture.start_queueing();
-    sleep(Duration::from_secs(20)).await;
+    sleep_secs(20).await;
     fixture.open_conversation(1, 1);
-    queueing.observe_changed_conversations(vec![fixture.offer_conversation(1, 20)]).await.unwrap();
-    sleep(Duration::from_secs(10)).await;
+    notify(&queueing, [fixture.offer_conversation(1, 20)]).await;
+    sleep_secs(10).await;
     assert_eq!(fixture.latest_summary(1).contact_status, ContactStatus::NotRequested);
-    sleep(Duration::from_secs(2)).await;
+    sleep_secs(2).await;
     let summary = fixture.latest_summary(1);
     assert_eq!(summary.contact_status, ContactStatus::Requested);
     assert!(matches!(summary.phase, ConversationPhase::Offered(_)));
@@ -58,15 +56,15 @@ async fn visitor_is_asked_for_contact_details_during_an_unanswered_offer() {
 #[tokio::test(start_paused = true)]
 async fn full_queue_asks_visitor_for_contact_details() {
     let fixture = QueueingFixture::new();
-    fixture.set_queue_limits(QueueLimits { max_waiting: Some(2), ..QueueLimits::NONE }, None);
+    fixture.set_queue_limits(QueueLimits { max_waiting: Some(2), ..QueueLimits::NONE });
     let (queueing, _running) = fixture.start_queueing();
-    sleep(Duration::from_secs(1)).await;
+    sleep_secs(1).await;
     let updates = vec![
         fixture.open_conversation(1, 1),
         fixture.open_conversation(2, 2),
         fixture.open_conversation(3, 3),
     ];
-    queueing.observe_changed_conversations(updates).await.unwrap();
+    notify(&queueing, updates).await;
     sleep(Duration::from_millis(100)).await;
     assert_eq!([1, 2, 3].map(|n| is_closed(&fixture, n)), [false, false, true]);
     assert_eq!(fixture.latest_summary(3).contact_status, ContactStatus::Requested);
@@ -75,24 +73,24 @@ async fn full_queue_asks_visitor_for_contact_details() {
 #[tokio::test(start_paused = true)]
 async fn unserved_command_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
-    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE }, None);
+    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE });
     let (queueing, _running) = fixture.start_queueing();
-    sleep(Duration::from_secs(1)).await;
+    sleep_secs(1).await;
     let updates = vec![fixture.open_conversation(1, 1), fixture.open_conversation(2, 2)];
-    fixture.set_unavailable(true);
-    queueing.observe_changed_conversations(updates).await.unwrap();
-    sleep(Duration::from_secs(3)).await;
+    fixture.roles.calls.inject("sessions", Fault::Unavailable);
+    notify(&queueing, updates).await;
+    sleep_secs(3).await;
     assert!(!is_closed(&fixture, 2));
-    fixture.set_unavailable(false);
-    sleep(Duration::from_secs(2)).await;
+    fixture.roles.calls.heal();
+    sleep_secs(2).await;
     assert_eq!([1, 2].map(|n| is_closed(&fixture, n)), [false, true]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn many_unserved_conversations_do_not_block_other_sites() {
     let fixture = QueueingFixture::new();
-    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE }, None);
-    let shop = fixture.list_site_configs().await.unwrap().remove(0);
+    fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE });
+    let shop = fixture.roles.desk.site_config();
     let bank = Arc::new(SiteConfig { id: "bank".parse().unwrap(), ..SiteConfig::clone(&shop) });
     let group = fixture.start_site_group(ShardOwnership::owning_all_shards());
     // Each site has more of them than the group handles at the same time.
@@ -104,7 +102,7 @@ async fn many_unserved_conversations_do_not_block_other_sites() {
             (Arc::new(ConversationSummary { site: config.id.clone(), ..summary }), config.clone())
         });
         group.send(SiteGroupMessage::UpdateConversations(updates.collect())).await.unwrap();
-        sleep(Duration::from_secs(2)).await;
+        sleep_secs(2).await;
     }
     let waiting = (1..=260).filter(|n| !is_closed(&fixture, *n)).count();
     assert_eq!(waiting, 2, "one in each queue");
@@ -115,15 +113,16 @@ async fn closed_queue_reports_its_next_opening_time() {
     let fixture = QueueingFixture::new();
     let mut hours = OpeningHours::new("UTC").unwrap();
     hours.set_weekday_shifts("thu", &["01:00-02:00"]).unwrap();
-    fixture.set_queue_limits(
-        QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::NONE },
-        Some(hours),
-    );
+    fixture
+        .set_queue_limits(QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::NONE });
+    let office: CalendarId = "office".parse().unwrap();
+    fixture.roles.desk.site.lock().queue("sales").hours = Some(office.clone());
+    fixture.roles.desk.change_config(|site| site.calendars = [(office, Arc::new(hours))].into());
     let (queueing, _running) = fixture.start_queueing();
-    sleep(Duration::from_secs(1)).await;
-    queueing.observe_changed_conversations(vec![fixture.open_conversation(1, 1)]).await.unwrap();
+    sleep_secs(1).await;
+    notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep(Duration::from_millis(100)).await;
     assert_eq!(fixture.take_opening_times(), [(conversation_id(1), Some(3_600))]);
-    sleep(Duration::from_secs(3_600)).await;
+    sleep_secs(3_600).await;
     assert_eq!(fixture.take_opening_times(), [(conversation_id(1), None)], "the queue has opened");
 }

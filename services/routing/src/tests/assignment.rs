@@ -3,64 +3,21 @@
 use super::fixture::*;
 use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResult};
 use crate::saga::SagaRunner;
-use crate::service::RunningRouting;
 use crate::site_matcher::SiteMatcher;
 use frontdesk_core::conversation::{
     Command, ConversationPhase, ConversationSummary, TransferTarget,
 };
-use frontdesk_core::ids::OfferId;
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_proto::v1::{OfferOutcome, server_frame::Frame};
 use frontdesk_rpc::{ApiError, Routing};
 use std::sync::Arc;
 
-const ANN: u128 = 10;
-const BOB: u128 = 11;
-
-fn open_offer_id(summary: &ConversationSummary, agent_number: u128) -> OfferId {
-    match &summary.phase {
-        ConversationPhase::Offered(offer)
-            if offer.agent.agent_id() == Some(agent_id(agent_number)) =>
-        {
-            offer.id
-        }
-        other => panic!("not offered to agent {agent_number}: {other:?}"),
-    }
-}
-
-fn is_assigned(summary: &ConversationSummary, agent_number: u128) -> bool {
-    matches!(&summary.phase, ConversationPhase::Assigned { agent, .. } if agent.agent_id() == Some(agent_id(agent_number)))
-}
-
-async fn accept_offer(fixture: &RoutingFixture, id: u128, by: u128) -> Result<(), ApiError> {
-    let offer = open_offer_id(&fixture.summary_of(id), by);
-    let principal = test_principal(UserRole::Agent, by);
-    fixture.routing_service().accept_offer(&principal, conversation_id(id), offer).await
-}
-
-async fn decline_offer(fixture: &RoutingFixture, id: u128, by: u128) -> Result<(), ApiError> {
-    let offer = open_offer_id(&fixture.summary_of(id), by);
-    let principal = test_principal(UserRole::Agent, by);
-    fixture.routing_service().decline_offer(&principal, conversation_id(id), offer, "lunch").await
-}
-
-/// Ann is the only agent, has this capacity, and is offered the first conversation.
-async fn fixture_with_offer_to_ann(capacity: u32) -> (Arc<RoutingFixture>, RunningRouting) {
-    let fixture = RoutingFixture::new();
-    let routing = fixture.start_routing();
-    fixture.connect_agent(ANN, capacity);
-    fixture.open_conversation(1).await;
-    fixture.let_tasks_run().await;
-    (fixture, routing)
-}
-
 #[tokio::test(start_paused = true)]
 async fn offers_beyond_operation_limit_follow_later() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     for n in 1..=700 {
-        fixture.open_conversation(n).await;
+        fixture.open_conversation(n);
     }
     for n in 0..20 {
         fixture.connect_agent(1_000 + n, 40);
@@ -68,8 +25,9 @@ async fn offers_beyond_operation_limit_follow_later() {
     fixture.let_tasks_run().await;
     let is_offered =
         |summary: &ConversationSummary| matches!(summary.phase, ConversationPhase::Offered(_));
-    assert!(fixture.all_summaries().iter().all(is_offered));
-    let used_slots: u32 = fixture.all_agent_views().iter().map(|view| view.used_slots).sum();
+    assert!(fixture.roles.sessions.summaries().iter().all(is_offered));
+    let used_slots: u32 =
+        fixture.roles.presence.agent_views().iter().map(|view| view.used_slots).sum();
     assert_eq!(used_slots, 700);
 }
 
@@ -79,10 +37,10 @@ async fn only_the_site_with_too_many_operations_waits_for_their_end() {
     let mut operations = OperationRunner::new(SagaRunner::new(fixture.routing_deps()));
     let mut matcher = SiteMatcher::default();
     for n in 1..=500 {
-        let repair = ConversationOperation::Repair { site: site_id(), agents_to_check: vec![] };
+        let repair = ConversationOperation::Repair { site: demo_site(), agents_to_check: vec![] };
         operations.start_or_queue_operation(conversation_id(n), repair).unwrap();
     }
-    matcher.mark_site_dirty(&site_id());
+    matcher.mark_site_dirty(&demo_site());
     let quiet_site: frontdesk_core::ids::SiteId = "quiet".parse().unwrap();
     matcher.mark_site_dirty(&quiet_site);
     assert_eq!(matcher.take_dirty_sites(&operations), [quiet_site]);
@@ -92,31 +50,30 @@ async fn only_the_site_with_too_many_operations_waits_for_their_end() {
         };
         operations.finish_and_start_next_operation(conversation);
     }
-    assert_eq!(matcher.take_dirty_sites(&operations), [site_id()]);
+    assert_eq!(matcher.take_dirty_sites(&operations), [demo_site()]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn conversation_is_offered_after_panicked_queue_read() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     fixture.connect_agent(ANN, 1);
     fixture.let_tasks_run().await;
-    fixture.lock_state().next_queue_read_panics = true;
-    fixture.open_conversation(1).await;
+    fixture.roles.calls.inject("list_waiting_conversations", frontdesk_fakes::Fault::PanicOnce);
+    fixture.open_conversation(1);
     fixture.advance_seconds(2).await;
-    open_offer_id(&fixture.summary_of(1), ANN);
+    fixture.expect_offer(1, ANN);
 }
 
 #[tokio::test(start_paused = true)]
 async fn agent_is_notified_of_offer_and_assignment() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(2).await;
+    let fixture = RoutingFixture::with_offer_to_ann(2).await;
     assert_eq!(fixture.agent_view(ANN).used_slots, 1);
     let notices = fixture.take_notices();
     assert!(matches!(&notices[..], [(Some(Frame::Offer(_)), _)]), "{notices:?}");
 
-    accept_offer(&fixture, 1, ANN).await.unwrap();
+    fixture.accept_offer(1, ANN).await.unwrap();
     fixture.let_tasks_run().await;
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
     let notices = fixture.take_notices();
     let [(Some(Frame::OfferRemoved(closed)), _), (None, assigned)] = &notices[..] else {
@@ -128,18 +85,18 @@ async fn agent_is_notified_of_offer_and_assignment() {
 
 #[tokio::test(start_paused = true)]
 async fn accepting_twice_succeeds_and_others_are_refused() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
-    let offer = open_offer_id(&fixture.summary_of(1), ANN);
-    let routing = fixture.routing_service();
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    let offer = fixture.expect_offer(1, ANN);
+    let routing = fixture.routing();
     let accept_as = |role, id| {
-        let (routing, principal) = (routing.clone(), test_principal(role, id));
-        async move { routing.accept_offer(&principal, conversation_id(1), offer).await }
+        let (routing, caller) = (routing.clone(), principal(role, id));
+        async move { routing.accept_offer(&caller, conversation_id(1), offer).await }
     };
     assert!(matches!(accept_as(UserRole::Agent, BOB).await, Err(ApiError::NotFound(_))));
     assert!(matches!(accept_as(UserRole::Visitor, 1).await, Err(ApiError::Forbidden(_))));
     assert_eq!(accept_as(UserRole::Agent, ANN).await, Ok(()));
     assert_eq!(accept_as(UserRole::Agent, ANN).await, Ok(()));
-    let mut other_site_agent = test_principal(UserRole::Agent, ANN);
+    let mut other_site_agent = principal(UserRole::Agent, ANN);
     other_site_agent.site = "other".parse().unwrap();
     let refused = routing.accept_offer(&other_site_agent, conversation_id(1), offer).await;
     assert!(matches!(refused, Err(ApiError::NotFound(_))));
@@ -147,13 +104,13 @@ async fn accepting_twice_succeeds_and_others_are_refused() {
 
 #[tokio::test(start_paused = true)]
 async fn declined_offer_goes_to_next_agent() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
     fixture.connect_agent(BOB, 1);
-    let offer = open_offer_id(&fixture.summary_of(1), ANN);
+    let offer = fixture.expect_offer(1, ANN);
     fixture.take_notices();
-    decline_offer(&fixture, 1, ANN).await.unwrap();
+    fixture.decline_offer(1, ANN).await.unwrap();
     fixture.let_tasks_run().await;
-    open_offer_id(&fixture.summary_of(1), BOB);
+    fixture.expect_offer(1, BOB);
     assert_eq!(fixture.agent_view(ANN).used_slots, 0);
     let notices = fixture.take_notices();
     let Some((Some(Frame::OfferRemoved(closed)), _)) = notices.first() else {
@@ -161,68 +118,65 @@ async fn declined_offer_goes_to_next_agent() {
     };
     assert_eq!(closed.outcome(), OfferOutcome::Declined);
     // Repeating a completed step succeeds.
-    let principal = test_principal(UserRole::Agent, ANN);
-    let repeated =
-        fixture.routing_service().decline_offer(&principal, conversation_id(1), offer, "").await;
+    let caller = principal(UserRole::Agent, ANN);
+    let repeated = fixture.routing().decline_offer(&caller, conversation_id(1), offer, "").await;
     assert_eq!(repeated, Ok(()));
-    let late_reply =
-        fixture.routing_service().accept_offer(&principal, conversation_id(1), offer).await;
+    let late_reply = fixture.routing().accept_offer(&caller, conversation_id(1), offer).await;
     assert!(matches!(late_reply, Err(ApiError::InvalidState(_))));
 }
 
 #[tokio::test(start_paused = true)]
 async fn only_agent_gets_declined_offer_again_after_pause() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
-    decline_offer(&fixture, 1, ANN).await.unwrap();
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    fixture.decline_offer(1, ANN).await.unwrap();
     fixture.let_tasks_run().await;
     assert_eq!(fixture.summary_of(1).phase, ConversationPhase::Waiting);
     fixture.advance_seconds(4).await;
     assert_eq!(fixture.summary_of(1).phase, ConversationPhase::Waiting);
     fixture.advance_seconds(2).await;
-    open_offer_id(&fixture.summary_of(1), ANN);
+    fixture.expect_offer(1, ANN);
 }
 
 #[tokio::test(start_paused = true)]
 async fn expired_offer_goes_to_next_agent() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
-    let offer = open_offer_id(&fixture.summary_of(1), ANN);
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    let offer = fixture.expect_offer(1, ANN);
     fixture.connect_agent(BOB, 1);
     fixture.take_notices();
     fixture.advance_seconds(OFFER_SECS + 1).await;
-    open_offer_id(&fixture.summary_of(1), BOB);
+    fixture.expect_offer(1, BOB);
     assert_eq!(fixture.agent_view(ANN).used_slots, 0);
     let notices = fixture.take_notices();
     let Some((Some(Frame::OfferRemoved(closed)), _)) = notices.first() else {
         panic!("{notices:?}")
     };
     assert_eq!(closed.outcome(), OfferOutcome::Expired);
-    let principal = test_principal(UserRole::Agent, ANN);
-    let late_reply =
-        fixture.routing_service().accept_offer(&principal, conversation_id(1), offer).await;
+    let caller = principal(UserRole::Agent, ANN);
+    let late_reply = fixture.routing().accept_offer(&caller, conversation_id(1), offer).await;
     assert!(matches!(late_reply, Err(ApiError::InvalidState(_))));
 }
 
 #[tokio::test(start_paused = true)]
 async fn next_offer_follows_wrap_up_time() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
-    fixture.open_conversation(2).await;
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    fixture.accept_offer(1, ANN).await.unwrap();
+    fixture.open_conversation(2);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.summary_of(2).phase, ConversationPhase::Waiting);
-    fixture.send_client_command(UserRole::Agent, ANN, 1, Command::Close).await;
+    fixture.send_client_command(UserRole::Agent, ANN, 1, Command::Close);
     fixture.let_tasks_run().await;
     assert!(matches!(fixture.agent_view(ANN).reservations[0].state, ReservationState::WrapUp(_)));
     fixture.advance_seconds(WRAP_UP_SECS - 1).await;
     assert_eq!(fixture.summary_of(2).phase, ConversationPhase::Waiting);
     fixture.advance_seconds(2).await;
-    open_offer_id(&fixture.summary_of(2), ANN);
+    fixture.expect_offer(2, ANN);
 }
 
 #[tokio::test(start_paused = true)]
 async fn visitor_leaving_during_offer_causes_no_wrap_up() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
     fixture.take_notices();
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close).await;
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.agent_view(ANN).used_slots, 0);
     let notices = fixture.take_notices();
@@ -232,43 +186,41 @@ async fn visitor_leaving_during_offer_causes_no_wrap_up() {
 
 #[tokio::test(start_paused = true)]
 async fn conversations_of_disconnected_agent_go_to_others() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     fixture.connect_agent(ANN, 2);
-    fixture.open_conversation(1).await;
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(1);
+    fixture.open_conversation(2);
     fixture.let_tasks_run().await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
+    fixture.accept_offer(1, ANN).await.unwrap();
     fixture.disconnect_agent(ANN);
     fixture.advance_seconds(29).await;
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
     fixture.connect_agent(BOB, 2);
     fixture.advance_seconds(2).await;
     fixture.let_tasks_run().await;
-    open_offer_id(&fixture.summary_of(1), BOB);
-    open_offer_id(&fixture.summary_of(2), BOB);
+    fixture.expect_offer(1, BOB);
+    fixture.expect_offer(2, BOB);
     assert_eq!(fixture.agent_view(ANN).used_slots, 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn transfer_goes_to_named_agent() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(2).await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
+    let fixture = RoutingFixture::with_offer_to_ann(2).await;
+    fixture.accept_offer(1, ANN).await.unwrap();
     fixture.connect_agent(BOB, 2);
     let target = TransferTarget::Agent(Participant::agent_participant(agent_id(BOB), ""));
     let transfer = Command::Transfer { target, note: Arc::from(""), warm: false };
-    fixture.send_client_command(UserRole::Agent, ANN, 1, transfer).await;
+    fixture.send_client_command(UserRole::Agent, ANN, 1, transfer);
     fixture.let_tasks_run().await;
-    open_offer_id(&fixture.summary_of(1), BOB);
+    fixture.expect_offer(1, BOB);
     assert_eq!(fixture.agent_view(ANN).used_slots, 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn offers_never_exceed_agent_capacity() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     for id in 1..=10 {
-        fixture.open_conversation(id).await;
+        fixture.open_conversation(id);
     }
     fixture.connect_agent(ANN, 3);
     fixture.connect_agent(BOB, 2);
@@ -276,22 +228,21 @@ async fn offers_never_exceed_agent_capacity() {
     assert_eq!((fixture.agent_view(ANN).used_slots, fixture.agent_view(BOB).used_slots), (3, 2));
     // The first five conversations in order of arrival.
     for id in 1..=10 {
-        let offered = matches!(fixture.summary_of(id).phase, ConversationPhase::Offered(_));
+        let offered = fixture.open_offer(id).is_some();
         assert_eq!(offered, id <= 5, "{id}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn reconciler_finds_missed_close() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     fixture.connect_agent(ANN, 1);
     fixture.let_tasks_run().await;
-    fixture.set_loses_notifications(true);
-    fixture.open_conversation(1).await;
+    fixture.roles.sessions.routing.lock().take();
+    fixture.open_conversation(1);
     fixture.let_tasks_run().await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close).await;
+    fixture.accept_offer(1, ANN).await.unwrap();
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
     fixture.advance_seconds(11).await;
@@ -300,10 +251,10 @@ async fn reconciler_finds_missed_close() {
 
 #[tokio::test(start_paused = true)]
 async fn offer_survives_restart_and_is_announced_again() {
-    let (fixture, routing) = fixture_with_offer_to_ann(1).await;
-    routing.stop().await;
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    fixture.take_running_routing().stop().await;
     fixture.take_notices();
-    let _routing = fixture.start_routing();
+    fixture.restart_routing();
     fixture.advance_seconds(1).await;
     assert!(matches!(&fixture.take_notices()[..], [(Some(Frame::Offer(_)), _)]));
     fixture.advance_seconds(OFFER_SECS).await;
@@ -313,24 +264,24 @@ async fn offer_survives_restart_and_is_announced_again() {
 
 #[tokio::test(start_paused = true)]
 async fn busy_agent_keeps_conversations_and_gets_no_offers() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(2).await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
+    let fixture = RoutingFixture::with_offer_to_ann(2).await;
+    fixture.accept_offer(1, ANN).await.unwrap();
     fixture.set_agent_status(ANN, AgentStatus::Busy);
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(2);
     fixture.advance_seconds(60).await;
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
     assert_eq!(fixture.summary_of(2).phase, ConversationPhase::Waiting);
 }
 
 #[tokio::test(start_paused = true)]
 async fn lost_reservation_is_restored() {
-    let (fixture, _routing) = fixture_with_offer_to_ann(1).await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    fixture.accept_offer(1, ANN).await.unwrap();
     fixture.drop_reservation(ANN, 1);
     // No other agent gets the conversation meanwhile.
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(2);
     fixture.advance_seconds(11).await;
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
     let view = fixture.agent_view(ANN);
     assert_eq!((view.used_slots, view.reservations[0].conversation), (1, conversation_id(1)));
     assert_eq!(view.reservations[0].state, ReservationState::Active);
@@ -338,17 +289,16 @@ async fn lost_reservation_is_restored() {
 
 #[tokio::test(start_paused = true)]
 async fn conversation_without_capacity_returns_to_queue() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     fixture.connect_agent(ANN, 2);
-    fixture.open_conversation(1).await;
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(1);
+    fixture.open_conversation(2);
     fixture.let_tasks_run().await;
-    accept_offer(&fixture, 1, ANN).await.unwrap();
-    accept_offer(&fixture, 2, ANN).await.unwrap();
+    fixture.accept_offer(1, ANN).await.unwrap();
+    fixture.accept_offer(2, ANN).await.unwrap();
     fixture.connect_agent(ANN, 1);
     fixture.drop_reservation(ANN, 1);
     fixture.advance_seconds(11).await;
     assert_eq!(fixture.summary_of(1).phase, ConversationPhase::Waiting);
-    assert!(is_assigned(&fixture.summary_of(2), ANN));
+    assert!(fixture.is_assigned(2, ANN));
 }

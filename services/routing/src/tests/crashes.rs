@@ -2,6 +2,7 @@
 //! instance must complete or revert the unfinished work.
 
 use super::fixture::*;
+use CrashTestEvent::*;
 use frontdesk_core::conversation::{
     Command, ConversationPhase, ConversationSummary, ParkRequest, TransferTarget, WakesOn,
 };
@@ -10,11 +11,10 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::Routing;
 use proptest::prelude::*;
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
-const AGENTS: [u128; 2] = [10, 11];
+const AGENTS: [u128; 2] = [ANN, BOB];
 const CAPACITY: u32 = 2;
 
 /// An external event.
@@ -42,131 +42,124 @@ enum CrashTestEvent {
 fn any_event() -> impl Strategy<Value = CrashTestEvent> {
     let any_conversation = || 1..5u128;
     prop_oneof![
-        4 => any_conversation().prop_map(CrashTestEvent::Open),
-        5 => any_conversation().prop_map(CrashTestEvent::Accept),
-        1 => any_conversation().prop_map(CrashTestEvent::Decline),
-        1 => any_conversation().prop_map(CrashTestEvent::VisitorCloses),
-        1 => any_conversation().prop_map(CrashTestEvent::AgentCloses),
-        1 => any_conversation().prop_map(CrashTestEvent::AgentTransfers),
-        2 => any_conversation().prop_map(CrashTestEvent::AgentParks),
-        2 => any_conversation().prop_map(CrashTestEvent::Wake),
-        2 => (any_conversation(), 0..2usize).prop_map(|(id, by)| CrashTestEvent::TakeOver(id, by)),
-        1 => any_conversation().prop_map(CrashTestEvent::ReturnToQueue),
-        1 => (0..2usize).prop_map(CrashTestEvent::AgentDisconnects),
-        1 => (0..2usize).prop_map(CrashTestEvent::AgentReconnects),
-        2 => prop_oneof![Just(1), Just(7), Just(25), Just(40)].prop_map(CrashTestEvent::AdvanceSeconds),
-        2 => (0..12usize).prop_map(CrashTestEvent::CrashAfterSteps),
-        2 => Just(CrashTestEvent::RestartRouting),
+        4 => any_conversation().prop_map(Open),
+        5 => any_conversation().prop_map(Accept),
+        1 => any_conversation().prop_map(Decline),
+        1 => any_conversation().prop_map(VisitorCloses),
+        1 => any_conversation().prop_map(AgentCloses),
+        1 => any_conversation().prop_map(AgentTransfers),
+        2 => any_conversation().prop_map(AgentParks),
+        2 => any_conversation().prop_map(Wake),
+        2 => (any_conversation(), 0..2usize).prop_map(|(id, by)| TakeOver(id, by)),
+        1 => any_conversation().prop_map(ReturnToQueue),
+        1 => (0..2usize).prop_map(AgentDisconnects),
+        1 => (0..2usize).prop_map(AgentReconnects),
+        2 => prop_oneof![Just(1), Just(7), Just(25), Just(40)].prop_map(AdvanceSeconds),
+        2 => (0..12usize).prop_map(CrashAfterSteps),
+        2 => Just(RestartRouting),
     ]
 }
 
 /// An agent answers an offer, and waits at most one second for the reply.
-async fn answer_offer(fixture: &Arc<RoutingFixture>, id: u128, accepts: bool) {
-    let Some(summary) = fixture.all_summaries().into_iter().find(|s| s.id == conversation_id(id))
+async fn answer_offer(fixture: &RoutingFixture, id: u128, accepts: bool) {
+    let Some(summary) =
+        fixture.roles.sessions.summaries().into_iter().find(|s| s.id == conversation_id(id))
     else {
         return;
     };
     let ConversationPhase::Offered(offer) = &summary.phase else {
         return;
     };
-    let principal = test_principal(UserRole::Agent, offer.agent.id.as_u128());
-    let routing = fixture.routing_service();
+    let caller = principal(UserRole::Agent, offer.agent.id.as_u128());
+    let routing = fixture.routing();
     let call = async {
         if accepts {
-            routing.accept_offer(&principal, summary.id, offer.id).await
+            routing.accept_offer(&caller, summary.id, offer.id).await
         } else {
-            routing.decline_offer(&principal, summary.id, offer.id, "").await
+            routing.decline_offer(&caller, summary.id, offer.id, "").await
         }
     };
     let _ = timeout(Duration::from_secs(1), call).await;
 }
 
-async fn take_over(fixture: &Arc<RoutingFixture>, id: u128, by: u128) {
-    let (routing, principal) =
-        (fixture.routing_service(), test_principal(UserRole::Supervisor, by));
-    let call = routing.take_over_conversation(&principal, conversation_id(id));
+async fn take_over(fixture: &RoutingFixture, id: u128, by: u128) {
+    let (routing, caller) = (fixture.routing(), principal(UserRole::Supervisor, by));
+    let call = routing.take_over_conversation(&caller, conversation_id(id));
     let _ = timeout(Duration::from_secs(1), call).await;
 }
 
-async fn return_to_queue(fixture: &RoutingFixture, id: u128) {
+fn return_to_queue(fixture: &RoutingFixture, id: u128) {
     let is_open = |s: &ConversationSummary| !matches!(s.phase, ConversationPhase::Closed { .. });
-    if fixture.all_summaries().iter().any(|s| s.id == conversation_id(id) && is_open(s)) {
+    if fixture.roles.sessions.summaries().iter().any(|s| s.id == conversation_id(id) && is_open(s))
+    {
         let command = Command::ForceRelease { agent: None };
-        fixture.send_client_command(UserRole::Supervisor, 12, id, command).await;
+        fixture.send_client_command(UserRole::Supervisor, SUE, id, command);
     }
 }
 
-async fn wake_if_parked(fixture: &RoutingFixture, id: u128) {
-    let summaries = fixture.all_summaries();
+fn wake_if_parked(fixture: &RoutingFixture, id: u128) {
+    let summaries = fixture.roles.sessions.summaries();
     if summaries.iter().any(|s| s.id == conversation_id(id) && s.phase.parking().is_some()) {
-        fixture.send_client_command(UserRole::Supervisor, 12, id, Command::Wake).await;
+        fixture.send_client_command(UserRole::Supervisor, SUE, id, Command::Wake);
     }
 }
 
-async fn close_as_visitor(fixture: &RoutingFixture, id: u128) {
-    if fixture.all_summaries().iter().any(|s| s.id == conversation_id(id)) {
-        fixture.send_client_command(UserRole::Visitor, id, id, Command::Close).await;
+fn close_as_visitor(fixture: &RoutingFixture, id: u128) {
+    if fixture.roles.sessions.summaries().iter().any(|s| s.id == conversation_id(id)) {
+        fixture.send_client_command(UserRole::Visitor, id, id, Command::Close);
     }
 }
 
 /// The agent who has the conversation sends a command.
-async fn send_as_assigned_agent(fixture: &RoutingFixture, id: u128, command: Command) {
-    let found = fixture.all_summaries().into_iter().find(|s| s.id == conversation_id(id));
+fn send_as_assigned_agent(fixture: &RoutingFixture, id: u128, command: Command) {
+    let found =
+        fixture.roles.sessions.summaries().into_iter().find(|s| s.id == conversation_id(id));
     if let Some(ConversationPhase::Assigned { agent, .. }) = found.map(|s| s.phase) {
-        fixture.send_client_command(UserRole::Agent, agent.id.as_u128(), id, command).await;
+        fixture.send_client_command(UserRole::Agent, agent.id.as_u128(), id, command);
     }
 }
 
 async fn run_events_and_check(events: &[CrashTestEvent]) {
-    let fixture = RoutingFixture::new();
-    let mut routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     AGENTS.iter().for_each(|id| fixture.connect_agent(*id, CAPACITY));
     let mut opened = Vec::new();
     for event in events {
         match event {
-            CrashTestEvent::Open(id) if !opened.contains(id) => {
+            Open(id) if !opened.contains(id) => {
                 opened.push(*id);
-                fixture.open_conversation(*id).await;
+                fixture.open_conversation(*id);
             }
-            CrashTestEvent::Open(_) => {}
-            CrashTestEvent::Accept(id) => answer_offer(&fixture, *id, true).await,
-            CrashTestEvent::Decline(id) => answer_offer(&fixture, *id, false).await,
-            CrashTestEvent::VisitorCloses(id) => close_as_visitor(&fixture, *id).await,
-            CrashTestEvent::AgentCloses(id) => {
-                send_as_assigned_agent(&fixture, *id, Command::Close).await
-            }
-            CrashTestEvent::AgentTransfers(id) => {
-                let target = TransferTarget::Queue(sales_queue_id());
+            Open(_) => {}
+            Accept(id) => answer_offer(&fixture, *id, true).await,
+            Decline(id) => answer_offer(&fixture, *id, false).await,
+            VisitorCloses(id) => close_as_visitor(&fixture, *id),
+            AgentCloses(id) => send_as_assigned_agent(&fixture, *id, Command::Close),
+            AgentTransfers(id) => {
+                let target = TransferTarget::Queue(frontdesk_fakes::queue_id("sales"));
                 let transfer = Command::Transfer { target, note: "".into(), warm: false };
-                send_as_assigned_agent(&fixture, *id, transfer).await;
+                send_as_assigned_agent(&fixture, *id, transfer);
             }
-            CrashTestEvent::AgentParks(id) => {
+            AgentParks(id) => {
                 let request = ParkRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: None };
-                send_as_assigned_agent(&fixture, *id, Command::Park(request)).await;
+                send_as_assigned_agent(&fixture, *id, Command::Park(request));
             }
-            CrashTestEvent::Wake(id) => wake_if_parked(&fixture, *id).await,
-            CrashTestEvent::TakeOver(id, by) => take_over(&fixture, *id, AGENTS[*by]).await,
-            CrashTestEvent::ReturnToQueue(id) => return_to_queue(&fixture, *id).await,
-            CrashTestEvent::AgentDisconnects(agent) => fixture.disconnect_agent(AGENTS[*agent]),
-            CrashTestEvent::AgentReconnects(agent) => {
-                fixture.connect_agent(AGENTS[*agent], CAPACITY)
-            }
-            CrashTestEvent::AdvanceSeconds(secs) => fixture.advance_seconds(*secs).await,
-            CrashTestEvent::CrashAfterSteps(left) => fixture.set_steps_before_crash(Some(*left)),
-            CrashTestEvent::RestartRouting => {
-                drop(routing);
-                fixture.set_steps_before_crash(None);
-                routing = fixture.start_routing();
+            Wake(id) => wake_if_parked(&fixture, *id),
+            TakeOver(id, by) => take_over(&fixture, *id, AGENTS[*by]).await,
+            ReturnToQueue(id) => return_to_queue(&fixture, *id),
+            AgentDisconnects(agent) => fixture.disconnect_agent(AGENTS[*agent]),
+            AgentReconnects(agent) => fixture.connect_agent(AGENTS[*agent], CAPACITY),
+            AdvanceSeconds(secs) => fixture.advance_seconds(*secs).await,
+            CrashAfterSteps(left) => fixture.roles.calls.crash_after_steps(*left),
+            RestartRouting => {
+                fixture.restart_routing();
             }
         }
         fixture.let_tasks_run().await;
         assert_capacity_is_respected(&fixture);
     }
     // All faults end: the agents are online, routing runs, and time passes.
-    drop(routing);
-    fixture.set_steps_before_crash(None);
     AGENTS.iter().for_each(|id| fixture.connect_agent(*id, CAPACITY));
-    let _routing = fixture.start_routing();
+    fixture.restart_routing();
     fixture.advance_seconds(120).await;
     assert_capacity_is_respected(&fixture);
     assert_reservations_match_conversations(&fixture);
@@ -177,19 +170,19 @@ async fn run_events_and_check(events: &[CrashTestEvent]) {
 /// reservations. The conversation itself guarantees that it has only one agent.
 fn assert_capacity_is_respected(fixture: &RoutingFixture) {
     let mut conversations_by_agent: HashMap<_, u32> = HashMap::new();
-    for summary in fixture.all_summaries() {
+    for summary in fixture.roles.sessions.summaries() {
         if let ConversationPhase::Assigned { agent, .. } = &summary.phase {
             *conversations_by_agent.entry(agent.agent_id()).or_default() += 1;
         }
     }
     assert!(conversations_by_agent.values().all(|n| *n <= CAPACITY), "{conversations_by_agent:?}");
-    assert!(fixture.all_agent_views().iter().all(|view| view.used_slots <= CAPACITY));
+    assert!(fixture.roles.presence.agent_views().iter().all(|view| view.used_slots <= CAPACITY));
 }
 
 /// Capacity is reserved exactly for the conversations that name the agent.
 fn assert_reservations_match_conversations(fixture: &RoutingFixture) {
-    let summaries = fixture.all_summaries();
-    for view in fixture.all_agent_views() {
+    let summaries = fixture.roles.sessions.summaries();
+    for view in fixture.roles.presence.agent_views() {
         for reservation in view.reservations.iter() {
             if matches!(reservation.state, ReservationState::WrapUp(_)) {
                 continue;
@@ -216,10 +209,12 @@ fn assert_reservations_match_conversations(fixture: &RoutingFixture) {
 /// pause take.
 fn assert_no_conversation_is_stuck(fixture: &RoutingFixture) {
     let has_free_capacity = fixture
-        .all_agent_views()
+        .roles
+        .presence
+        .agent_views()
         .iter()
         .any(|v| v.status == AgentStatus::Online && v.free_slots() > 0);
-    for summary in fixture.all_summaries() {
+    for summary in fixture.roles.sessions.summaries() {
         let is_refused = !summary.excluded_agents.is_empty();
         assert!(
             !has_free_capacity || is_refused || summary.phase != ConversationPhase::Waiting,
@@ -242,33 +237,19 @@ fn run_events(events: &[CrashTestEvent]) {
 fn crash_after_any_step_is_repaired() {
     for steps_before_crash in 0..24 {
         for remaining_events in [
-            vec![CrashTestEvent::Accept(1), CrashTestEvent::AgentCloses(1)],
-            vec![CrashTestEvent::Accept(1), CrashTestEvent::VisitorCloses(1)],
-            vec![CrashTestEvent::Accept(1), CrashTestEvent::AgentParks(1)],
-            vec![CrashTestEvent::Accept(1), CrashTestEvent::AgentParks(1), CrashTestEvent::Wake(1)],
-            vec![CrashTestEvent::Decline(1), CrashTestEvent::Accept(1)],
-            vec![CrashTestEvent::AdvanceSeconds(25), CrashTestEvent::Accept(1)],
-            vec![
-                CrashTestEvent::Accept(1),
-                CrashTestEvent::TakeOver(1, 0),
-                CrashTestEvent::TakeOver(1, 1),
-            ],
-            vec![CrashTestEvent::TakeOver(1, 1), CrashTestEvent::ReturnToQueue(1)],
-            vec![
-                CrashTestEvent::Accept(1),
-                CrashTestEvent::AgentDisconnects(0),
-                CrashTestEvent::AgentDisconnects(1),
-                CrashTestEvent::AdvanceSeconds(40),
-            ],
+            vec![Accept(1), AgentCloses(1)],
+            vec![Accept(1), VisitorCloses(1)],
+            vec![Accept(1), AgentParks(1)],
+            vec![Accept(1), AgentParks(1), Wake(1)],
+            vec![Decline(1), Accept(1)],
+            vec![AdvanceSeconds(25), Accept(1)],
+            vec![Accept(1), TakeOver(1, 0), TakeOver(1, 1)],
+            vec![TakeOver(1, 1), ReturnToQueue(1)],
+            vec![Accept(1), AgentDisconnects(0), AgentDisconnects(1), AdvanceSeconds(40)],
         ] {
-            let mut events =
-                vec![CrashTestEvent::CrashAfterSteps(steps_before_crash), CrashTestEvent::Open(1)];
+            let mut events = vec![CrashAfterSteps(steps_before_crash), Open(1)];
             events.extend(remaining_events);
-            events.extend([
-                CrashTestEvent::RestartRouting,
-                CrashTestEvent::AdvanceSeconds(12),
-                CrashTestEvent::Accept(1),
-            ]);
+            events.extend([RestartRouting, AdvanceSeconds(12), Accept(1)]);
             run_events(&events);
         }
     }

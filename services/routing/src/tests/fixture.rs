@@ -1,198 +1,115 @@
-//! The other roles in memory: the actual state machines for conversations, presence and queues
-//! behind the traits. Tests can let routing crash at any step.
+//! Routing between the fake roles. Agents and conversations are numbers, and conversation `n`
+//! belongs to visitor `n`.
 
 use crate::service::{RoutingDeps, RoutingService, RunningRouting, start_routing};
 use crate::settings::RoutingSettings;
+use frontdesk_bus::{Bus as _, Subscription, SubscriptionItem};
 use frontdesk_core::conversation::{
-    Command, CommandOutcome, Conversation, ConversationSummary, StartRequest,
+    Command, ConversationPhase, ConversationSummary, Offer, StartRequest,
 };
-use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, QueueId, SiteId};
-use frontdesk_core::presence::{
-    AgentKey, AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, PresenceCommand,
-    PresenceReply, PresenceState, RequestId, build_node_id,
-};
+use frontdesk_core::ids::OfferId;
+use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView, PresenceAction};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::queue::{PriorityAndWeight, SiteQueues};
-use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::internal::AgentNotice;
+use frontdesk_core::time::Millis;
+use frontdesk_fakes::{
+    FakePresence, FakeRoles, TestClock, at_second, start_request, test_gateway_id, test_principal,
+};
+use frontdesk_proto::internal::{DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
-use frontdesk_rpc::*;
+use frontdesk_rpc::{ApiError, Routing as _, ShardOwnership, SiteConfig};
+use futures::FutureExt as _;
 use prost::Message as _;
-use std::collections::BTreeMap;
-use std::future::pending;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::cell::RefCell;
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::broadcast;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use uuid::Uuid;
+
+pub(super) use frontdesk_fakes::{agent_id, conversation_id, demo_site};
 
 pub(super) const OFFER_SECS: u64 = 20;
 pub(super) const WRAP_UP_SECS: u64 = 30;
-const PRIORITY_AND_WEIGHT: PriorityAndWeight = PriorityAndWeight { priority_minutes: 0, weight: 1 };
+pub(super) const ANN: u128 = 10;
+pub(super) const BOB: u128 = 11;
+pub(super) const SUE: u128 = 12;
 
-pub(super) fn site_id() -> SiteId {
-    "shop".parse().unwrap()
-}
-
-pub(super) fn sales_queue_id() -> QueueId {
-    "sales".parse().unwrap()
-}
-
-pub(super) fn agent_id(id: u128) -> AgentId {
-    AgentId::from_uuid(Uuid::from_u128(id))
-}
-
-pub(super) fn conversation_id(id: u128) -> ConversationId {
-    ConversationId::from_uuid(Uuid::from_u128(id))
-}
-
-pub(super) fn test_principal(role: UserRole, id: u128) -> Principal {
-    Principal { site: site_id(), role, id: Uuid::from_u128(id), name: "".into(), is_bot: false }
-}
-
-fn gateway_id() -> NodeId {
-    build_node_id("gw", 1).unwrap()
-}
-
-pub(super) struct RoutingFixtureState {
-    pub(super) conversations: BTreeMap<ConversationId, Conversation>,
-    pub(super) presence_state: PresenceState,
-    last_log_index: u64,
-    pub(super) queues: SiteQueues,
-    pub(super) published_notices: Vec<AgentNotice>,
-    /// Remaining steps. After the last one routing hangs as if it had crashed.
-    steps_before_crash: Option<usize>,
-    routing_service: Option<Arc<RoutingService>>,
-    /// Whether notifications are lost.
-    loses_notifications: bool,
-    pub(super) next_queue_read_panics: bool,
+pub(super) fn principal(role: UserRole, n: u128) -> Principal {
+    test_principal(role, Uuid::from_u128(n))
 }
 
 pub(super) struct RoutingFixture {
-    state: Mutex<RoutingFixtureState>,
-    pub(super) agent_changes: broadcast::Sender<PresenceChange>,
-    pub(super) queue_changes: broadcast::Sender<QueueChange>,
-    started_at: Instant,
-    /// In milliseconds.
-    pub(super) clock_error: AtomicU64,
-    pub(super) config: Arc<SiteConfig>,
-    /// For futures that outlive the borrow of a trait's `&self`.
-    pub(super) self_ref: Weak<Self>,
+    pub(super) roles: FakeRoles,
+    pub(super) clock: Arc<TestClock>,
+    routing: RefCell<Option<(Arc<RoutingService>, RunningRouting)>>,
+    gateway: RefCell<Box<dyn Subscription>>,
 }
 
 impl RoutingFixture {
-    pub(super) fn new() -> Arc<Self> {
-        Self::with_site_config(|_| {})
+    /// Routing does not run yet.
+    pub(super) fn new() -> Self {
+        let clock = TestClock::running_from(at_second(1_700_000_000));
+        let roles = FakeRoles::new(clock.clone());
+        roles.desk.site.lock().queue("sales").offer_timeout = Millis::from_secs(OFFER_SECS);
+        roles.desk.site.lock().queue("sales").wrap_up = Millis::from_secs(WRAP_UP_SECS);
+        let gateway = roles.bus.subscribe_as_gateway(test_gateway_id()).into();
+        Self { roles, clock, routing: RefCell::default(), gateway }
     }
 
-    /// Creates a fixture with a changed site configuration.
-    pub(super) fn with_site_config(change: impl FnOnce(&mut SiteConfig)) -> Arc<Self> {
-        let queue = QueueConfig {
-            offer_timeout: Millis::from_secs(OFFER_SECS),
-            wrap_up: Millis::from_secs(WRAP_UP_SECS),
-            ..QueueConfig::queue_with_defaults(sales_queue_id())
-        };
-        let mut config = SiteConfig {
-            id: site_id(),
-            default_queue: sales_queue_id(),
-            queues: vec![queue],
-            ..SiteConfig::default()
-        };
-        change(&mut config);
-        let fixture = Arc::new_cyclic(|self_ref| Self {
-            state: Mutex::new(RoutingFixtureState {
-                conversations: BTreeMap::new(),
-                presence_state: PresenceState::default(),
-                last_log_index: 0,
-                queues: SiteQueues::default(),
-                published_notices: vec![],
-                steps_before_crash: None,
-                routing_service: None,
-                loses_notifications: false,
-                next_queue_read_panics: false,
-            }),
-            agent_changes: broadcast::channel(256).0,
-            queue_changes: broadcast::channel(256).0,
-            started_at: Instant::now(),
-            clock_error: AtomicU64::new(0),
-            config: Arc::new(config),
-            self_ref: self_ref.clone(),
-        });
-        let join_gateway = PresenceAction::JoinNode {
-            node: gateway_id(),
-            role: NodeRole::Gateway,
-            address: "".into(),
-            delivery_key: None,
-        };
-        fixture.expect_presence_action(join_gateway);
+    pub(super) fn start() -> Self {
+        Self::start_with_config(|_| {})
+    }
+
+    pub(super) fn start_with_config(change: impl FnOnce(&mut SiteConfig)) -> Self {
+        let fixture = Self::new();
+        fixture.roles.desk.change_config(change);
+        fixture.restart_routing();
         fixture
     }
 
-    pub(super) fn lock_state(&self) -> MutexGuard<'_, RoutingFixtureState> {
-        self.state.lock().unwrap()
+    /// Ann is the only agent, has this capacity, and is offered conversation 1.
+    pub(super) async fn with_offer_to_ann(capacity: u32) -> Self {
+        let fixture = Self::start();
+        fixture.connect_agent(ANN, capacity);
+        fixture.open_conversation(1);
+        fixture.let_tasks_run().await;
+        fixture
     }
 
-    pub(super) fn now(&self) -> Timestamp {
-        Timestamp::from_millis(1_700_000_000_000 + self.clock_error.load(Ordering::Relaxed))
-            + Millis::from(self.started_at.elapsed())
-    }
-
-    pub(super) fn routing_deps(self: &Arc<Self>) -> RoutingDeps {
-        let clock: Arc<dyn Clock> = {
-            let fixture = self.clone();
-            Arc::new(move || fixture.now())
-        };
+    pub(super) fn routing_deps(&self) -> RoutingDeps {
         RoutingDeps {
-            sessions: self.clone(),
-            presence: self.clone(),
-            queueing: self.clone(),
-            desk: self.clone(),
-            bus: self.clone(),
-            owned_shards: frontdesk_rpc::ShardOwnership::owning_all_shards(),
-            clock,
+            sessions: self.roles.sessions.clone(),
+            presence: self.roles.presence.clone(),
+            queueing: self.roles.queueing.clone(),
+            desk: self.roles.desk.clone(),
+            bus: self.roles.bus.clone(),
+            owned_shards: ShardOwnership::owning_all_shards(),
+            clock: self.clock.clone(),
         }
     }
 
-    /// Starts routing. An instance that is still running is aborted at any point.
-    pub(super) fn start_routing(self: &Arc<Self>) -> RunningRouting {
+    /// Dropping the result aborts routing at any point, like a crash.
+    pub(super) fn take_running_routing(&self) -> RunningRouting {
+        self.routing.take().unwrap().1
+    }
+
+    /// Aborts the instance that still runs, and ends all faults.
+    pub(super) fn restart_routing(&self) {
+        drop(self.routing.take());
+        self.roles.calls.heal();
         let (service, running) = start_routing(self.routing_deps(), &RoutingSettings::default());
-        self.lock_state().routing_service = Some(service);
-        running
+        *self.roles.sessions.routing.lock() = Some(service.clone());
+        self.routing.replace(Some((service, running)));
     }
 
-    pub(super) fn routing_service(&self) -> Arc<RoutingService> {
-        self.lock_state().routing_service.clone().unwrap()
-    }
-
-    pub(super) fn set_steps_before_crash(&self, steps_before_crash: Option<usize>) {
-        self.lock_state().steps_before_crash = steps_before_crash;
-    }
-
-    pub(super) fn set_loses_notifications(&self, loses_notifications: bool) {
-        self.lock_state().loses_notifications = loses_notifications;
-    }
-
-    /// Every changing call passes here twice: before and after it takes effect.
-    pub(super) async fn count_step_or_hang(&self) {
-        let is_crashed = match &mut self.lock_state().steps_before_crash {
-            None => false,
-            Some(0) => true,
-            Some(left) => {
-                *left -= 1;
-                false
-            }
-        };
-        if is_crashed {
-            pending::<()>().await;
-        }
+    pub(super) fn routing(&self) -> Arc<RoutingService> {
+        self.routing.borrow().as_ref().unwrap().0.clone()
     }
 
     /// Advances the time second by second, including presence's timeouts.
     pub(super) async fn advance_seconds(&self, secs: u64) {
         for _ in 0..secs {
             sleep(Duration::from_secs(1)).await;
-            self.expect_presence_action(PresenceAction::Expire);
+            self.roles.presence.expect_action(PresenceAction::Expire);
         }
     }
 
@@ -201,170 +118,90 @@ impl RoutingFixture {
         sleep(Duration::from_millis(20)).await;
     }
 
-    /// Applies a command to presence at once, and returns the reply.
-    pub(super) fn apply_presence_action(&self, action: PresenceAction) -> PresenceReply {
-        let mut state = self.lock_state();
-        state.last_log_index += 1;
-        let (index, now) = (state.last_log_index, self.now());
-        let request = RequestId::from_uuid(Uuid::now_v7());
-        let applied = state
-            .presence_state
-            .apply_command(index, PresenceCommand { request, proposed_at: now, action });
-        drop(state);
-        for agent in applied.changed_agents {
-            let _ = self.agent_changes.send(PresenceChange { agent });
-        }
-        applied.reply
+    pub(super) fn connect_agent(&self, agent: u128, capacity: u32) {
+        let profile = AgentProfile { capacity, ..AgentProfile::default() };
+        self.roles.presence.connect_agent(agent_id(agent), profile);
     }
 
-    /// Sends a command that presence must not refuse.
-    pub(super) fn expect_presence_action(&self, action: PresenceAction) {
-        let reply = self.apply_presence_action(action);
-        assert!(!matches!(reply, PresenceReply::Refused(_)), "{reply}");
+    pub(super) fn disconnect_agent(&self, agent: u128) {
+        self.roles.presence.disconnect_agent(agent_id(agent));
     }
 
-    pub(super) fn connect_agent(&self, id: u128, capacity: u32) {
-        self.connect_agent_with_profile(id, AgentProfile { capacity, ..AgentProfile::default() });
+    pub(super) fn set_agent_status(&self, agent: u128, status: AgentStatus) {
+        self.roles.presence.set_status(agent_id(agent), status);
     }
 
-    pub(super) fn connect_agent_with_profile(&self, id: u128, profile: AgentProfile) {
-        let connection = ConnectionId::from_uuid(Uuid::from_u128(id));
-        let (key, gateway) = (agent_key(id), gateway_id());
-        self.expect_presence_action(PresenceAction::Connect { key, profile, gateway, connection });
-        self.set_agent_status(id, AgentStatus::Online);
-    }
-
-    pub(super) fn disconnect_agent(&self, id: u128) {
-        let connection = ConnectionId::from_uuid(Uuid::from_u128(id));
-        let action =
-            PresenceAction::Disconnect { key: agent_key(id), gateway: gateway_id(), connection };
-        self.expect_presence_action(action);
-    }
-
-    pub(super) fn set_agent_status(&self, id: u128, status: AgentStatus) {
-        let reason = "".into();
-        self.expect_presence_action(PresenceAction::SetStatus {
-            key: agent_key(id),
-            status,
-            reason,
-        });
+    pub(super) fn agent_view(&self, agent: u128) -> Arc<AgentView> {
+        self.roles.presence.agent_view(agent_id(agent))
     }
 
     /// Presence loses the reservation of an agent for a conversation.
-    pub(super) fn drop_reservation(&self, id: u128, conversation: u128) {
-        let (conversation, wrap_up) = (conversation_id(conversation), Millis::ZERO);
-        self.expect_presence_action(PresenceAction::Release {
-            key: agent_key(id),
-            conversation,
-            wrap_up,
+    pub(super) fn drop_reservation(&self, agent: u128, n: u128) {
+        self.roles.presence.expect_action(PresenceAction::Release {
+            key: FakePresence::key_of(agent_id(agent)),
+            conversation: conversation_id(n),
+            wrap_up: Millis::ZERO,
             away_after_missed: None,
         });
     }
 
-    /// A visitor opens the conversation with this number.
-    pub(super) async fn open_conversation(&self, id: u128) {
-        self.open_conversation_in_language(id, "").await;
+    pub(super) fn open_conversation(&self, n: u128) {
+        self.open_conversation_in_language(n, "");
     }
 
-    /// Like `open_conversation`, with the visitor's language.
-    pub(super) async fn open_conversation_in_language(&self, id: u128, language: &str) {
-        let start = StartRequest {
-            queue: sales_queue_id(),
-            attributes: BTreeMap::new(),
-            page: "".into(),
-            language: language.into(),
-            channel: None,
-            time_zone: None,
-            consent_version: None,
-            extra_priority_minutes: 0,
-            first_message: None,
-            customer: None,
-            invitation: None,
-        };
-        let origin = Origin::Client(test_principal(UserRole::Visitor, id));
-        let opened = Conversation::start_conversation(
-            conversation_id(id),
-            &origin,
-            &Command::Start(start),
-            self.now(),
-        );
-        let conversation = opened.unwrap().0;
-        let summary = Arc::new(conversation.summary());
-        self.lock_state().conversations.insert(conversation_id(id), conversation);
-        self.announce_summary(summary).await;
+    pub(super) fn open_conversation_in_language(&self, n: u128, language: &str) {
+        let start = StartRequest { language: language.into(), ..start_request("sales") };
+        self.send_client_command(UserRole::Visitor, n, n, Command::Start(start));
     }
 
-    /// A client sends a command. It does not count as a step of routing.
-    pub(super) async fn send_client_command(
-        &self,
-        role: UserRole,
-        id: u128,
-        conversation: u128,
-        command: Command,
-    ) {
-        let origin = Origin::Client(test_principal(role, id));
-        let conversation = conversation_id(conversation);
-        self.apply_command(CommandEnvelope { conversation, origin, command }).await.unwrap();
+    /// It does not count as a step of routing.
+    pub(super) fn send_client_command(&self, role: UserRole, by: u128, n: u128, command: Command) {
+        let origin = Origin::Client(principal(role, by));
+        self.roles.sessions.apply_command(conversation_id(n), &origin, &command).unwrap();
     }
 
-    pub(super) async fn apply_command(
-        &self,
-        envelope: CommandEnvelope,
-    ) -> Result<CommandOutcome, ApiError> {
-        let (summary, outcome) = {
-            let mut state = self.lock_state();
-            let found = state.conversations.get_mut(&envelope.conversation);
-            let conversation = found.ok_or_else(|| ApiError::NotFound("conversation".into()))?;
-            let step =
-                conversation.apply_command(&envelope.origin, &envelope.command, self.now())?;
-            (Arc::new(conversation.summary()), step.outcome)
-        };
-        self.announce_summary(summary).await;
-        Ok(outcome)
+    pub(super) fn summary_of(&self, n: u128) -> ConversationSummary {
+        self.roles.sessions.summary(conversation_id(n))
     }
 
-    async fn announce_summary(&self, summary: Arc<ConversationSummary>) {
-        let (change, router) = {
-            let mut state = self.lock_state();
-            let service = state.routing_service.clone().filter(|_| !state.loses_notifications);
-            (state.queues.apply_summary(&summary, PRIORITY_AND_WEIGHT), service)
-        };
-        for queue in change.changed_queues {
-            let _ =
-                self.queue_changes.send(QueueChange { queue: QueueKey { site: site_id(), queue } });
-        }
-        if let Some(service) = router {
-            let _ = service.observe_changed_conversations(vec![summary]).await;
+    pub(super) fn open_offer(&self, n: u128) -> Option<Offer> {
+        match self.summary_of(n).phase {
+            ConversationPhase::Offered(offer) => Some(offer),
+            _ => None,
         }
     }
 
-    pub(super) fn summary_of(&self, id: u128) -> ConversationSummary {
-        self.lock_state().conversations[&conversation_id(id)].summary()
+    #[track_caller]
+    pub(super) fn expect_offer(&self, n: u128, agent: u128) -> OfferId {
+        let offer = self.open_offer(n).filter(|offer| offer.agent.id.as_u128() == agent);
+        offer.unwrap_or_else(|| panic!("not offered to {agent}: {:?}", self.summary_of(n).phase)).id
     }
 
-    pub(super) fn all_summaries(&self) -> Vec<ConversationSummary> {
-        self.lock_state().conversations.values().map(Conversation::summary).collect()
+    pub(super) fn is_assigned(&self, n: u128, to: u128) -> bool {
+        let phase = self.summary_of(n).phase;
+        matches!(phase, ConversationPhase::Assigned { agent, .. } if agent.id.as_u128() == to)
     }
 
-    pub(super) fn agent_view(&self, id: u128) -> Arc<AgentView> {
-        self.lock_state().presence_state.find_agent(&agent_key(id)).unwrap().clone()
+    pub(super) async fn accept_offer(&self, n: u128, by: u128) -> Result<(), ApiError> {
+        let (offer, agent) = (self.expect_offer(n, by), principal(UserRole::Agent, by));
+        self.routing().accept_offer(&agent, conversation_id(n), offer).await
     }
 
-    pub(super) fn all_agent_views(&self) -> Vec<Arc<AgentView>> {
-        self.lock_state().presence_state.agents().cloned().collect()
+    pub(super) async fn decline_offer(&self, n: u128, by: u128) -> Result<(), ApiError> {
+        let (offer, agent) = (self.expect_offer(n, by), principal(UserRole::Agent, by));
+        self.routing().decline_offer(&agent, conversation_id(n), offer, "lunch").await
     }
 
-    /// The notices that agents received since the last call.
+    /// The notices that agents received since the last call, each with its assigned conversation.
     pub(super) fn take_notices(&self) -> Vec<(Option<Frame>, Vec<u8>)> {
-        let notices = std::mem::take(&mut self.lock_state().published_notices);
-        let frame = |bytes: &[u8]| ServerFrame::decode(bytes).unwrap().frame;
+        let (mut gateway, mut notices) = (self.gateway.borrow_mut(), Vec::new());
+        while let Some(Some(SubscriptionItem::Batch(batch))) = gateway.recv().now_or_never() {
+            for delivery in DeliveryBatch::decode(batch).unwrap().deliveries {
+                let Some(Kind::AgentNotice(notice)) = delivery.kind else { continue };
+                let frame = ServerFrame::decode(notice.encoded_frame).unwrap().frame;
+                notices.push((frame, notice.assigned_conversation_id.to_vec()));
+            }
+        }
         notices
-            .into_iter()
-            .map(|n| (frame(&n.encoded_frame), n.assigned_conversation_id.to_vec()))
-            .collect()
     }
-}
-
-fn agent_key(id: u128) -> AgentKey {
-    AgentKey { site: site_id(), agent: agent_id(id) }
 }

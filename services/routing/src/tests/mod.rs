@@ -2,7 +2,6 @@
 
 mod assignment;
 mod crashes;
-mod fake_roles;
 mod fixture;
 mod parking;
 mod queue_rules;

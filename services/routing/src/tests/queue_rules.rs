@@ -1,46 +1,25 @@
 //! Tests the rules of queues: automatic acceptance, counting and limits.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::OfferId;
+use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
 use frontdesk_core::presence::{AgentProfile, AgentStatus, ReservationState};
-use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_rpc::{Routing, SiteConfig};
+use frontdesk_rpc::SiteConfig;
 use std::sync::Arc;
-
-const ANN: u128 = 10;
-const BOB: u128 = 11;
 
 fn matching_rules(rules: MatchingRules) -> impl FnOnce(&mut SiteConfig) {
     move |config| config.queues[0].rules = Arc::new(rules)
 }
 
-fn agent_principal(id: u128) -> Principal {
-    test_principal(UserRole::Agent, id)
-}
-
-fn open_offer_id(summary: &ConversationSummary) -> Option<OfferId> {
-    match &summary.phase {
-        ConversationPhase::Offered(offer) => Some(offer.id),
-        _ => None,
-    }
-}
-
-fn is_assigned(summary: &ConversationSummary, id: u128) -> bool {
-    matches!(&summary.phase, ConversationPhase::Assigned { agent, .. } if agent.agent_id() == Some(agent_id(id)))
-}
-
 #[tokio::test(start_paused = true)]
 async fn automatic_acceptance_assigns_at_once() {
     let rules = MatchingRules { acceptance: AcceptanceMode::Auto, ..MatchingRules::default() };
-    let fixture = RoutingFixture::with_site_config(matching_rules(rules));
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start_with_config(matching_rules(rules));
     fixture.connect_agent(ANN, 1);
-    fixture.open_conversation(1).await;
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(1);
+    fixture.open_conversation(2);
     fixture.let_tasks_run().await;
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
     assert_eq!(
         fixture.summary_of(2).phase,
@@ -60,41 +39,38 @@ async fn automatic_acceptance_assigns_at_once() {
 #[tokio::test(start_paused = true)]
 async fn unservable_conversations_do_not_block_later_ones() {
     let language = Some(LanguageRequirement { require: true, relax_after: None });
-    let fixture = RoutingFixture::with_site_config(matching_rules(MatchingRules {
+    let fixture = RoutingFixture::start_with_config(matching_rules(MatchingRules {
         language_rule: language,
         ..MatchingRules::default()
     }));
-    let _routing = fixture.start_routing();
     let languages = vec!["de".parse().unwrap()];
     let german = AgentProfile { languages, capacity: 1, ..AgentProfile::default() };
-    fixture.connect_agent_with_profile(BOB, german);
+    fixture.roles.presence.connect_agent(agent_id(BOB), german);
     fixture.set_agent_status(BOB, AgentStatus::Busy);
     for n in 1..=100 {
-        fixture.open_conversation_in_language(n, "de").await;
+        fixture.open_conversation_in_language(n, "de");
     }
-    fixture.open_conversation(101).await;
+    fixture.open_conversation(101);
     fixture.connect_agent(ANN, 1);
     fixture.let_tasks_run().await;
-    let offered: Vec<u128> =
-        (1..=101).filter(|n| open_offer_id(&fixture.summary_of(*n)).is_some()).collect();
+    let offered: Vec<u128> = (1..=101).filter(|n| fixture.open_offer(*n).is_some()).collect();
     assert_eq!(offered, [101]);
     fixture.set_agent_status(BOB, AgentStatus::Online);
     fixture.let_tasks_run().await;
-    assert!(open_offer_id(&fixture.summary_of(1)).is_some());
+    assert!(fixture.open_offer(1).is_some());
 }
 
 #[tokio::test(start_paused = true)]
 async fn agent_who_misses_offers_is_set_to_away() {
-    let fixture = RoutingFixture::with_site_config(|config| config.away_after_missed = Some(2));
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start_with_config(|config| config.away_after_missed = Some(2));
     fixture.connect_agent(ANN, 1);
-    fixture.open_conversation(1).await;
+    fixture.open_conversation(1);
     fixture.let_tasks_run().await;
     fixture.advance_seconds(OFFER_SECS + 1).await;
     assert_eq!((fixture.agent_view(ANN).missed_offers, fixture.agent_view(ANN).used_slots), (1, 0));
     // Offered again, because Ann is the only agent.
     fixture.advance_seconds(6).await;
-    assert!(open_offer_id(&fixture.summary_of(1)).is_some());
+    assert!(fixture.open_offer(1).is_some());
     fixture.advance_seconds(OFFER_SECS + 1).await;
     let view = fixture.agent_view(ANN);
     assert_eq!(
@@ -105,12 +81,7 @@ async fn agent_who_misses_offers_is_set_to_away() {
     assert_eq!(fixture.summary_of(1).phase, ConversationPhase::Waiting, "no agent is online");
     fixture.connect_agent(BOB, 1);
     fixture.let_tasks_run().await;
-    let offer = open_offer_id(&fixture.summary_of(1)).unwrap();
-    fixture
-        .routing_service()
-        .accept_offer(&agent_principal(BOB), conversation_id(1), offer)
-        .await
-        .unwrap();
+    fixture.accept_offer(1, BOB).await.unwrap();
     // When Ann returns, the count starts from zero.
     fixture.set_agent_status(ANN, AgentStatus::Online);
     assert_eq!(fixture.agent_view(ANN).missed_offers, 0);
@@ -118,17 +89,11 @@ async fn agent_who_misses_offers_is_set_to_away() {
 
 #[tokio::test(start_paused = true)]
 async fn declined_offer_does_not_count_as_missed() {
-    let fixture = RoutingFixture::with_site_config(|config| config.away_after_missed = Some(1));
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start_with_config(|config| config.away_after_missed = Some(1));
     fixture.connect_agent(ANN, 2);
-    fixture.open_conversation(1).await;
+    fixture.open_conversation(1);
     fixture.let_tasks_run().await;
-    let offer = open_offer_id(&fixture.summary_of(1)).unwrap();
-    fixture
-        .routing_service()
-        .decline_offer(&agent_principal(ANN), conversation_id(1), offer, "lunch")
-        .await
-        .unwrap();
+    fixture.decline_offer(1, ANN).await.unwrap();
     fixture.let_tasks_run().await;
     assert_eq!(
         (fixture.agent_view(ANN).missed_offers, fixture.agent_view(ANN).status),
@@ -138,14 +103,13 @@ async fn declined_offer_does_not_count_as_missed() {
 
 #[tokio::test(start_paused = true)]
 async fn queue_limit_per_agent_is_respected() {
-    let fixture = RoutingFixture::with_site_config(matching_rules(MatchingRules {
+    let fixture = RoutingFixture::start_with_config(matching_rules(MatchingRules {
         max_per_agent: Some(1),
         ..MatchingRules::default()
     }));
-    let _routing = fixture.start_routing();
     fixture.connect_agent(ANN, 5);
     for id in 1..=3 {
-        fixture.open_conversation(id).await;
+        fixture.open_conversation(id);
     }
     fixture.let_tasks_run().await;
     fixture.advance_seconds(5).await;
@@ -158,36 +122,34 @@ async fn queue_limit_per_agent_is_respected() {
 
 #[tokio::test(start_paused = true)]
 async fn limit_of_active_conversations_per_queue_is_respected() {
-    let fixture = RoutingFixture::with_site_config(matching_rules(MatchingRules {
+    let fixture = RoutingFixture::start_with_config(matching_rules(MatchingRules {
         max_active: Some(2),
         ..MatchingRules::default()
     }));
-    let _routing = fixture.start_routing();
     fixture.connect_agent(ANN, 5);
     fixture.connect_agent(BOB, 5);
     for id in 1..=4 {
-        fixture.open_conversation(id).await;
+        fixture.open_conversation(id);
     }
     fixture.let_tasks_run().await;
     fixture.advance_seconds(5).await;
-    let offered = (1..=4).filter(|id| open_offer_id(&fixture.summary_of(*id)).is_some()).count();
+    let offered = (1..=4).filter(|id| fixture.open_offer(*id).is_some()).count();
     assert_eq!(offered, 2);
 }
 
 /// A round has a maximum number of offers. The next round follows at once and makes the rest.
 #[tokio::test(start_paused = true)]
 async fn conversations_beyond_round_limit_are_offered_next() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     for id in 1..=300 {
-        fixture.open_conversation(id).await;
+        fixture.open_conversation(id);
     }
     for id in 0..4 {
         fixture.connect_agent(1_000 + id, 80);
     }
     fixture.let_tasks_run().await;
     fixture.advance_seconds(1).await;
-    let offered = (1..=300).filter(|id| open_offer_id(&fixture.summary_of(*id)).is_some()).count();
+    let offered = (1..=300).filter(|id| fixture.open_offer(*id).is_some()).count();
     // A round reads the first 256 conversations of a queue. Offered ones make room for the others.
     assert_eq!(offered, 300);
 }

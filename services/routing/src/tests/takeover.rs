@@ -1,54 +1,35 @@
 //! Tests taking conversations over, returning them to the queue, and guests.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary, QueuedReason};
+use frontdesk_core::conversation::{Command, QueuedReason};
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_proto::v1::{OfferOutcome, ServerFrame, server_frame::Frame};
 use frontdesk_rpc::{ApiError, Routing};
 use prost::Message as _;
-use std::sync::Arc;
-
-const ANN: u128 = 10;
-const SUE: u128 = 12;
-
-fn is_assigned(summary: &ConversationSummary, agent_number: u128) -> bool {
-    matches!(&summary.phase, ConversationPhase::Assigned { agent, .. } if agent.agent_id() == Some(agent_id(agent_number)))
-}
 
 async fn take_over(fixture: &RoutingFixture, role: UserRole, id: u128) -> Result<(), ApiError> {
-    let result = fixture
-        .routing_service()
-        .take_over_conversation(&test_principal(role, SUE), conversation_id(id))
-        .await;
+    let result =
+        fixture.routing().take_over_conversation(&principal(role, SUE), conversation_id(id)).await;
     fixture.let_tasks_run().await;
     result
 }
 
 /// Ann has conversation 1. Sue is online but gets no offers.
-async fn fixture_with_assigned_conversation()
--> (Arc<RoutingFixture>, crate::service::RunningRouting) {
-    let fixture = RoutingFixture::new();
-    let routing = fixture.start_routing();
-    fixture.connect_agent(ANN, 1);
-    fixture.open_conversation(1).await;
-    fixture.let_tasks_run().await;
-    let ConversationPhase::Offered(offer) = fixture.summary_of(1).phase else {
-        panic!("the conversation is not offered")
-    };
-    let ann = test_principal(UserRole::Agent, ANN);
-    fixture.routing_service().accept_offer(&ann, conversation_id(1), offer.id).await.unwrap();
+async fn fixture_with_assigned_conversation() -> RoutingFixture {
+    let fixture = RoutingFixture::with_offer_to_ann(1).await;
+    fixture.accept_offer(1, ANN).await.unwrap();
     fixture.connect_agent(SUE, 1);
     fixture.let_tasks_run().await;
     fixture.take_notices();
-    (fixture, routing)
+    fixture
 }
 
 #[tokio::test(start_paused = true)]
 async fn takeover_moves_capacity_to_supervisor() {
-    let (fixture, _routing) = fixture_with_assigned_conversation().await;
+    let fixture = fixture_with_assigned_conversation().await;
     take_over(&fixture, UserRole::Supervisor, 1).await.unwrap();
-    assert!(is_assigned(&fixture.summary_of(1), SUE));
+    assert!(fixture.is_assigned(1, SUE));
     assert_eq!(fixture.agent_view(SUE).reservations[0].state, ReservationState::Active);
     assert!(
         matches!(fixture.agent_view(ANN).reservations[0].state, ReservationState::WrapUp(_)),
@@ -68,14 +49,13 @@ async fn takeover_moves_capacity_to_supervisor() {
 
 #[tokio::test(start_paused = true)]
 async fn supervisor_takes_over_own_offer() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     fixture.connect_agent(SUE, 1);
-    fixture.open_conversation(1).await;
+    fixture.open_conversation(1);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.agent_view(SUE).used_slots, 1);
     take_over(&fixture, UserRole::Supervisor, 1).await.unwrap();
-    assert!(is_assigned(&fixture.summary_of(1), SUE));
+    assert!(fixture.is_assigned(1, SUE));
     fixture.advance_seconds(40).await;
     assert_eq!(
         fixture.agent_view(SUE).reservations[0].state,
@@ -86,20 +66,18 @@ async fn supervisor_takes_over_own_offer() {
 
 #[tokio::test(start_paused = true)]
 async fn takeover_withdraws_offers_and_takes_waiting_conversations() {
-    let fixture = RoutingFixture::new();
-    let _routing = fixture.start_routing();
+    let fixture = RoutingFixture::start();
     fixture.connect_agent(ANN, 1);
-    fixture.open_conversation(1).await;
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(1);
+    fixture.open_conversation(2);
     fixture.let_tasks_run().await;
     fixture.take_notices();
-    let offered =
-        (1..=2).find(|id| matches!(fixture.summary_of(*id).phase, ConversationPhase::Offered(_)));
+    let offered = (1..=2).find(|id| fixture.open_offer(*id).is_some());
     let (offered, waiting) = if offered == Some(1) { (1, 2) } else { (2, 1) };
     fixture.connect_agent(SUE, 2);
     fixture.set_agent_status(ANN, AgentStatus::Busy);
     take_over(&fixture, UserRole::Supervisor, offered).await.unwrap();
-    assert!(is_assigned(&fixture.summary_of(offered), SUE));
+    assert!(fixture.is_assigned(offered, SUE));
     let closed = fixture.take_notices().into_iter().find_map(|(frame, _)| match frame {
         Some(Frame::OfferRemoved(closed)) => Some(closed.outcome()),
         _ => None,
@@ -111,21 +89,19 @@ async fn takeover_withdraws_offers_and_takes_waiting_conversations() {
         "an agent who only had an offer is free at once"
     );
     take_over(&fixture, UserRole::Supervisor, waiting).await.unwrap();
-    assert!(is_assigned(&fixture.summary_of(waiting), SUE));
+    assert!(fixture.is_assigned(waiting, SUE));
     assert_eq!(fixture.agent_view(SUE).used_slots, 2);
 }
 
 #[tokio::test(start_paused = true)]
 async fn takeover_without_capacity_or_permission_changes_nothing() {
-    let (fixture, _routing) = fixture_with_assigned_conversation().await;
+    let fixture = fixture_with_assigned_conversation().await;
     let by_agent = take_over(&fixture, UserRole::Agent, 1).await;
     assert!(matches!(by_agent, Err(ApiError::Forbidden(_))));
-    let mut other_site_supervisor = test_principal(UserRole::Supervisor, SUE);
+    let mut other_site_supervisor = principal(UserRole::Supervisor, SUE);
     other_site_supervisor.site = "other".parse().unwrap();
-    let refused = fixture
-        .routing_service()
-        .take_over_conversation(&other_site_supervisor, conversation_id(1))
-        .await;
+    let refused =
+        fixture.routing().take_over_conversation(&other_site_supervisor, conversation_id(1)).await;
     assert!(matches!(refused, Err(ApiError::NotFound(_))));
     fixture.set_agent_status(SUE, AgentStatus::Away);
     let away = take_over(&fixture, UserRole::Supervisor, 1).await.unwrap_err();
@@ -134,7 +110,7 @@ async fn takeover_without_capacity_or_permission_changes_nothing() {
         "{away:?}"
     );
     fixture.set_agent_status(SUE, AgentStatus::Online);
-    fixture.open_conversation(2).await;
+    fixture.open_conversation(2);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.agent_view(SUE).used_slots, 1, "the supervisor gets the offer herself");
     let full = take_over(&fixture, UserRole::Supervisor, 1).await.unwrap_err();
@@ -142,19 +118,22 @@ async fn takeover_without_capacity_or_permission_changes_nothing() {
         matches!(&full, ApiError::InvalidState(reason) if reason.contains("free slots")),
         "{full:?}"
     );
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close).await;
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close);
     let closed = take_over(&fixture, UserRole::Supervisor, 1).await;
     assert!(matches!(closed, Err(ApiError::InvalidState(_))));
 }
 
 #[tokio::test(start_paused = true)]
 async fn released_conversation_is_offered_to_another_agent() {
-    let (fixture, _routing) = fixture_with_assigned_conversation().await;
-    fixture
-        .send_client_command(UserRole::Supervisor, SUE, 1, Command::ForceRelease { agent: None })
-        .await;
+    let fixture = fixture_with_assigned_conversation().await;
+    fixture.send_client_command(
+        UserRole::Supervisor,
+        SUE,
+        1,
+        Command::ForceRelease { agent: None },
+    );
     fixture.let_tasks_run().await;
     let summary = fixture.summary_of(1);
     assert_eq!(summary.arrival.reason, QueuedReason::Released);
@@ -168,66 +147,61 @@ async fn released_conversation_is_offered_to_another_agent() {
 
 #[tokio::test(start_paused = true)]
 async fn guest_uses_no_capacity_and_leaves_when_offline() {
-    let (fixture, _routing) = fixture_with_assigned_conversation().await;
+    let fixture = fixture_with_assigned_conversation().await;
     let invited_agent = Participant::agent_participant(agent_id(SUE), "");
     let invite = Command::Invite { agent: invited_agent, note: "".into() };
-    fixture.send_client_command(UserRole::Agent, ANN, 1, invite).await;
+    fixture.send_client_command(UserRole::Agent, ANN, 1, invite);
     fixture.let_tasks_run().await;
     let invited_to =
-        fixture.routing_service().list_invitations_and_mentions(&site_id(), agent_id(SUE)).await;
+        fixture.routing().list_invitations_and_mentions(&demo_site(), agent_id(SUE)).await;
     assert_eq!(invited_to, Ok(vec![conversation_id(1)]));
-    fixture.send_client_command(UserRole::Agent, SUE, 1, Command::Join).await;
+    fixture.send_client_command(UserRole::Agent, SUE, 1, Command::Join);
     fixture.let_tasks_run().await;
     assert_eq!(
-        fixture.routing_service().list_invitations_and_mentions(&site_id(), agent_id(SUE)).await,
+        fixture.routing().list_invitations_and_mentions(&demo_site(), agent_id(SUE)).await,
         Ok(vec![])
     );
     assert_eq!(fixture.summary_of(1).guests.len(), 1);
     assert_eq!(fixture.agent_view(SUE).used_slots, 0);
-    let routing = fixture.routing_service();
+    let routing = fixture.routing();
     let guest_in = |site, agent| {
         let routing = routing.clone();
         async move { routing.list_guest_conversations(&site, agent_id(agent)).await }
     };
-    assert_eq!(guest_in(site_id(), SUE).await, Ok(vec![conversation_id(1)]));
-    assert_eq!(guest_in(site_id(), ANN).await, Ok(vec![]));
+    assert_eq!(guest_in(demo_site(), SUE).await, Ok(vec![conversation_id(1)]));
+    assert_eq!(guest_in(demo_site(), ANN).await, Ok(vec![]));
     assert_eq!(guest_in("other".parse().unwrap(), SUE).await, Ok(vec![]));
     fixture.disconnect_agent(SUE);
     fixture.advance_seconds(40).await;
     assert!(fixture.summary_of(1).guests.is_empty(), "offline guests are removed");
-    assert_eq!(guest_in(site_id(), SUE).await, Ok(vec![]));
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert_eq!(guest_in(demo_site(), SUE).await, Ok(vec![]));
+    assert!(fixture.is_assigned(1, ANN));
 }
 
 #[tokio::test(start_paused = true)]
 async fn guest_lost_during_downtime_is_removed_after_restart() {
-    let (fixture, running) = fixture_with_assigned_conversation().await;
+    let fixture = fixture_with_assigned_conversation().await;
     let invited_agent = Participant::agent_participant(agent_id(SUE), "");
     let invite = Command::Invite { agent: invited_agent, note: "".into() };
-    fixture.send_client_command(UserRole::Agent, ANN, 1, invite).await;
-    fixture.send_client_command(UserRole::Agent, SUE, 1, Command::Join).await;
+    fixture.send_client_command(UserRole::Agent, ANN, 1, invite);
+    fixture.send_client_command(UserRole::Agent, SUE, 1, Command::Join);
     fixture.let_tasks_run().await;
-    // Dropping aborts the task at any point, like a crash.
-    drop(running);
+    drop(fixture.take_running_routing());
     fixture.disconnect_agent(SUE);
     fixture.advance_seconds(40).await;
     assert_eq!(fixture.summary_of(1).guests.len(), 1, "routing does not run");
-    let _running = fixture.start_routing();
+    fixture.restart_routing();
     fixture.let_tasks_run().await;
     assert!(fixture.summary_of(1).guests.is_empty());
-    assert!(is_assigned(&fixture.summary_of(1), ANN));
+    assert!(fixture.is_assigned(1, ANN));
 }
 
 #[tokio::test(start_paused = true)]
 async fn agent_receives_frame_pushed_by_gateway() {
-    let (fixture, _routing) = fixture_with_assigned_conversation().await;
+    let fixture = fixture_with_assigned_conversation().await;
     let frame = Frame::Mention(frontdesk_proto::v1::MentionPush { seq: 7, ..Default::default() });
     let encoded = ServerFrame { id: 0, frame: Some(frame) }.encode_to_vec();
-    fixture
-        .routing_service()
-        .push_frame_to_agent(&site_id(), agent_id(ANN), encoded)
-        .await
-        .unwrap();
+    fixture.routing().push_frame_to_agent(&demo_site(), agent_id(ANN), encoded).await.unwrap();
     fixture.let_tasks_run().await;
     let notices = fixture.take_notices();
     assert!(matches!(&notices[..], [(Some(Frame::Mention(m)), _)] if m.seq == 7), "{notices:?}");

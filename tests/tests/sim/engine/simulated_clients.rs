@@ -2,7 +2,7 @@
 //! all messages that they send and receive.
 
 use super::client_records::SharedClientRecords;
-use super::simulated_desk::{SITE_ID, SITE_KEY, agent_email};
+use super::simulated_desk::agent_email;
 use super::simulated_network;
 use super::simulated_time_and_randomness::elapsed_ms;
 use super::simulation_plan::{
@@ -12,6 +12,7 @@ use frontdesk_client::{
     ClientSession, ClientSessionSettings, GatewayAddress, SessionUpdate, TokenClient, TokenError,
     Transport,
 };
+use frontdesk_fakes::{PASSWORD, SITE_KEY};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -276,7 +277,7 @@ pub(crate) async fn run_agent(
     // By then, the first processes of the cluster are running.
     sleep_until_elapsed(1_500).await;
     let session = open_session(|tokens| async move {
-        tokens.sign_in(SITE_ID, &agent_email(agent_number), "any").await.map(|token| token.token)
+        tokens.sign_in("demo", &agent_email(agent_number), PASSWORD).await.map(|token| token.token)
     })
     .await;
     let mut client = SimulatedClient::new(format!("agent{agent_number}"), session, records);

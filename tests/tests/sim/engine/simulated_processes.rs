@@ -3,7 +3,6 @@
 
 use super::endless_reservations::EndlessReservations;
 use super::simulated_broker::SimulatedBroker;
-use super::simulated_desk::SimulatedDesk;
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_network;
 use super::simulation_plan::{SimulatedBug, VOTER_PROCESSES};
@@ -14,6 +13,7 @@ use frontdesk_bus::{FallbackBus, SendDirectlyFn};
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::FakeDesk;
 use frontdesk_gateway::{
     AttachmentBlobs, DirectDeliveryFallbackBus, FileChunks, Gateway, GatewayDeps, GatewaySettings,
     TokenKey, count_presence_rejoins,
@@ -50,7 +50,7 @@ const TOKEN_SECRET: &str = "c2ltdWxhdGlvbi1zaW11bGF0aW9uLXNpbXVsYXRpb24=";
 pub(crate) struct SimulatedServices {
     pub(crate) journal: SimulatedJournal,
     pub(crate) broker: SimulatedBroker,
-    pub(crate) desk: Arc<SimulatedDesk>,
+    pub(crate) desk: Arc<FakeDesk>,
     pub(crate) voter_disks: Vec<MemoryDisk>,
     /// The latest instance of each voter, so that tests can inspect its state.
     pub(crate) presence_groups: Arc<Mutex<Vec<Option<PresenceGroup>>>>,

@@ -3,7 +3,7 @@
 use super::client_records::SharedClientRecords;
 use super::simulated_broker::SimulatedBroker;
 use super::simulated_clients;
-use super::simulated_desk::SimulatedDesk;
+use super::simulated_desk::build_desk;
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_processes::{self, SimulatedServices};
 use super::simulated_time_and_randomness;
@@ -120,7 +120,7 @@ impl SimulatedCluster {
         let services = SimulatedServices {
             journal: SimulatedJournal::new(plan.bug, rng(1)),
             broker: SimulatedBroker::new(rng(2)),
-            desk: Arc::new(SimulatedDesk::new(plan.agents, plan.capacity)),
+            desk: build_desk(plan.agents, plan.capacity),
             voter_disks: VOTER_PROCESSES.iter().map(disk).collect(),
             presence_groups: Arc::new(Mutex::new(vec![None; VOTER_PROCESSES.len()])),
             last_leader: Arc::new(AtomicUsize::new(0)),

@@ -1,16 +1,18 @@
 //! A follower on SQLite with subscribers that record their calls. Time moves only when a test waits.
 
-use super::fake_sessions::{FakeSessions, test_site_id};
 use crate::follow::{
     BatchOutcome, EventBatch, Follower, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
 use crate::{CourierContext, CourierDeps, CourierSettings};
 use async_trait::async_trait;
+use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::site::{QueueConfig, SiteConfig};
-use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{Courier as _, Desk, HeadNotice, ShardOwnership};
+use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::*;
+use frontdesk_rpc::{Courier as _, HeadNotice, ShardOwnership};
 use frontdesk_store::attachments::LocalAttachments;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::DataFolder;
@@ -21,6 +23,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
 
 pub(super) const MAX_CONCURRENCY: usize = 8;
 /// Far more than any test waits, so that only a notice or a start explains a call.
@@ -116,12 +119,8 @@ impl Subject for TestSubject {
     }
 }
 
-struct UnusedDesk;
-
-impl Desk for UnusedDesk {}
-
 pub(super) struct Fixture {
-    pub(super) sessions: Arc<FakeSessions>,
+    pub(super) roles: FakeRoles,
     pub(super) context: CourierContext,
     pub(super) subject: Arc<TestSubject>,
     /// Dropping it ends a blocking task. While that runs, the paused clock does not skip ahead
@@ -134,26 +133,25 @@ impl Fixture {
     pub(super) async fn new(check_secs: u64, subscribers: &[&Arc<Recorder>]) -> Self {
         let (clock_brake, released) = std::sync::mpsc::sync_channel::<()>(1);
         tokio::task::spawn_blocking(move || released.recv());
-        let (folder, started) = (tempfile::tempdir().unwrap(), Instant::now());
-        let sessions = Arc::<FakeSessions>::default();
-        let start_time = Timestamp::from_millis(1_800_000_000_000);
+        let folder = tempfile::tempdir().unwrap();
+        let clock = TestClock::running_from(at_second(1_800_000_000));
+        let roles = FakeRoles::new(clock.clone());
         let deps = CourierDeps {
-            sessions: sessions.clone(),
-            desk: Arc::new(UnusedDesk),
+            sessions: roles.sessions.clone(),
+            desk: roles.desk.clone(),
             store: DeskDatabase::open_sqlite(
                 &DataFolder::lock(folder.path()).unwrap(),
                 crate::COURIER_SCHEMAS,
             )
             .unwrap(),
             files: Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap()),
-            clock: Arc::new(move || start_time + Millis::from(started.elapsed())),
+            clock,
             owned_shards: ShardOwnership::owning_all_shards(),
         };
         let context =
             CourierContext::new(deps, CourierSettings { check_secs, ..Default::default() });
         let subject = Arc::default();
-        let fixture =
-            Self { sessions, context, subject, _clock_brake: clock_brake, _folder: folder };
+        let fixture = Self { roles, context, subject, _clock_brake: clock_brake, _folder: folder };
         fixture.configure_subscribers(subscribers).await;
         fixture
     }
@@ -162,12 +160,38 @@ impl Fixture {
     pub(super) async fn configure_subscribers(&self, subscribers: &[&Arc<Recorder>]) {
         *self.subject.subscribers.lock() = subscribers.iter().copied().cloned().collect();
         let store = &self.context.store;
-        let version = store.find_site(&test_site_id()).await.unwrap().map_or(0, |s| s.version);
-        store.put_site_if_unchanged(test_site_config(), version).await.unwrap();
+        let version = store.find_site(&demo_site()).await.unwrap().map_or(0, |s| s.version);
+        store.put_site_if_unchanged(TestSite::default().config, version).await.unwrap();
     }
 
     pub(super) fn now(&self) -> Timestamp {
         self.context.clock.now()
+    }
+
+    pub(super) fn start_chat(&self, at: Timestamp) -> HeadNotice {
+        let id = ConversationId::from_uuid(Uuid::now_v7());
+        self.apply_command(id, &Command::Start(start_request("sales")), at)
+    }
+
+    pub(super) fn send_message(&self, id: ConversationId, at: Timestamp) -> HeadNotice {
+        self.apply_command(id, &new_message("Hello"), at)
+    }
+
+    /// Returns the notice that the conversation's owner would send.
+    pub(super) fn apply_command(
+        &self,
+        id: ConversationId,
+        command: &Command,
+        at: Timestamp,
+    ) -> HeadNotice {
+        let origin = match command {
+            Command::Erase { .. } => Origin::System,
+            _ => Origin::Client(test_principal(UserRole::Visitor, Uuid::max())),
+        };
+        self.roles.sessions.apply_command_at(id, &origin, command, at).unwrap();
+        let (head, changes_summary) =
+            (self.roles.sessions.summary(id).head_seq, !matches!(command, Command::Send { .. }));
+        HeadNotice { conversation: id, head, changes_summary }
     }
 
     /// Returns when all subscribers have caught up.
@@ -180,7 +204,7 @@ impl Fixture {
     }
 
     pub(super) async fn wait_for_catch_up(&self) {
-        let (site, subscribers) = (test_site_id(), self.subject.subscribers.lock().clone());
+        let (site, subscribers) = (demo_site(), self.subject.subscribers.lock().clone());
         for subscriber in subscribers {
             let has_caught_up =
                 || self.context.cursors.has_caught_up(&site, &subscriber.profile.name);
@@ -190,7 +214,7 @@ impl Fixture {
 
     /// Waits until the subscriber has no due cursor left, so its last results are stored.
     pub(super) async fn wait_for_stored_cursors(&self, name: &str) {
-        let (store, site) = (&self.context.store, test_site_id());
+        let (store, site) = (&self.context.store, demo_site());
         let due = || store.list_due_cursors(&site, name, self.now(), 1);
         self.wait_until(async || due().await == Ok(vec![])).await;
     }
@@ -226,17 +250,6 @@ impl Fixture {
 }
 
 pub(super) async fn send_notice(follower: &Follower, notice: HeadNotice) -> HeadNotice {
-    follower.notice_new_heads(&test_site_id(), vec![notice]).await.unwrap();
+    follower.notice_new_heads(&demo_site(), vec![notice]).await.unwrap();
     notice
-}
-
-pub(crate) fn test_site_config() -> SiteConfig {
-    SiteConfig {
-        id: test_site_id(),
-        title: "Shop".into(),
-        widget_key: "key".into(),
-        default_queue: "general".parse().unwrap(),
-        queues: vec![QueueConfig::queue_with_defaults("general".parse().unwrap())],
-        ..SiteConfig::default()
-    }
 }

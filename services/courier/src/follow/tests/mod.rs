@@ -1,18 +1,15 @@
 //! Tests the follower with real cursors, fake conversations and a paused clock.
 
-mod fake_sessions;
 mod fixture;
-
-pub(crate) use fixture::test_site_config;
 
 use super::{BatchOutcome, NextCall, Pace, SubscriberStart};
 use crate::follow::records::SkipExtent;
-use fake_sessions::test_site_id;
 use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_fakes::{Fault, demo_site};
 use frontdesk_rpc::{ApiError, Courier as _, HeadNotice, ShardHost as _};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -39,15 +36,15 @@ async fn plain_messages_reach_only_prompt_subscribers_at_once() {
     let test = Fixture::new(RARE_CHECK_SECS, &[&prompt, &lazy]).await;
     let follower = test.start_follower().await;
     test.let_time_pass(SETTLING_TIME).await;
-    let start = send_notice(&follower, test.sessions.start_chat(test.now())).await;
+    let start = send_notice(&follower, test.start_chat(test.now())).await;
     let id = start.conversation;
     test.wait_until(async || prompt.has_reached(start) && lazy.has_reached(start)).await;
     for _ in 0..7 {
-        let message = send_notice(&follower, test.sessions.send_message(id, test.now())).await;
+        let message = send_notice(&follower, test.send_message(id, test.now())).await;
         test.wait_until(async || prompt.has_reached(message)).await;
     }
     assert!(lazy.has_reached(start));
-    let close = test.sessions.apply_command(id, &Command::Close, test.now());
+    let close = test.apply_command(id, &Command::Close, test.now());
     send_notice(&follower, close).await;
     test.wait_until(async || prompt.has_reached(close) && lazy.has_reached(close)).await;
     assert_eq!(prompt.handled_seqs(id), seqs_from(1, close));
@@ -60,10 +57,10 @@ async fn checks_find_events_without_notices() {
     let test = Fixture::new(5, &[&lazy]).await;
     let _follower = test.start_follower().await;
     // The commit lands half a minute after the time of its event.
-    let start = test.sessions.start_chat(test.now() - Millis::from_secs(30));
+    let start = test.start_chat(test.now() - Millis::from_secs(30));
     test.wait_until(async || lazy.has_reached(start)).await;
     test.let_time_pass(Duration::from_secs(60)).await;
-    let message = test.sessions.send_message(start.conversation, test.now());
+    let message = test.send_message(start.conversation, test.now());
     test.wait_until(async || lazy.has_reached(message)).await;
     assert_eq!(lazy.handled_seqs(start.conversation), seqs_from(1, message));
     assert_eq!(lazy.batches.lock().len(), 2, "a check without news calls nobody");
@@ -74,7 +71,7 @@ async fn deep_check_finds_events_of_a_clock_that_was_set_back() {
     let lazy = lazy_recorder();
     let test = Fixture::new(5, &[&lazy]).await;
     let _follower = test.start_follower().await;
-    let start = test.sessions.start_chat(test.now() - Millis::from_mins(600));
+    let start = test.start_chat(test.now() - Millis::from_mins(600));
     tokio::time::advance(Duration::from_secs(300)).await;
     test.wait_until(async || lazy.has_reached(start)).await;
 }
@@ -83,16 +80,16 @@ async fn deep_check_finds_events_of_a_clock_that_was_set_back() {
 async fn next_owner_continues_from_stored_cursors() {
     let prompt = prompt_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&prompt]).await;
-    let live = test.sessions.start_chat(test.now() - Millis::from_mins(600)).conversation;
+    let live = test.start_chat(test.now() - Millis::from_mins(600)).conversation;
     let follower = test.start_follower().await;
     let shards: Vec<_> = ShardId::all().collect();
     assert_eq!(test.subject.running_singletons.load(Ordering::Relaxed), 1);
     test.run_with_time(follower.release_shards(&shards)).await;
     assert_eq!(test.subject.running_singletons.load(Ordering::Relaxed), 0);
 
-    let message = test.sessions.send_message(live, test.now());
-    let start = test.sessions.start_chat(test.now());
-    let refused = follower.notice_new_heads(&test_site_id(), vec![message]).await;
+    let message = test.send_message(live, test.now());
+    let start = test.start_chat(test.now());
+    let refused = follower.notice_new_heads(&demo_site(), vec![message]).await;
     assert_eq!(refused, Err(ApiError::OwnedByOtherNode));
     tokio::time::advance(Duration::from_secs(3 * 24 * 3_600)).await;
     test.let_time_pass(SETTLING_TIME).await;
@@ -110,10 +107,11 @@ async fn backlog_is_complete_when_the_catch_up_ends() {
     let test = Fixture::new(RARE_CHECK_SECS, &[&lazy]).await;
     let long_ago = test.now() - Millis::from_mins(100_000);
     let start_long_chat = |_| {
-        let id = test.sessions.start_chat(long_ago).conversation;
-        test.sessions.send_message(id, long_ago);
-        test.sessions.apply_command(id, &Command::Close, long_ago)
+        let id = test.start_chat(long_ago).conversation;
+        test.send_message(id, long_ago);
+        test.apply_command(id, &Command::Close, long_ago)
     };
+    *test.roles.sessions.page_length.lock() = 70;
     let chats: Vec<_> = (0..450).map(start_long_chat).collect();
     let _follower = test.start_follower().await;
     for chat in chats {
@@ -126,8 +124,8 @@ async fn backlog_is_complete_when_the_catch_up_ends() {
 async fn new_subscriber_gets_only_later_events_and_can_replay() {
     let test = Fixture::new(RARE_CHECK_SECS, &[]).await;
     let hours_ago = |hours: u64| test.now() - Millis::from_mins(hours * 60);
-    let id = test.sessions.start_chat(hours_ago(9)).conversation;
-    let messages = [8, 7, 6, 4, 3].map(|hours| test.sessions.send_message(id, hours_ago(hours)));
+    let id = test.start_chat(hours_ago(9)).conversation;
+    let messages = [8, 7, 6, 4, 3].map(|hours| test.send_message(id, hours_ago(hours)));
     let hook = Recorder::new("hook", Pace::Prompt, SubscriberStart::At(hours_ago(5)));
     let _follower = test.start_follower().await;
     test.configure_subscribers(&[&hook]).await;
@@ -135,7 +133,7 @@ async fn new_subscriber_gets_only_later_events_and_can_replay() {
     let first_run = seqs_from(messages[3].head.get(), messages[4]);
     assert_eq!(hook.handled_seqs(id), first_run);
 
-    let (cursors, site) = (&test.context.cursors, test_site_id());
+    let (cursors, site) = (&test.context.cursors, demo_site());
     cursors.replay_from(&site, "hook", hours_ago(7) - Millis::from_mins(30)).await.unwrap();
     test.wait_for_catch_up().await;
     let replay = seqs_from(messages[1].head.get(), messages[4]);
@@ -150,16 +148,16 @@ async fn new_subscriber_gets_only_later_events_and_can_replay() {
 async fn failing_conversation_waits_and_holds_up_no_other() {
     let prompt = prompt_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&prompt]).await;
-    let broken = test.sessions.start_chat(test.now()).conversation;
+    let broken = test.start_chat(test.now()).conversation;
     prompt.fail_in(broken, |batch| match batch.attempts {
         0 => NextCall::Retry { at: batch.now + Millis::from_secs(20), error: "refused".into() },
         _ => NextCall::Stuck { error: "refused again".into() },
     });
     let follower = test.start_follower().await;
-    let message = send_notice(&follower, test.sessions.send_message(broken, test.now())).await;
-    let other = send_notice(&follower, test.sessions.start_chat(test.now())).await;
+    let message = send_notice(&follower, test.send_message(broken, test.now())).await;
+    let other = send_notice(&follower, test.start_chat(test.now())).await;
     test.wait_until(async || prompt.has_reached(other)).await;
-    let (cursors, site) = (&test.context.cursors, test_site_id());
+    let (cursors, site) = (&test.context.cursors, demo_site());
     test.wait_until(async || cursors.count(&site, "prompt").await.unwrap().stuck == 1).await;
     let mut calls = prompt.batches.lock().clone();
     calls.retain(|batch| batch.summary.id == broken);
@@ -177,7 +175,7 @@ async fn failing_conversation_waits_and_holds_up_no_other() {
 async fn timer_survives_a_restart_and_repeats_kept_events() {
     let lazy = lazy_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&lazy]).await;
-    let (start, due) = (test.sessions.start_chat(test.now()), test.now() + Millis::from_mins(10));
+    let (start, due) = (test.start_chat(test.now()), test.now() + Millis::from_mins(10));
     lazy.answer_with(move |batch| match batch.now < due {
         true => BatchOutcome { cursor: batch.cursor, next: NextCall::At(due) },
         false => BatchOutcome::done(batch),
@@ -196,10 +194,10 @@ async fn absence_of_sessions_is_no_failure_of_the_subscriber() {
     let prompt = prompt_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&prompt]).await;
     let follower = test.start_follower().await;
-    test.sessions.is_away.store(true, Ordering::Relaxed);
-    let start = send_notice(&follower, test.sessions.start_chat(test.now())).await;
+    test.roles.calls.inject("sessions", Fault::Unavailable);
+    let start = send_notice(&follower, test.start_chat(test.now())).await;
     test.let_time_pass(SETTLING_TIME).await;
-    test.sessions.is_away.store(false, Ordering::Relaxed);
+    test.roles.calls.heal();
     test.wait_until(async || prompt.has_reached(start)).await;
     assert!(prompt.batches.lock().iter().all(|batch| batch.attempts == 0));
 }
@@ -208,10 +206,10 @@ async fn absence_of_sessions_is_no_failure_of_the_subscriber() {
 async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
     let prompt = prompt_recorder();
     let test = Fixture::new(5, &[&prompt]).await;
-    let id = test.sessions.start_chat(test.now()).conversation;
+    let id = test.start_chat(test.now()).conversation;
     let _follower = test.start_follower().await;
     let erase = Command::Erase { reason: ErasedReason::Request };
-    let erasure = test.sessions.apply_command(id, &erase, test.now());
+    let erasure = test.apply_command(id, &erase, test.now());
     test.wait_until(async || prompt.has_reached(erasure)).await;
     test.wait_for_stored_cursors("prompt").await;
     for _ in 0..4 {
@@ -221,7 +219,7 @@ async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
     assert_eq!(prompt.handled_seqs(id), seqs_from(1, erasure));
 
     // A known head makes a cursor due only if the cursor is new.
-    let (store, site, names) = (&test.context.store, test_site_id(), ["prompt".to_owned()]);
+    let (store, site, names) = (&test.context.store, demo_site(), ["prompt".to_owned()]);
     let end_of_time = Timestamp::from_millis(u64::MAX);
     store.raise_cursor_heads(&site, &names, &[(id, erasure.head)], end_of_time).await.unwrap();
     assert_eq!(store.list_due_cursors(&site, "prompt", end_of_time, 9).await.unwrap().len(), 1);

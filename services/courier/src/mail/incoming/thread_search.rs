@@ -141,14 +141,14 @@ fn choose_addressed_site<'s>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::follow::test_site_config;
     use frontdesk_core::mail::{IncomingAddress, MailSettings};
+    use frontdesk_fakes::TestSite;
 
     fn site_with_addresses(id: &str, addresses: &[&str]) -> Arc<SiteConfig> {
         let to_incoming = |to: &&str| IncomingAddress { address: to.parse().unwrap(), queue: None };
         let addresses = addresses.iter().map(to_incoming).collect();
         let mail = Arc::new(MailSettings { addresses, ..MailSettings::default() });
-        Arc::new(SiteConfig { id: id.parse().unwrap(), mail, ..test_site_config() })
+        Arc::new(SiteConfig { id: id.parse().unwrap(), mail, ..TestSite::default().config })
     }
 
     #[test]

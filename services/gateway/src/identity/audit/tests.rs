@@ -1,13 +1,12 @@
 //! Tests of what is recorded for whom, and of actions that cannot be recorded.
 
-use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
+use crate::testing::{Fault, GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
 use frontdesk_core::audit::{AuditAction, AuditEntry};
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::{
     self, ErrorCode, ListAuditEntriesRequest, client_frame::Request, server_frame::Frame,
 };
-use std::sync::atomic::Ordering;
 use tonic::transport::Channel;
 
 async fn start_conversation(fixture: &GatewayFixture) -> (TestClient, String) {
@@ -110,7 +109,10 @@ async fn requests_fail_while_audit_log_is_unavailable() {
     let (_visitor, id) = start_conversation(&fixture).await;
     let (mut supervisor, _) =
         TestClient::connect_and_sign_in(&fixture, false, fixture.supervisor_token(), vec![]).await;
-    fixture.desk.audit_log_fails.store(true, Ordering::SeqCst);
+    fixture.calls.inject(
+        "record_audit_entry",
+        Fault::Refuse(frontdesk_rpc::ApiError::Internal("no log".into())),
+    );
     for request in [subscribe_request(&id), history_request(&id)] {
         match supervisor.send_and_wait(request).await {
             Frame::Error(e) => assert_eq!(e.code(), ErrorCode::Unavailable),
@@ -131,7 +133,7 @@ async fn requests_fail_while_audit_log_is_unavailable() {
         .unwrap_err();
     assert_eq!(refused.code(), tonic::Code::Unavailable);
 
-    fixture.desk.audit_log_fails.store(false, Ordering::SeqCst);
+    fixture.calls.heal();
     assert!(matches!(
         supervisor.send_and_wait(subscribe_request(&id)).await,
         Frame::Conversation(_)

@@ -116,11 +116,10 @@ mod tests {
     use crate::admission::peer_address::PeerAddress;
     use crate::identity::session_basis::SessionBasis;
     use crate::live::connection::ConnectedClient;
-    use crate::testing::{GatewayFixture, demo_site, new_reader, test_agent_id};
+    use crate::testing::{Fault, GatewayFixture, demo_site, new_reader, test_agent_id};
     use frontdesk_core::limits::Resource;
     use frontdesk_core::principal::UserRole;
     use frontdesk_rpc::Desk as _;
-    use std::sync::atomic::Ordering;
 
     fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {
         let shared = fixture.gateway.shared.live.clone();
@@ -136,12 +135,12 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn changed_profile_is_sent_until_presence_answers() {
         let fixture = GatewayFixture::start().await;
-        fixture.presence.is_unavailable.store(true, Ordering::SeqCst);
+        fixture.calls.inject("propose_action", Fault::Unavailable);
         // The agent's account has another profile.
         let _client = connect_agent(&fixture, AgentProfile::default());
         sleep(CHECK_INTERVAL + REMOVAL_RETRY_PAUSE).await;
         assert_eq!(fixture.presence.connection_count(), 0);
-        fixture.presence.is_unavailable.store(false, Ordering::SeqCst);
+        fixture.calls.heal();
         sleep(CHECK_INTERVAL).await;
         assert_eq!(fixture.presence.connection_count(), 1);
     }
@@ -151,11 +150,11 @@ mod tests {
         let fixture = GatewayFixture::start().await;
         let account = fixture.desk.find_agent_account(&demo_site(), test_agent_id()).await;
         let _client = connect_agent(&fixture, account.unwrap().unwrap().profile.clone());
-        fixture.presence.is_unavailable.store(true, Ordering::SeqCst);
+        fixture.calls.inject("propose_action", Fault::Unavailable);
         fixture.rejoin_count.send_modify(|count| *count += 1);
         sleep(REMOVAL_RETRY_PAUSE).await;
         assert_eq!(fixture.presence.connection_count(), 0);
-        fixture.presence.is_unavailable.store(false, Ordering::SeqCst);
+        fixture.calls.heal();
         sleep(CHECK_INTERVAL).await;
         assert_eq!(fixture.presence.connection_count(), 1);
     }
@@ -165,11 +164,11 @@ mod tests {
         let fixture = GatewayFixture::start().await;
         let client = connect_agent(&fixture, AgentProfile::default());
         client.register_with_presence().await.unwrap();
-        fixture.presence.is_unavailable.store(true, Ordering::SeqCst);
+        fixture.calls.inject("propose_action", Fault::Unavailable);
         drop(client);
         sleep(REMOVAL_RETRY_PAUSE / 2).await;
         assert_eq!(fixture.presence.connection_count(), 1);
-        fixture.presence.is_unavailable.store(false, Ordering::SeqCst);
+        fixture.calls.heal();
         sleep(REMOVAL_RETRY_PAUSE).await;
         assert_eq!(fixture.presence.connection_count(), 0);
     }

@@ -290,7 +290,7 @@ async fn gateway_stop_tells_clients_to_reconnect() {
 #[tokio::test]
 async fn disabled_account_cannot_connect() {
     let fixture = GatewayFixture::start().await;
-    fixture.desk.accounts_disabled.store(true, std::sync::atomic::Ordering::SeqCst);
+    fixture.desk.change_accounts(|account| account.disabled = true);
     let mut client = TestClient::connect(&fixture, true).await;
     let hello = v1::Hello { token: fixture.agent_token(), ..Default::default() };
     client.send_and_wait(Request::Hello(hello)).await;

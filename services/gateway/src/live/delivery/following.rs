@@ -186,9 +186,8 @@ async fn acquire_attach_lock(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{GatewayFixture, new_reader};
+    use crate::testing::{Fault, GatewayFixture, new_reader};
     use frontdesk_core::principal::UserRole;
-    use std::sync::atomic::Ordering;
     use std::time::Duration;
     use tokio::time::sleep;
     use uuid::Uuid;
@@ -202,11 +201,11 @@ mod tests {
         follow_conversation(&fixture.gateway.shared.live, &visitor, id, Seq::ZERO).await.unwrap();
         // Before this, the gateway may not have subscribed to changes of owners.
         sleep(Duration::from_secs(1)).await;
-        sessions.attaching_fails.store(true, Ordering::SeqCst);
+        fixture.calls.inject("attach_gateway", Fault::Unavailable);
         sessions.change_owner(id);
         sleep(Duration::from_secs(5)).await;
         assert_eq!(sessions.attached_gateway_count(id), 0);
-        sessions.attaching_fails.store(false, Ordering::SeqCst);
+        fixture.calls.heal();
         sleep(Duration::from_secs(5)).await;
         assert_eq!(sessions.attached_gateway_count(id), 1);
     }

@@ -71,7 +71,6 @@ mod tests {
     use frontdesk_proto::v1::client_frame::Request;
     use frontdesk_proto::v1::server_frame::Frame;
     use frontdesk_proto::v1::{Hello, RefreshToken};
-    use std::sync::atomic::Ordering;
 
     const SIGNED_OUT: Option<u16> = Some(4205);
     const TOKEN_REFUSED: Option<u16> = Some(4200);
@@ -87,7 +86,7 @@ mod tests {
             TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
         close_revoked_sessions(shared).await;
         assert_eq!(request_transcript_status(&fixture, &fixture.agent_token()).await, 404);
-        fixture.desk.account_generation.store(1, Ordering::SeqCst);
+        fixture.desk.change_accounts(|account| account.token_generation = 1);
         // A token that is renewed just before the sign-out keeps the generation of the connection.
         let refresh = Request::RefreshToken(RefreshToken::default());
         let Frame::TokenRefreshed(fresh) = agent.send_and_wait(refresh.clone()).await else {
@@ -119,7 +118,7 @@ mod tests {
     #[tokio::test]
     async fn api_key_that_another_gateway_has_revoked_ends_here() {
         let fixture = GatewayFixture::start().await;
-        fixture.desk.agent_is_bot.store(true, Ordering::SeqCst);
+        fixture.desk.change_accounts(|account| account.profile.bot = true);
         let shared = &fixture.gateway.shared.live;
         let bot = test_principal(UserRole::Agent, test_agent_id().as_uuid());
         let [revoked_token, other_token] = [1, 2].map(|id| {
@@ -132,7 +131,7 @@ mod tests {
             TestClient::connect_and_sign_in(&fixture, true, revoked_token.clone(), vec![]).await;
         let (mut other, _) =
             TestClient::connect_and_sign_in(&fixture, true, other_token, vec![]).await;
-        fixture.desk.last_revoked_api_key.store(1, Ordering::SeqCst);
+        fixture.desk.change_config(|site| site.sign_in.last_api_key_id = ApiKeyId(1));
         close_connections_of_revoked_keys(shared).await;
         assert_eq!(revoked.wait_for_close_code().await, SIGNED_OUT);
         assert_eq!(request_transcript_status(&fixture, &revoked_token).await, 401);
@@ -172,7 +171,7 @@ mod tests {
         let token = fixture.agent_token_of_generation(1);
         let refreshed = agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
         assert!(matches!(refreshed, Frame::TokenRefreshed(_)), "{refreshed:?}");
-        fixture.desk.account_generation.store(1, Ordering::SeqCst);
+        fixture.desk.change_accounts(|account| account.token_generation = 1);
         close_revoked_sessions(&fixture.gateway.shared.live).await;
         let answer = agent.send_and_wait(Request::ListTeam(Default::default())).await;
         assert!(matches!(answer, Frame::Team(_)), "{answer:?}");

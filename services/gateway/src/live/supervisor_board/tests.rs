@@ -7,7 +7,7 @@ use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
 use crate::live::metrics::GatewayMetrics;
-use crate::testing::{FakeDesk, GatewayFixture, TestClient, demo_site, system_time};
+use crate::testing::{GatewayFixture, TestClient, TestSite, demo_site, system_time};
 use frontdesk_core::conversation::{
     Command, Conversation, ConversationPhase, ConversationSummary, StartRequest,
 };
@@ -19,7 +19,7 @@ use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::agent_view_to_agent_state;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
-use frontdesk_rpc::{ApiError, Desk as _, QueueKey, QueueView, convert::queue_view_to_proto};
+use frontdesk_rpc::{ApiError, QueueKey, QueueView, convert::queue_view_to_proto};
 use proptest::prelude::*;
 use prost::Message as _;
 use std::collections::BTreeMap;
@@ -354,8 +354,8 @@ fn any_agents() -> impl Strategy<Value = Vec<Arc<AgentView>>> {
     })
 }
 
-async fn board_data(agents: Vec<Arc<AgentView>>, waiting: usize, assigned: usize) -> BoardData {
-    let config = FakeDesk::default().find_site_config(&demo_site()).await.unwrap().unwrap();
+fn board_data(agents: Vec<Arc<AgentView>>, waiting: usize, assigned: usize) -> BoardData {
+    let config = Arc::new(TestSite::default().config);
     let key = QueueKey { site: demo_site(), queue: "sales".parse().unwrap() };
     let view = QueueView {
         queue: key,
@@ -391,7 +391,7 @@ proptest! {
     /// The board must contain the same values as `ListQueues` and `ListAgents`, and their sums.
     #[test]
     fn board_matches_queue_and_agent_lists(agents in any_agents()) {
-        let data = futures::executor::block_on(board_data(agents.clone(), 2, 2));
+        let data = board_data(agents.clone(), 2, 2);
         let queues: Vec<_> = data.queues.iter().map(queue_view_to_proto).collect();
         let board = board_content::build_board(data);
         let states: Vec<_> = board.queues.iter().map(|q| q.state.clone().unwrap()).collect();
@@ -432,7 +432,7 @@ async fn waiting_and_assigned_conversations_share_board_space() {
         (501, 0, (500, 0), true),
         (260, 250, (250, 250), true),
     ] {
-        let board = board_content::build_board(board_data(Vec::new(), waiting, assigned).await);
+        let board = board_content::build_board(board_data(Vec::new(), waiting, assigned));
         let is_waiting = |c: &&v1::ConversationState| c.phase() == v1::ConversationPhase::Waiting;
         let waiting_count = board.conversations.iter().filter(is_waiting).count();
         assert_eq!(
@@ -452,7 +452,7 @@ async fn waiting_and_assigned_conversations_share_board_space() {
 async fn largest_board_fits_into_outbox() {
     let agents: Vec<_> =
         (0..5_000).map(|n| agent_view(n, AgentStatus::Online, 4, 4, &[])).collect();
-    let mut data = board_data(agents, 501, 501).await;
+    let mut data = board_data(agents, 501, 501);
     for summary in data.waiting.iter_mut().chain(&mut data.assigned) {
         summary.tags = (0..20).map(|n| Arc::from(format!("{n:050}"))).collect();
     }

@@ -11,7 +11,6 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use serde_json::{Value, json};
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::codegen::Service as _;
@@ -128,7 +127,7 @@ async fn visitor_stays_between_polls_and_leaves_after_the_last() {
 async fn only_the_first_poll_of_an_agent_reaches_presence() {
     let fixture = GatewayFixture::start().await;
     let frames = json!([hello(&fixture.agent_token(), &[])]);
-    let changes = || fixture.presence.connection_changes.load(Ordering::SeqCst);
+    let changes = || fixture.calls.count("propose_action");
     exchange(&fixture, "", frames.clone()).await;
     sleep(SECOND).await;
     assert_eq!(changes(), 0);

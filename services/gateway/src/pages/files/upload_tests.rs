@@ -1,7 +1,7 @@
 //! Tests of uploads that are slow, too many, or interrupted.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::testing::{GatewayFixture, TestClient, test_principal};
+use crate::testing::{Fault, GatewayFixture, TestClient, test_principal};
 use axum::body::Body;
 use axum::http::{Request, StatusCode, request};
 use bytes::Bytes;
@@ -11,7 +11,6 @@ use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1::{self, client_frame, server_frame::Frame};
 use frontdesk_rpc::{AttachmentState, CommandEnvelope, ConversationOwner as _};
 use futures::{StreamExt as _, stream};
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tonic::codegen::Service as _;
@@ -55,7 +54,7 @@ impl<'a> UploadingVisitor<'a> {
 
 /// The states of all records, and the number of files that have bytes.
 fn stored_files(fixture: &GatewayFixture) -> (Vec<AttachmentState>, usize) {
-    let states = fixture.desk.attachments.lock().unwrap().values().map(|r| r.state).collect();
+    let states = fixture.desk.attachments.lock().values().map(|r| r.state).collect();
     (states, fixture.blobs.0.lock().unwrap().len())
 }
 
@@ -135,7 +134,7 @@ async fn upload_is_removed_when_its_chat_ends_meanwhile() {
 #[tokio::test(start_paused = true)]
 async fn unanswered_desk_leaves_no_record_without_bytes() {
     let fixture = GatewayFixture::start().await;
-    fixture.desk.attachment_change_hangs.store(true, Ordering::SeqCst);
+    fixture.calls.inject("advance_attachment_record", Fault::LoseAnswer);
     let status = UploadingVisitor::start_chat(&fixture).upload(1, 1).await;
     assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(stored_files(&fixture), (vec![], 0));
@@ -150,7 +149,7 @@ async fn message_marks_only_complete_files_as_sent() {
     tokio::time::resume();
     let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
     let (mut client, _) = TestClient::connect_and_sign_in(&fixture, true, token, vec![]).await;
-    let files = fixture.desk.attachments.lock().unwrap().clone();
+    let files = fixture.desk.attachments.lock().clone();
     for file in files.values() {
         let message = v1::SendMessage {
             conversation_id: visitor.conversation.to_string(),
@@ -173,7 +172,7 @@ async fn refused_message_leaves_only_unsent_files_to_the_sweep() {
     tokio::time::resume();
     let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
     let (mut client, _) = TestClient::connect_and_sign_in(&fixture, true, token, vec![]).await;
-    let file = fixture.desk.attachments.lock().unwrap().keys().next().unwrap().to_string();
+    let file = fixture.desk.attachments.lock().keys().next().unwrap().to_string();
     let too_long = "x".repeat(frontdesk_core::conversation::MAX_TEXT_BYTES + 1);
     for (client_msg_id, text, second_file, expected) in [
         ("a", too_long.as_str(), None, AttachmentState::Uploaded),

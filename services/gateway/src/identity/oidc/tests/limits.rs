@@ -2,11 +2,10 @@
 
 use super::browser::{Browser, start_gateway};
 use super::provider::HostileProvider;
-use crate::testing::{AGENT_EMAIL, PASSWORD};
+use crate::testing::{AGENT_EMAIL, Fault, PASSWORD};
 use axum::http::StatusCode;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use std::sync::atomic::Ordering;
 
 #[tokio::test]
 async fn refused_provider_sign_ins_throttle_the_address() {
@@ -18,7 +17,10 @@ async fn refused_provider_sign_ins_throttle_the_address() {
             Browser::default().send_get(&fixture, "/auth/oidc/callback?code=x&state=y").await;
         assert_eq!(answer.sign_in_result(), "expired");
     }
-    fixture.desk.linked_to_other_person.store(true, Ordering::SeqCst);
+    fixture.calls.inject(
+        "sign_in_with_provider",
+        Fault::Refuse(frontdesk_rpc::ApiError::Forbidden("linked".into())),
+    );
     let mut tried = 0;
     while Browser::default().complete_sign_in(&fixture, &provider).await == "not-allowed" {
         tried += 1;
@@ -27,7 +29,7 @@ async fn refused_provider_sign_ins_throttle_the_address() {
     // From here on no request reaches the provider, and the pauses have not passed yet.
     tokio::time::pause();
     assert!(tried > 100, "{tried}");
-    fixture.desk.linked_to_other_person.store(false, Ordering::SeqCst);
+    fixture.calls.heal();
     assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "busy");
     let limited = Browser::default().fetch_token(&fixture).await;
     assert_eq!(limited.status, StatusCode::TOO_MANY_REQUESTS);

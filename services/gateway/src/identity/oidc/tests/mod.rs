@@ -5,12 +5,11 @@ mod browser;
 mod limits;
 mod provider;
 
-use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, test_agent_id};
+use crate::testing::{AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, test_agent_id};
 use axum::http::{Method, StatusCode};
 use browser::{Browser, ORIGIN, callback_path, oidc_settings, start_gateway, start_gateway_with};
 use provider::{CLIENT_ID, CLIENT_SECRET, EMAIL, HostileProvider, SigningMode, parse_query};
 use serde_json::{Value, json};
-use std::sync::atomic::Ordering;
 
 #[tokio::test]
 async fn sign_in_works_across_gateways() {
@@ -189,13 +188,13 @@ async fn unverified_or_unknown_person_is_refused() {
         });
         assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, result);
     }
-    fixture.desk.accounts_disabled.store(true, Ordering::SeqCst);
+    fixture.desk.change_accounts(|account| account.disabled = true);
     assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "disabled");
     // An account that is disabled just before the page asks gets no token either.
-    fixture.desk.accounts_disabled.store(false, Ordering::SeqCst);
+    fixture.desk.change_accounts(|account| account.disabled = false);
     let mut browser = Browser::default();
     assert_eq!(browser.complete_sign_in(&fixture, &provider).await, "ok");
-    fixture.desk.accounts_disabled.store(true, Ordering::SeqCst);
+    fixture.desk.change_accounts(|account| account.disabled = true);
     assert_eq!(browser.fetch_token(&fixture).await.status, StatusCode::UNAUTHORIZED);
 }
 
@@ -204,14 +203,17 @@ async fn identity_reaches_desk_and_foreign_account_is_refused() {
     let provider = HostileProvider::start().await;
     let fixture = start_gateway(&provider).await;
     assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
-    let identity = fixture.desk.provider_sign_ins.lock().unwrap().remove(0).identity;
+    let identity = fixture.desk.provider_sign_ins.lock().remove(0).identity;
     assert_eq!((identity.issuer, &*identity.subject), (provider.issuer.clone(), "ana"));
     for odd in [json!("x".repeat(256)), json!("a\u{0}b")] {
         provider.behaviour().claims = Box::new(move |claims| claims["sub"] = odd.clone());
         assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "refused");
     }
     provider.behaviour().claims = Box::new(|_| {});
-    fixture.desk.linked_to_other_person.store(true, Ordering::SeqCst);
+    fixture.calls.inject(
+        "sign_in_with_provider",
+        Fault::Refuse(frontdesk_rpc::ApiError::Forbidden("linked".into())),
+    );
     assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "not-allowed");
 }
 

@@ -1,0 +1,63 @@
+//! Chats of visitors in the fake `sessions`, at times that a test sets.
+
+use frontdesk_core::conversation::{Command, ContactDetails, StartRequest};
+use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::{FakeRoles, FakeSessions, TestClock, start_request, test_principal};
+use std::sync::Arc;
+use uuid::Uuid;
+
+pub(crate) struct TestChats {
+    pub(crate) role: Arc<FakeSessions>,
+    pub(crate) clock: Arc<TestClock>,
+}
+
+impl TestChats {
+    pub(crate) fn new() -> Self {
+        let clock = TestClock::stopped_at(Timestamp::ZERO);
+        Self { role: FakeRoles::new(clock.clone()).sessions, clock }
+    }
+
+    pub(crate) fn start_conversation(&self, visitor: VisitorId, email: &str) -> ConversationId {
+        self.start_conversation_with(visitor, |start| {
+            start.attributes.insert("email".into(), email.into());
+        })
+    }
+
+    pub(crate) fn start_conversation_with(
+        &self,
+        visitor: VisitorId,
+        adapt: impl FnOnce(&mut StartRequest),
+    ) -> ConversationId {
+        let (id, mut start) = (ConversationId::from_uuid(Uuid::now_v7()), start_request("general"));
+        adapt(&mut start);
+        self.apply_visitor_command(id, visitor, &Command::Start(start));
+        id
+    }
+
+    /// The visitor leaves a contact address.
+    pub(crate) fn provide_contact_email(
+        &self,
+        id: ConversationId,
+        visitor: VisitorId,
+        email: &str,
+    ) {
+        let contact =
+            ContactDetails { email: email.into(), phone: "".into(), text: "call me".into() };
+        self.apply_visitor_command(id, visitor, &Command::ProvideContact(contact));
+    }
+
+    pub(crate) fn close_conversation(&self, id: ConversationId, visitor: VisitorId) {
+        self.apply_visitor_command(id, visitor, &Command::Close);
+    }
+
+    pub(crate) fn rate_conversation(&self, id: ConversationId, visitor: VisitorId) {
+        self.apply_visitor_command(id, visitor, &Command::Rate { score: 5, comment: "".into() });
+    }
+
+    fn apply_visitor_command(&self, id: ConversationId, visitor: VisitorId, command: &Command) {
+        let origin = Origin::Client(test_principal(UserRole::Visitor, visitor.as_uuid()));
+        self.role.apply_command(id, &origin, command).unwrap();
+    }
+}

@@ -1,0 +1,208 @@
+//! A fake `desk` with one site, its audit log and the records of its files.
+
+use crate::{Calls, PASSWORD, TestSite};
+use async_trait::async_trait;
+use frontdesk_core::audit::{AuditEntry, AuditQuery};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
+use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
+use frontdesk_rpc::{
+    AgentAccount, ApiError, AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk,
+    PasswordSignIn, ProviderSignIn, SiteConfig, Statistics, VisitorData,
+};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub struct FakeDesk {
+    calls: Arc<Calls>,
+    /// A test may change it at any time.
+    pub site: Mutex<TestSite>,
+    /// The people whom a provider has verified, and who have tried to sign in.
+    pub provider_sign_ins: Mutex<Vec<ProviderSignIn>>,
+    pub attachments: Mutex<BTreeMap<AttachmentId, AttachmentRecord>>,
+    /// The result of every search for a visitor.
+    pub visitor_conversations: Mutex<BTreeMap<VisitorId, Vec<ConversationSummary>>>,
+    audit_log: Mutex<Vec<AuditEntry>>,
+}
+
+impl FakeDesk {
+    pub fn new(calls: Arc<Calls>, site: TestSite) -> Self {
+        let (provider_sign_ins, attachments, visitor_conversations, audit_log) = Default::default();
+        let site = Mutex::new(site);
+        Self { calls, site, provider_sign_ins, attachments, visitor_conversations, audit_log }
+    }
+
+    pub fn site_config(&self) -> Arc<SiteConfig> {
+        Arc::new(self.site.lock().config.clone())
+    }
+
+    pub fn change_config(&self, change: impl FnOnce(&mut SiteConfig)) {
+        change(&mut self.site.lock().config);
+    }
+
+    pub fn change_accounts(&self, change: impl FnMut(&mut AgentAccount)) {
+        self.site.lock().accounts.iter_mut().for_each(change);
+    }
+
+    pub fn audit_entries(&self) -> Vec<AuditEntry> {
+        self.audit_log.lock().clone()
+    }
+
+    fn find_account(&self, is_wanted: impl Fn(&AgentAccount) -> bool) -> Option<AgentAccount> {
+        self.site.lock().accounts.iter().find(|account| is_wanted(account)).cloned()
+    }
+
+    async fn answer<T: Send>(
+        &self,
+        call: &'static str,
+        effect: impl FnOnce() -> T,
+    ) -> Result<T, ApiError> {
+        self.calls.answer("desk", call, || Ok(effect())).await
+    }
+}
+
+#[async_trait]
+impl Desk for FakeDesk {
+    async fn find_site_by_widget_key(
+        &self,
+        key: &str,
+    ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        let site = self.answer("find_site_by_widget_key", || self.site_config()).await?;
+        Ok((site.widget_key == key).then_some(site))
+    }
+
+    async fn find_site_config(&self, id: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        let site = self.answer("find_site_config", || self.site_config()).await?;
+        Ok((site.id == *id).then_some(site))
+    }
+
+    async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+        self.answer("list_site_configs", || vec![self.site_config()]).await
+    }
+
+    async fn sign_in_with_password(
+        &self,
+        attempt: PasswordSignIn,
+    ) -> Result<AgentAccount, ApiError> {
+        let find =
+            || self.find_account(|a| a.site.as_str() == attempt.site && a.email == attempt.email);
+        let account = self.answer("sign_in_with_password", find).await?;
+        account
+            .filter(|_| attempt.password == PASSWORD)
+            .ok_or_else(|| ApiError::Unauthenticated("wrong".into()))
+    }
+
+    async fn sign_in_with_provider(
+        &self,
+        person: ProviderSignIn,
+    ) -> Result<AgentAccount, ApiError> {
+        let account = self.find_account(|a| a.site == person.site && a.email == person.email);
+        self.answer("sign_in_with_provider", || self.provider_sign_ins.lock().push(person)).await?;
+        match account {
+            None => Err(ApiError::NotFound("account".into())),
+            Some(account) if account.disabled => Err(ApiError::Unauthenticated("disabled".into())),
+            Some(account) => Ok(account),
+        }
+    }
+
+    async fn find_agent_account(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
+        let find = || self.find_account(|a| a.site == *site && a.id == agent).map(Arc::new);
+        self.answer("find_agent_account", find).await
+    }
+
+    async fn list_token_generations(
+        &self,
+        _: &SiteId,
+    ) -> Result<Arc<BTreeMap<AgentId, u32>>, ApiError> {
+        let list =
+            || self.site.lock().accounts.iter().map(|a| (a.id, a.token_generation)).collect();
+        self.answer("list_token_generations", list).await.map(Arc::new)
+    }
+
+    async fn list_api_key_revocations(
+        &self,
+        _: &SiteId,
+    ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
+        let list = || Arc::new(self.site_config().sign_in.api_key_revocations());
+        self.answer("list_api_key_revocations", list).await
+    }
+
+    async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {
+        self.answer("record_audit_entry", || self.audit_log.lock().push(entry)).await
+    }
+
+    async fn read_audit_page(&self, query: AuditQuery) -> Result<AuditPage, ApiError> {
+        let mut entries = self.answer("read_audit_page", || self.audit_entries()).await?;
+        entries.retain(|entry| query.before.is_none_or(|before| entry.position() < before));
+        entries.sort_by_key(|entry| std::cmp::Reverse(entry.position()));
+        let has_more = entries.len() > query.limit as usize;
+        entries.truncate(query.limit as usize);
+        let next_page = entries.last().filter(|_| has_more).map(AuditEntry::position);
+        Ok(AuditPage { entries, next_page })
+    }
+
+    async fn add_attachment_record(&self, record: AttachmentRecord) -> Result<(), ApiError> {
+        let add = || drop(self.attachments.lock().insert(record.id, record));
+        self.answer("add_attachment_record", add).await
+    }
+
+    async fn advance_attachment_record(
+        &self,
+        record: AttachmentRecord,
+        _: AttachmentState,
+    ) -> Result<(), ApiError> {
+        let replace = || drop(self.attachments.lock().insert(record.id, record));
+        self.answer("advance_attachment_record", replace).await
+    }
+
+    async fn remove_attachment_records(
+        &self,
+        _: &SiteId,
+        ids: Vec<AttachmentId>,
+    ) -> Result<(), ApiError> {
+        let remove = || self.attachments.lock().retain(|id, _| !ids.contains(id));
+        self.answer("remove_attachment_records", remove).await
+    }
+
+    async fn find_attachment_record(
+        &self,
+        site: &SiteId,
+        id: AttachmentId,
+    ) -> Result<Option<AttachmentRecord>, ApiError> {
+        let find = || self.attachments.lock().get(&id).filter(|file| file.site == *site).cloned();
+        self.answer("find_attachment_record", find).await
+    }
+
+    async fn list_attachment_records(
+        &self,
+        site: &SiteId,
+        filter: AttachmentFilter,
+    ) -> Result<Vec<AttachmentRecord>, ApiError> {
+        let is_selected = |file: &AttachmentRecord| match filter {
+            AttachmentFilter::InConversation(id) => file.conversation == id,
+            AttachmentFilter::UploadedBefore(at) => file.created_at < at,
+        };
+        let files =
+            self.answer("list_attachment_records", || self.attachments.lock().clone()).await?;
+        Ok(files.into_values().filter(|file| file.site == *site && is_selected(file)).collect())
+    }
+}
+
+impl Statistics for FakeDesk {}
+
+#[async_trait]
+impl VisitorData for FakeDesk {
+    async fn find_visitor_conversations(
+        &self,
+        _: &SiteId,
+        _: &str,
+    ) -> Result<BTreeMap<VisitorId, Vec<ConversationSummary>>, ApiError> {
+        self.answer("find_visitor_conversations", || self.visitor_conversations.lock().clone())
+            .await
+    }
+}

@@ -1,0 +1,64 @@
+//! The roles in memory, for the tests of one real role. The state machines of `core` make their
+//! decisions, so a fake refuses what the real role refuses.
+//!
+//! A test changes a fake through its inherent methods, which take effect at once. The role under
+//! test calls the traits of `rpc`. These calls pass [`Calls`], which counts them and lets them fail.
+
+#![allow(clippy::unwrap_used, reason = "only tests use this crate, and a panic fails the test")]
+
+mod calls;
+mod clock;
+mod deliveries;
+mod desk;
+mod presence;
+mod queueing;
+mod routing;
+mod samples;
+mod sessions;
+mod sessions_calls;
+mod site;
+
+pub use calls::{Calls, Fault};
+pub use clock::TestClock;
+pub use desk::FakeDesk;
+pub use presence::FakePresence;
+pub use queueing::FakeQueueing;
+pub use routing::FakeRouting;
+pub use samples::*;
+pub use sessions::FakeSessions;
+pub use site::*;
+
+use frontdesk_bus::LocalBus;
+use frontdesk_rpc::Clock;
+use std::sync::Arc;
+
+/// All fakes, connected to each other.
+pub struct FakeRoles {
+    pub calls: Arc<Calls>,
+    pub bus: Arc<LocalBus>,
+    pub sessions: Arc<FakeSessions>,
+    pub presence: Arc<FakePresence>,
+    pub queueing: Arc<FakeQueueing>,
+    pub routing: Arc<FakeRouting>,
+    pub desk: Arc<FakeDesk>,
+}
+
+impl FakeRoles {
+    /// The desk has the default [`TestSite`].
+    pub fn new(clock: Arc<dyn Clock>) -> Self {
+        let (calls, bus) = (Arc::<Calls>::default(), Arc::new(LocalBus::new()));
+        let queueing = Arc::new(FakeQueueing::new(calls.clone()));
+        let sessions =
+            FakeSessions::new(calls.clone(), clock.clone(), bus.clone(), queueing.clone());
+        let sessions = Arc::new(sessions);
+        Self {
+            presence: Arc::new(FakePresence::new(calls.clone(), clock)),
+            routing: Arc::new(FakeRouting { calls: calls.clone(), sessions: sessions.clone() }),
+            desk: Arc::new(FakeDesk::new(calls.clone(), TestSite::default())),
+            calls,
+            bus,
+            sessions,
+            queueing,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! A fake `queueing`: the queues of the demo site, without timers and estimates.
+
+use crate::{Calls, demo_site};
+use async_trait::async_trait;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
+use frontdesk_core::queue::{PriorityAndWeight, SiteQueues};
+use frontdesk_rpc::{
+    ApiError, ConversationObserver, QueueChange, QueueChangeSource, QueueKey, QueuePosition,
+    QueueView, Queueing, WaitingEntry,
+};
+use parking_lot::Mutex;
+use std::sync::Arc;
+use tokio::sync::broadcast;
+
+pub struct FakeQueueing {
+    calls: Arc<Calls>,
+    pub queues: Mutex<SiteQueues>,
+    changes: broadcast::Sender<QueueChange>,
+}
+
+fn key_of(queue: &QueueId) -> QueueKey {
+    QueueKey { site: demo_site(), queue: queue.clone() }
+}
+
+impl FakeQueueing {
+    pub(crate) fn new(calls: Arc<Calls>) -> Self {
+        Self { calls, queues: Mutex::default(), changes: broadcast::channel(256).0 }
+    }
+}
+
+#[async_trait]
+impl ConversationObserver for FakeQueueing {
+    async fn observe_changed_conversations(
+        &self,
+        changed: Vec<Arc<ConversationSummary>>,
+    ) -> Result<(), ApiError> {
+        let ordinary = PriorityAndWeight { priority_minutes: 0, weight: 1 };
+        for summary in changed {
+            for queue in self.queues.lock().apply_summary(&summary, ordinary).changed_queues {
+                let _ = self.changes.send(QueueChange { queue: key_of(&queue) });
+            }
+        }
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Queueing for FakeQueueing {
+    async fn list_waiting_conversations(
+        &self,
+        key: &QueueKey,
+        limit: u32,
+    ) -> Result<Vec<WaitingEntry>, ApiError> {
+        let list = || {
+            let queues = self.queues.lock();
+            Ok(queues.unoffered_conversations(&key.queue).take(limit as usize).cloned().collect())
+        };
+        self.calls.answer("queueing", "list_waiting_conversations", list).await
+    }
+
+    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
+        let list = || Ok(self.queues.lock().non_empty_queues().map(key_of).collect());
+        self.calls.answer("queueing", "list_active_queues", list).await
+    }
+
+    async fn list_site_queues(&self, _: &SiteId) -> Result<Vec<QueueView>, ApiError> {
+        self.calls.answer("queueing", "list_site_queues", || Ok(Vec::new())).await
+    }
+
+    async fn find_queue_position(
+        &self,
+        _: &SiteId,
+        id: ConversationId,
+    ) -> Result<Option<QueuePosition>, ApiError> {
+        let position = self.queues.lock().queue_position(id).map(|(_, position)| QueuePosition {
+            position,
+            has_agents_online: true,
+            estimated_wait: None,
+            estimated_wait_p90: None,
+            opens_at: None,
+        });
+        self.calls.answer("queueing", "find_queue_position", || Ok(position)).await
+    }
+}
+
+impl QueueChangeSource for FakeQueueing {
+    fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange> {
+        self.changes.subscribe()
+    }
+}

@@ -1,0 +1,62 @@
+//! Ids, people and commands that many tests need.
+
+use crate::demo_site;
+use frontdesk_core::conversation::{Command, StartRequest};
+use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId};
+use frontdesk_core::presence::build_node_id;
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::time::Timestamp;
+use uuid::Uuid;
+
+pub fn agent_id(n: u128) -> AgentId {
+    AgentId::from_uuid(Uuid::from_u128(n))
+}
+
+pub fn conversation_id(n: u128) -> ConversationId {
+    ConversationId::from_uuid(Uuid::from_u128(n))
+}
+
+pub fn queue_id(name: &str) -> QueueId {
+    name.parse().unwrap()
+}
+
+/// The one gateway that has joined the fake presence.
+pub fn test_gateway_id() -> NodeId {
+    build_node_id("gateway", 1).unwrap()
+}
+
+pub fn at_second(second: u64) -> Timestamp {
+    Timestamp::from_millis(second * 1_000)
+}
+
+pub fn at_minute(minute: u64) -> Timestamp {
+    at_second(minute * 60)
+}
+
+/// A person of the demo site.
+pub fn test_principal(role: UserRole, id: Uuid) -> Principal {
+    Principal { site: demo_site(), role, id, name: "".into(), is_bot: false }
+}
+
+/// A request that names nothing but its queue.
+pub fn start_request(queue: &str) -> StartRequest {
+    StartRequest {
+        queue: queue_id(queue),
+        attributes: Default::default(),
+        page: "".into(),
+        language: "".into(),
+        channel: None,
+        extra_priority_minutes: 0,
+        time_zone: None,
+        consent_version: None,
+        first_message: None,
+        customer: None,
+        invitation: None,
+    }
+}
+
+/// A message with an id of its own.
+pub fn new_message(text: &str) -> Command {
+    let client_msg_id = Uuid::now_v7().to_string().parse().unwrap();
+    Command::Send { client_msg_id, text: text.into(), attachments: vec![], previous_message: None }
+}
