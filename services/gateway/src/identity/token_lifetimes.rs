@@ -41,7 +41,7 @@ mod tests {
     use super::*;
     use crate::identity::session_basis::SessionBasis;
     use crate::identity::tokens::TokenContent;
-    use crate::testing::{GatewayFixture, TestClient, system_time, test_agent_id, test_principal};
+    use crate::testing::{GatewayFixture, system_time, test_agent_id, test_principal};
     use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
 
     #[tokio::test]
@@ -55,14 +55,13 @@ mod tests {
         let old = issuer.issue_in_session(grant, signed_in_at, now, Millis::from_mins(10)).unwrap();
         let refresh = Request::RefreshToken(v1::RefreshToken::default());
 
-        let (mut first, _) =
-            TestClient::connect_and_sign_in(&fixture, true, old.token, vec![]).await;
+        let mut first = fixture.connect_with_json(old.token).await;
         let Frame::TokenRefreshed(last) = first.send_and_wait(refresh.clone()).await else {
             panic!("not refreshed")
         };
         let expires_at = issuer.verify(&last.token, now).unwrap().expires_at;
         assert_eq!(expires_at, signed_in_at + Millis::from_mins(24 * 60));
-        let (second, _) = TestClient::connect_and_sign_in(&fixture, true, last.token, vec![]).await;
+        let second = fixture.connect_with_json(last.token).await;
         for mut client in [first, second] {
             let Frame::Error(error) = client.send_and_wait(refresh.clone()).await else {
                 panic!("the session was extended")

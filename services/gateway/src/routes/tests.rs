@@ -3,9 +3,7 @@
 use super::routes_of_all_rooms;
 use crate::api::OPENAPI_JSON;
 use crate::settings::DemoSettings;
-use crate::testing::{
-    AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, SITE_KEY, TestClient, test_agent_id,
-};
+use crate::testing::{AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, SITE_KEY, test_agent_id};
 use crate::testing::{HttpAnswer, request_transcript_status, send_get, send_request};
 use axum::body::Body;
 use axum::http::{Method, StatusCode, header};
@@ -28,12 +26,9 @@ async fn request_visitor_token(
 /// Creates a visitor with an open conversation. Returns the token and the conversation's id.
 async fn start_conversation(fixture: &GatewayFixture) -> (String, String) {
     let token = fixture.new_visitor_token();
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(fixture, true, token.clone(), vec![]).await;
-    match client.send_and_wait(Ask::Start(v1::StartConversation::default())).await {
-        Frame::Conversation(state) => (format!("Bearer {token}"), state.conversation_id),
-        other => panic!("not started: {other:?}"),
-    }
+    let mut client = fixture.connect_with_json(token.clone()).await;
+    let id = client.start_conversation().await;
+    (format!("Bearer {token}"), id)
 }
 
 #[tokio::test]
@@ -237,8 +232,7 @@ async fn files_that_are_too_large_or_empty_are_refused() {
 async fn transcript_is_complete_and_private() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.new_visitor_token();
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(&fixture, false, token.clone(), vec![]).await;
+    let mut client = fixture.connect(token.clone()).await;
     let Frame::Conversation(state) =
         client.send_and_wait(Ask::Start(v1::StartConversation::default())).await
     else {

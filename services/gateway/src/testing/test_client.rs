@@ -26,6 +26,18 @@ pub(crate) struct TestClient {
     pub(crate) close_code: Option<u16>,
 }
 
+impl GatewayFixture {
+    /// A client that has signed in with this token and speaks Protobuf.
+    pub(crate) async fn connect(&self, token: String) -> TestClient {
+        TestClient::connect_and_sign_in(self, false, token, vec![]).await.0
+    }
+
+    /// Like `connect`, with JSON.
+    pub(crate) async fn connect_with_json(&self, token: String) -> TestClient {
+        TestClient::connect_and_sign_in(self, true, token, vec![]).await.0
+    }
+}
+
 impl TestClient {
     /// Connects without sending anything.
     pub(crate) async fn connect(fixture: &GatewayFixture, uses_json: bool) -> Self {
@@ -110,6 +122,22 @@ impl TestClient {
         let id = self.next_id;
         self.send_request(id, request).await;
         self.wait_for_answer(id).await
+    }
+
+    /// Starts a conversation, and returns its id.
+    pub(crate) async fn start_conversation(&mut self) -> String {
+        match self.send_and_wait(Request::Start(v1::StartConversation::default())).await {
+            Frame::Conversation(state) if state.queue_position.is_some() => state.conversation_id,
+            other => panic!("does not wait in a queue: {other:?}"),
+        }
+    }
+
+    /// Sends a request that the gateway must refuse.
+    pub(crate) async fn refusal_of(&mut self, request: Request) -> v1::ErrorCode {
+        match self.send_and_wait(request).await {
+            Frame::Error(error) => error.code(),
+            other => panic!("not refused: {other:?}"),
+        }
     }
 
     pub(crate) async fn wait_for_answer(&mut self, id: u32) -> Frame {

@@ -3,26 +3,20 @@
 use super::{FakeJournal, RecordingBus, RecordingObserver};
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{Command, CommandOutcome, Conversation, StartRequest};
-use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, OfferId, Seq, VisitorId};
+use frontdesk_core::conversation::{
+    Command, CommandOutcome, Conversation, ConversationSummary, StartRequest,
+};
+use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, OfferId, Seq};
 use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
 use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::{TestClock, at_second, start_request, test_principal};
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::{
-    ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationOwner as _,
-    GatewayAttachReply, GatewayAttachRequest,
+    ApiError, CommandEnvelope, CommandReplyFuture, ConversationOwner as _, GatewayAttachReply,
+    GatewayAttachRequest, Sessions as _,
 };
 use std::sync::Arc;
-use tokio::time::Instant;
 use uuid::Uuid;
-
-struct PausedClock(Instant);
-
-impl Clock for PausedClock {
-    fn now(&self) -> Timestamp {
-        Timestamp::from_millis(1_700_000_000_000 + self.0.elapsed().as_millis() as u64)
-    }
-}
 
 /// The role with test doubles. It owns all shards.
 pub(crate) struct SessionsFixture {
@@ -41,6 +35,13 @@ impl SessionsFixture {
         Self::start_with_journal(FakeJournal::start(), settings, 1).await
     }
 
+    /// With conversation 1 of visitor 1, which agent 7 has accepted.
+    pub(crate) async fn with_chat() -> (Self, ConversationId, Principal) {
+        let fixture = Self::start().await;
+        let id = fixture.start_assigned_conversation(1).await;
+        (fixture, id, test_visitor(1))
+    }
+
     /// Starts the role with a journal that may already have content.
     pub(crate) async fn start_with_journal(
         journal: Arc<FakeJournal>,
@@ -53,7 +54,7 @@ impl SessionsFixture {
             journal: journal.clone(),
             bus: bus.clone(),
             observers: vec![observer.clone()],
-            clock: Arc::new(PausedClock(Instant::now())),
+            clock: TestClock::running_from(at_second(1_700_000_000)),
         };
         let owned: Vec<_> = ShardId::all().map(|shard| (shard, Epoch::new(epoch))).collect();
         let sessions = Arc::new(SessionsService::start(settings, &owned, deps).await.unwrap());
@@ -76,10 +77,16 @@ impl SessionsFixture {
         principal: &Principal,
         key: &str,
     ) -> u32 {
-        match self.submit_command(id, principal, message_command(key)).await.unwrap() {
-            CommandOutcome::Sent { seq, .. } => seq.get(),
-            CommandOutcome::Done => panic!("the answer to a message has no sequence number"),
-        }
+        sent_seq(self.submit_command(id, principal, message_command(key)).await)
+    }
+
+    pub(crate) async fn summary(&self, id: ConversationId) -> ConversationSummary {
+        self.sessions.read_conversation_summary(id, None).await.unwrap()
+    }
+
+    /// The events of a conversation that the gateway `gateway_id()` has received.
+    pub(crate) fn published_seqs(&self, id: ConversationId) -> Vec<u32> {
+        self.bus.published_seqs(&gateway_id(), id)
     }
 
     pub(crate) async fn attach_reader(
@@ -150,25 +157,14 @@ pub(crate) fn conversation_id(n: u128) -> ConversationId {
 }
 
 pub(crate) fn test_visitor(n: u128) -> Principal {
-    let id = VisitorId::from_uuid(Uuid::from_u128(0xa000 + n)).as_uuid();
     Principal {
-        site: "demo".parse().unwrap(),
-        role: UserRole::Visitor,
-        id,
         name: "Vi".into(),
-        is_bot: false,
+        ..test_principal(UserRole::Visitor, Uuid::from_u128(0xa000 + n))
     }
 }
 
 pub(crate) fn test_agent(n: u128) -> Principal {
-    let id = AgentId::from_uuid(Uuid::from_u128(0xb000 + n)).as_uuid();
-    Principal {
-        site: "demo".parse().unwrap(),
-        role: UserRole::Agent,
-        id,
-        name: "Ana".into(),
-        is_bot: false,
-    }
+    Principal { name: "Ana".into(), ..test_principal(UserRole::Agent, Uuid::from_u128(0xb000 + n)) }
 }
 
 pub(crate) fn gateway_id() -> NodeId {
@@ -176,19 +172,8 @@ pub(crate) fn gateway_id() -> NodeId {
 }
 
 pub(crate) fn start_command() -> Command {
-    Command::Start(StartRequest {
-        queue: "sales".parse().unwrap(),
-        attributes: Default::default(),
-        page: "https://shop.example/".into(),
-        language: "en".into(),
-        channel: None,
-        time_zone: None,
-        consent_version: None,
-        extra_priority_minutes: 0,
-        first_message: None,
-        customer: None,
-        invitation: None,
-    })
+    let (page, language) = ("https://shop.example/".into(), "en".into());
+    Command::Start(StartRequest { page, language, ..start_request("sales") })
 }
 
 pub(crate) fn message_command(key: &str) -> Command {
@@ -204,5 +189,13 @@ pub(crate) fn message_command(key: &str) -> Command {
 pub(crate) async fn run_ready_tasks() {
     for _ in 0..200 {
         tokio::task::yield_now().await;
+    }
+}
+
+#[track_caller]
+pub(crate) fn sent_seq(reply: Result<CommandOutcome, ApiError>) -> u32 {
+    match reply {
+        Ok(CommandOutcome::Sent { seq, .. }) => seq.get(),
+        other => panic!("the message was not sent: {other:?}"),
     }
 }

@@ -1,5 +1,4 @@
-//! Test doubles: a journal that fails on demand, a bus and an observer that record, and a clock
-//! that follows Tokio's paused time.
+//! Test doubles: a journal that fails on demand, and a bus and an observer that record.
 
 mod fake_journal;
 mod fixture;
@@ -7,7 +6,7 @@ mod recording_bus;
 
 pub(crate) use fake_journal::{AppendFault, FakeJournal, STALL_TIME};
 pub(crate) use fixture::{
-    SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, start_command,
-    test_agent, test_visitor,
+    SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, sent_seq,
+    start_command, test_agent, test_visitor,
 };
 pub(crate) use recording_bus::{RecordingBus, RecordingObserver};

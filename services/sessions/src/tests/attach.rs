@@ -1,10 +1,7 @@
 //! Tests of following a conversation, and of the hints that followers receive.
 
 use crate::SessionsSettings;
-use crate::testing::{
-    SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, test_agent,
-    test_visitor,
-};
+use crate::testing::*;
 use bytes::Bytes;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::Seq;
@@ -52,21 +49,19 @@ async fn visitor_head_skips_internal_events() {
 
 #[tokio::test(start_paused = true)]
 async fn gateway_stays_attached_after_eviction() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     tokio::time::sleep(std::time::Duration::from_secs(300)).await;
     fixture.send_message(id, &visitor, "m1").await;
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     fixture.send_message(id, &visitor, "m2").await;
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5]);
+    assert_eq!(fixture.published_seqs(id), [5]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn detach_waits_for_earlier_attach() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     // The conversation is not in memory, so the attach waits for a load.
     tokio::time::sleep(std::time::Duration::from_secs(300)).await;
     let mut attached = Box::pin(fixture.attach_reader(id, &visitor, 0));
@@ -75,13 +70,12 @@ async fn detach_waits_for_earlier_attach() {
     attached.await.unwrap();
     fixture.send_message(id, &visitor, "m1").await;
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [] as [u32; 0]);
+    assert_eq!(fixture.published_seqs(id), [] as [u32; 0]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn typing_and_read_hints_are_not_stored() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture
         .submit_command(id, &visitor, Command::Typing { typing: true, text: None })
@@ -106,8 +100,7 @@ async fn typing_and_read_hints_are_not_stored() {
 
 #[tokio::test(start_paused = true)]
 async fn hints_from_other_roles_reach_attached_gateways() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.sessions.send_hint_to_gateways(id, true, Bytes::from_static(b"lost"));
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.sessions.send_hint_to_gateways(id, true, Bytes::from_static(b"frame"));
@@ -142,13 +135,12 @@ async fn detach_retries_while_mailbox_is_full() {
     run_ready_tasks().await;
     fixture.send_message(id, &visitor, "m3").await;
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5]);
+    assert_eq!(fixture.published_seqs(id), [5]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn cancelled_attach_registers_no_gateway() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     // The conversation is not in memory, so the attach waits for a load. The caller drops it before
     // that.
     tokio::time::sleep(std::time::Duration::from_secs(300)).await;

@@ -2,10 +2,7 @@
 //! gateways that may have missed an event.
 
 use crate::SessionsSettings;
-use crate::testing::{
-    SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, start_command,
-    test_visitor,
-};
+use crate::testing::*;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
 use frontdesk_rpc::{ApiError, ConversationOwner as _, ShardHost as _};
@@ -14,8 +11,7 @@ use std::time::Duration;
 
 #[tokio::test(start_paused = true)]
 async fn released_shard_returns_moved_until_reacquired() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     let shard = ShardId::of_conversation(id);
     assert_eq!(fixture.sessions.owned_shard_epoch(shard), Some(Epoch::new(1)));
     let in_flight = fixture.submit_command(id, &visitor, message_command("m1"));
@@ -50,8 +46,7 @@ async fn shard_cannot_be_acquired_with_outdated_epoch() {
 
 #[tokio::test(start_paused = true)]
 async fn fenced_shard_returns_moved() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     // Another node takes over, and this one does not know it yet.
     let new_owner = SessionsFixture::start_with_journal(
         fixture.journal.clone(),
@@ -83,12 +78,11 @@ async fn head_beacons_repeat_after_last_event() {
 
 #[tokio::test(start_paused = true)]
 async fn nothing_is_published_to_removed_gateway() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.sessions.set_removed_gateways(BTreeSet::from([gateway_id()]));
     tokio::time::sleep(Duration::from_secs(3)).await;
     fixture.send_message(id, &visitor, "m1").await;
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [] as [u32; 0]);
+    assert_eq!(fixture.published_seqs(id), [] as [u32; 0]);
 }

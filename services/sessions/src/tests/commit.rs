@@ -1,10 +1,7 @@
 //! Tests that nothing is answered or published before the commit, and that events of one turn are
 //! committed and published together.
 
-use crate::testing::{
-    SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, start_command,
-    test_agent, test_visitor,
-};
+use crate::testing::*;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::Seq;
@@ -14,8 +11,7 @@ use futures::FutureExt as _;
 
 #[tokio::test(start_paused = true)]
 async fn nothing_is_answered_or_published_before_commit() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.journal.hold_appends(true);
 
@@ -35,7 +31,7 @@ async fn nothing_is_answered_or_published_before_commit() {
     }
     assert!(summary.as_mut().now_or_never().is_none());
     assert!(attached.as_mut().now_or_never().is_none());
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [] as [u32; 0]);
+    assert_eq!(fixture.published_seqs(id), [] as [u32; 0]);
     assert!(fixture.bus.published_hints().is_empty());
 
     fixture.journal.hold_appends(false);
@@ -48,7 +44,7 @@ async fn nothing_is_answered_or_published_before_commit() {
     assert_eq!(summary.await.unwrap().head_seq, seq);
     assert_eq!(attached.await.unwrap().visible_head, seq);
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5]);
+    assert_eq!(fixture.published_seqs(id), [5]);
     assert_eq!(fixture.bus.published_hints().len(), 1);
 }
 
@@ -69,29 +65,24 @@ async fn rejection_waits_for_commit_of_earlier_events() {
 
 #[tokio::test(start_paused = true)]
 async fn waiting_messages_share_one_append_and_publish() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     let before = (fixture.journal.lock_state().append_count, fixture.bus.published_batch_count());
     let replies: Vec<_> = (0..20)
         .map(|n| fixture.submit_command(id, &visitor, message_command(&format!("m{n}"))))
         .collect();
     for (n, reply) in replies.into_iter().enumerate() {
-        let Ok(CommandOutcome::Sent { seq, .. }) = reply.await else {
-            panic!("the message was not sent")
-        };
-        assert_eq!(seq.get() as usize, 5 + n);
+        assert_eq!(sent_seq(reply.await) as usize, 5 + n);
     }
     run_ready_tasks().await;
     let after = (fixture.journal.lock_state().append_count, fixture.bus.published_batch_count());
     assert_eq!(after, (before.0 + 1, before.1 + 1));
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), (5..25).collect::<Vec<_>>());
+    assert_eq!(fixture.published_seqs(id), (5..25).collect::<Vec<_>>());
 }
 
 #[tokio::test(start_paused = true)]
 async fn second_append_starts_before_first_finishes() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.journal.hold_appends(true);
     let before = fixture.journal.lock_state().append_count;
     let first = fixture.submit_command(id, &visitor, message_command("m1"));
@@ -100,12 +91,7 @@ async fn second_append_starts_before_first_finishes() {
     run_ready_tasks().await;
     assert_eq!(fixture.journal.lock_state().append_count, before + 2);
     fixture.journal.hold_appends(false);
-    let (first, second) = (first.await.unwrap(), second.await.unwrap());
-    let seq = |outcome| match outcome {
-        CommandOutcome::Sent { seq, .. } => seq.get(),
-        CommandOutcome::Done => 0,
-    };
-    assert_eq!((seq(first), seq(second)), (5, 6));
+    assert_eq!((sent_seq(first.await), sent_seq(second.await)), (5, 6));
 }
 
 #[tokio::test(start_paused = true)]

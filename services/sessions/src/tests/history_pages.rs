@@ -1,6 +1,6 @@
 //! Tests of reading pages of events, and of the right to read them.
 
-use crate::testing::{SessionsFixture, message_command, test_agent, test_visitor};
+use crate::testing::*;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Principal;
@@ -18,8 +18,7 @@ fn history_query(conversation: ConversationId, principal: Option<Principal>) -> 
 
 #[tokio::test(start_paused = true)]
 async fn each_reader_gets_events_without_gaps() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     let note = Command::Note {
         client_msg_id: "n1".parse().unwrap(),
         text: "psst".into(),

@@ -1,16 +1,13 @@
 //! Tests what operators learn about a conversation.
 
 use crate::SessionsSettings;
-use crate::testing::{
-    SessionsFixture, conversation_id, message_command, run_ready_tasks, start_command, test_visitor,
-};
+use crate::testing::*;
 use frontdesk_rpc::ApiError;
 use std::num::NonZeroUsize;
 
 #[tokio::test(start_paused = true)]
 async fn inspection_names_the_commit_that_is_stuck() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     let view = fixture.sessions.inspect_conversation(id).await.unwrap();
     assert_eq!((view.phase, view.waits_for.as_str()), (Some("assigned"), "nothing"));

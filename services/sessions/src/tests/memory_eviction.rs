@@ -2,11 +2,8 @@
 //! memory.
 
 use crate::SessionsSettings;
-use crate::testing::{
-    SessionsFixture, conversation_id, message_command, run_ready_tasks, start_command, test_agent,
-    test_visitor,
-};
-use frontdesk_core::conversation::{Command, CommandOutcome};
+use crate::testing::*;
+use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_rpc::{ApiError, ConversationFilter, Sessions as _};
 use frontdesk_store::journal::Snapshot;
@@ -20,17 +17,13 @@ async fn wait_until_evicted(fixture: &SessionsFixture) {
 
 #[tokio::test(start_paused = true)]
 async fn waiting_requests_share_one_load() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     wait_until_evicted(&fixture).await;
     let replies =
         (0..50).map(|n| fixture.submit_command(id, &visitor, message_command(&format!("m{n}"))));
     let replies = futures::future::join_all(replies).await;
     for (n, reply) in replies.into_iter().enumerate() {
-        let Ok(CommandOutcome::Sent { seq, .. }) = reply else {
-            panic!("the message was not sent")
-        };
-        assert_eq!(seq.get() as usize, 5 + n, "messages must keep the order of the calls");
+        assert_eq!(sent_seq(reply) as usize, 5 + n, "messages must keep the order of the calls");
     }
     assert_eq!(fixture.journal.lock_state().load_count, 1);
     assert_eq!(fixture.journal.lock_state().records[&id].len(), 54);
@@ -52,23 +45,21 @@ async fn excess_requests_during_load_are_refused() {
 
 #[tokio::test(start_paused = true)]
 async fn idle_conversation_is_evicted_and_restored_unchanged() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     for n in 0..60 {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
-    let before = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    let before = fixture.summary(id).await;
     assert!(!fixture.journal.lock_state().snapshots.contains_key(&id));
     wait_until_evicted(&fixture).await;
     assert_eq!(fixture.journal.lock_state().snapshots[&id].seq, Seq::new(64));
-    assert_eq!(fixture.sessions.read_conversation_summary(id, None).await.unwrap(), before);
+    assert_eq!(fixture.summary(id).await, before);
     assert_eq!(fixture.journal.lock_state().load_count, 1);
 }
 
 #[tokio::test(start_paused = true)]
 async fn long_conversation_gets_periodic_snapshots() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     for n in 0..450 {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
@@ -79,8 +70,7 @@ async fn long_conversation_gets_periodic_snapshots() {
 #[tokio::test(start_paused = true)]
 async fn unusable_snapshot_is_ignored() {
     for payload in ["", "{}", "{\"format\":999,\"state\":null}"] {
-        let fixture = SessionsFixture::start().await;
-        let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+        let (fixture, id, visitor) = SessionsFixture::with_chat().await;
         fixture.send_message(id, &visitor, "m1").await;
         wait_until_evicted(&fixture).await;
         let snapshot = Snapshot { seq: Seq::new(2), payload: payload.into() };
@@ -91,8 +81,7 @@ async fn unusable_snapshot_is_ignored() {
 
 #[tokio::test(start_paused = true)]
 async fn read_cursors_are_saved_together_and_restored() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     run_ready_tasks().await;
     for seq in 1..=4 {
         fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(seq) }).await.ok();
@@ -105,7 +94,7 @@ async fn read_cursors_are_saved_together_and_restored() {
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(fixture.journal.lock_state().cursor_write_count, 1);
     wait_until_evicted(&fixture).await;
-    let summary = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    let summary = fixture.summary(id).await;
     assert_eq!((summary.visitor_read_seq, summary.agent_read_seq), (Seq::new(4), Seq::new(2)));
     let beyond =
         fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(99) }).await;
@@ -114,8 +103,7 @@ async fn read_cursors_are_saved_together_and_restored() {
 
 #[tokio::test(start_paused = true)]
 async fn failed_save_of_read_cursors_is_repeated() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.journal.lock_state().cursor_writes_to_fail = 1;
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(3) }).await.unwrap();
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -133,7 +121,7 @@ async fn conversation_loaded_during_save_keeps_read_cursors() {
     fixture.journal.lock_state().load_delay = Duration::from_millis(200);
     // The save runs from 1.0 to 1.3 s, the load from 1.2 to 1.4 s.
     tokio::time::sleep(Duration::from_millis(1_200)).await;
-    let summary = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    let summary = fixture.summary(id).await;
     assert_eq!(summary.visitor_read_seq, Seq::new(3));
 }
 
@@ -147,14 +135,13 @@ async fn conversations_above_memory_limit_are_evicted() {
     let id = fixture.start_assigned_conversation(1).await;
     tokio::time::sleep(Duration::from_secs(3)).await;
     fixture.journal.lock_state().load_count = 0;
-    fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    fixture.summary(id).await;
     assert_eq!(fixture.journal.lock_state().load_count, 1);
 }
 
 #[tokio::test(start_paused = true)]
 async fn stop_answers_requests_and_saves_state() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     for n in 0..60 {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
@@ -170,8 +157,7 @@ async fn stop_answers_requests_and_saves_state() {
 
 #[tokio::test(start_paused = true)]
 async fn lists_show_current_state_after_eviction() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.send_message(id, &visitor, "m1").await;
     let last = fixture.send_message(id, &visitor, "m2").await;
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(3) }).await.unwrap();

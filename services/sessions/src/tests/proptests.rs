@@ -3,10 +3,7 @@
 //! message is stored only once (P3).
 
 use crate::SessionsSettings;
-use crate::testing::{
-    AppendFault, STALL_TIME, SessionsFixture, conversation_id, gateway_id, message_command,
-    run_ready_tasks, start_command, test_agent, test_visitor,
-};
+use crate::testing::*;
 use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, Seq};
 use frontdesk_core::principal::{Origin, Participant, Principal};
@@ -211,7 +208,7 @@ async fn read_summary_without_presence(
     fixture: &SessionsFixture,
     id: ConversationId,
 ) -> ConversationSummary {
-    let mut summary = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    let mut summary = fixture.summary(id).await;
     assert!(summary.alarm_tracker.visitor_connection.take().is_some());
     summary
 }
@@ -327,7 +324,7 @@ async fn check_recovery(
         );
         // Drops duplicates as a gateway does. They may occur after a late append.
         let mut cursor = 2;
-        for seq in fixture.bus.published_seqs(&gateway_id(), id) {
+        for seq in fixture.published_seqs(id) {
             assert!(seq <= cursor + 1, "P2: {seq} published after {cursor}");
             cursor = cursor.max(seq);
         }

@@ -1,9 +1,6 @@
 //! Tests of refused appends: answers stay correct, and retries never store a message twice.
 
-use crate::testing::{
-    AppendFault, FakeJournal, STALL_TIME, SessionsFixture, conversation_id, gateway_id,
-    message_command, run_ready_tasks, start_command, test_agent, test_visitor,
-};
+use crate::testing::*;
 use frontdesk_core::conversation::{Activity, Command, CommandOutcome, ConversationPhase};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Origin;
@@ -19,8 +16,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 async fn send_message_with_fault(
     fault: AppendFault,
 ) -> (SessionsFixture, Result<CommandOutcome, ApiError>) {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.journal.lock_state().faults = [fault].into();
     let reply = fixture.submit_command(id, &visitor, message_command("m1"));
@@ -45,7 +41,7 @@ async fn single_append_failure_is_retried_invisibly() {
         };
         assert_eq!(seq, Seq::new(5), "{fault:?}");
         assert_eq!(fixture.journal.lock_state().records[&conversation_id(1)].len(), 5, "{fault:?}");
-        assert_eq!(fixture.bus.published_seqs(&gateway_id(), conversation_id(1)), [5], "{fault:?}");
+        assert_eq!(fixture.published_seqs(conversation_id(1)), [5], "{fault:?}");
     }
 }
 
@@ -54,7 +50,7 @@ async fn unanswered_append_is_found_after_timeout() {
     let (fixture, reply) = send_message_with_fault(AppendFault::NoAnswer).await;
     let Ok(CommandOutcome::Sent { seq, .. }) = reply else { panic!("{reply:?}") };
     assert_eq!(seq, Seq::new(5));
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), conversation_id(1)), [5]);
+    assert_eq!(fixture.published_seqs(conversation_id(1)), [5]);
     assert_eq!(fixture.send_message(conversation_id(1), &test_visitor(1), "m2").await, 6);
 }
 
@@ -74,10 +70,7 @@ async fn stored_command_is_not_repeated() {
     assert_eq!(reopened.await, Ok(CommandOutcome::Done));
     // Started, queued, closed, reopened, queued.
     assert_eq!(fixture.journal.lock_state().records[&id].len(), 5);
-    assert_eq!(
-        fixture.sessions.read_conversation_summary(id, None).await.unwrap().phase,
-        ConversationPhase::Waiting
-    );
+    assert_eq!(fixture.summary(id).await.phase, ConversationPhase::Waiting);
 }
 
 #[tokio::test(start_paused = true)]
@@ -99,8 +92,7 @@ async fn repeated_activity_is_stored_once() {
 
 #[tokio::test(start_paused = true)]
 async fn commands_after_refused_append_retry_in_order() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.journal.hold_appends(true);
     fixture.journal.lock_state().faults = [AppendFault::Conflict].into();
     let mut replies = Vec::new();
@@ -110,17 +102,13 @@ async fn commands_after_refused_append_retry_in_order() {
     }
     fixture.journal.hold_appends(false);
     for (n, reply) in replies.into_iter().enumerate() {
-        let Ok(CommandOutcome::Sent { seq, .. }) = reply.await else {
-            panic!("the message was not sent")
-        };
-        assert_eq!(seq.get() as usize, 5 + n);
+        assert_eq!(sent_seq(reply.await) as usize, 5 + n);
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn lasting_journal_failure_returns_unavailable_quickly() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.journal.lock_state().faults = [AppendFault::Unavailable; 64].into();
     let started_at = Instant::now();
     let reply = fixture.submit_command(id, &visitor, message_command("m1")).await;
@@ -160,8 +148,7 @@ async fn former_owner_is_refused_after_takeover() {
 
 #[tokio::test(start_paused = true)]
 async fn late_retry_returns_original_seq() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     let first = fixture.submit_command(id, &visitor, message_command("m0")).await.unwrap();
     let CommandOutcome::Sent { seq, at, .. } = first else { panic!("the message was not sent") };
     for n in 1..100 {
@@ -196,21 +183,20 @@ async fn unanswered_appends_do_not_block_shard() {
 
 #[tokio::test(start_paused = true)]
 async fn unpublished_events_are_sent_after_failed_load() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.journal.lock_state().faults = [AppendFault::UnknownButStored].into();
     fixture.journal.lock_state().loads_to_fail = 3;
     let reply = fixture.submit_command(id, &visitor, message_command("m1")).await;
     assert!(matches!(reply, Err(ApiError::Unavailable { .. })));
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [] as [u32; 0]);
+    assert_eq!(fixture.published_seqs(id), [] as [u32; 0]);
     // Readers receive the event although no request follows.
     tokio::time::sleep(Duration::from_secs(10)).await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5]);
+    assert_eq!(fixture.published_seqs(id), [5]);
     assert_eq!(fixture.send_message(id, &visitor, "m1").await, 5);
     assert_eq!(fixture.send_message(id, &visitor, "m2").await, 6);
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5, 6]);
+    assert_eq!(fixture.published_seqs(id), [5, 6]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -218,25 +204,15 @@ async fn late_append_is_published_once() {
     let (fixture, reply) = send_message_with_fault(AppendFault::StoredLate).await;
     let id = conversation_id(1);
     assert!(matches!(reply, Err(ApiError::Unavailable { .. })));
-    assert_eq!(
-        fixture.sessions.read_conversation_summary(id, None).await.unwrap().head_seq,
-        Seq::new(4)
-    );
+    assert_eq!(fixture.summary(id).await.head_seq, Seq::new(4));
     // Readers receive the event although no request follows.
     tokio::time::sleep(STALL_TIME).await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5]);
-    assert_eq!(
-        fixture.sessions.read_conversation_summary(id, None).await.unwrap().head_seq,
-        Seq::new(5)
-    );
+    assert_eq!(fixture.published_seqs(id), [5]);
+    assert_eq!(fixture.summary(id).await.head_seq, Seq::new(5));
     assert!(fixture.attach_reader(id, &test_visitor(1), 5).await.is_ok());
     assert_eq!(fixture.send_message(id, &test_visitor(1), "m1").await, 5);
     run_ready_tasks().await;
-    assert_eq!(
-        fixture.bus.published_seqs(&gateway_id(), id),
-        [5],
-        "the event must be published once"
-    );
+    assert_eq!(fixture.published_seqs(id), [5]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -264,17 +240,12 @@ async fn retry_finds_its_own_late_append() {
         matches!(retried, Ok(CommandOutcome::Sent { seq, duplicate: true, .. }) if seq == Seq::new(5))
     );
     tokio::time::sleep(STALL_TIME).await;
-    assert_eq!(
-        fixture.bus.published_seqs(&gateway_id(), id),
-        [5],
-        "the event must be published once"
-    );
+    assert_eq!(fixture.published_seqs(id), [5]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn old_retry_does_not_block_new_messages() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     for n in 0..50 {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
@@ -298,8 +269,7 @@ async fn old_retry_does_not_block_new_messages() {
 
 #[tokio::test(start_paused = true)]
 async fn damaged_conversation_is_not_reloaded_forever() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     {
         let mut stored = fixture.journal.lock_state();
@@ -315,8 +285,7 @@ async fn damaged_conversation_is_not_reloaded_forever() {
 
 #[tokio::test(start_paused = true)]
 async fn command_completes_after_caller_disconnects() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.journal.lock_state().faults = [AppendFault::Conflict].into();
     drop(fixture.submit_command(id, &visitor, message_command("m1")));
     run_ready_tasks().await;
@@ -344,7 +313,7 @@ async fn appends_run_singly_while_late_append_is_possible() {
         let dedup = stored.records[&id][expected_seq as usize - 1].dedup_key.clone().unwrap();
         assert_eq!(&*dedup.client_msg_id, key);
     }
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5, 6, 7]);
+    assert_eq!(fixture.published_seqs(id), [5, 6, 7]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -362,7 +331,7 @@ async fn late_append_during_load_is_published() {
     fixture.journal.lock_state().load_delay = Duration::from_secs(1);
     assert_eq!(fixture.send_message(id, &visitor, "m2").await, 6);
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5, 6]);
+    assert_eq!(fixture.published_seqs(id), [5, 6]);
 }
 
 /// Appends an event that did not come from this node.
@@ -378,8 +347,7 @@ fn append_foreign_event(fixture: &SessionsFixture, id: ConversationId) {
 
 #[tokio::test(start_paused = true)]
 async fn later_answers_do_not_depend_on_lost_append() {
-    let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.journal.hold_appends(true);
     fixture.journal.lock_state().faults = [AppendFault::UnknownNotStored].into();
     let lost = fixture.submit_command(id, &visitor, message_command("m1"));
@@ -391,9 +359,6 @@ async fn later_answers_do_not_depend_on_lost_append() {
     append_foreign_event(&fixture, id);
     fixture.journal.hold_appends(false);
     let seqs =
-        futures::future::join_all([lost, following, retried]).await.into_iter().map(|reply| {
-            let Ok(CommandOutcome::Sent { seq, .. }) = reply else { panic!("{reply:?}") };
-            seq.get()
-        });
+        futures::future::join_all([lost, following, retried]).await.into_iter().map(sent_seq);
     assert_eq!(seqs.collect::<Vec<_>>(), [7, 6, 7]);
 }

@@ -1,9 +1,9 @@
 //! Tests how the rules of a site reach the shards, also when `desk` is slow or away.
 
-use crate::testing::{SessionsFixture, conversation_id, start_command, test_visitor};
+use crate::testing::*;
 use async_trait::async_trait;
 use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
-use frontdesk_rpc::{ApiError, Desk, RulesOfSite, Sessions as _, SiteRulesUpdate};
+use frontdesk_rpc::{ApiError, Desk, RulesOfSite, SiteRulesUpdate};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,7 +36,7 @@ impl Desk for SlowDesk {
 async fn tags_of_new_conversation(fixture: &SessionsFixture, n: u128) -> String {
     let id = conversation_id(n);
     fixture.submit_command(id, &test_visitor(n), start_command()).await.unwrap();
-    fixture.sessions.read_conversation_summary(id, None).await.unwrap().tags.concat()
+    fixture.summary(id).await.tags.concat()
 }
 
 #[tokio::test(start_paused = true)]

@@ -23,6 +23,20 @@ use futures::future::join_all;
 use prost::Message as _;
 use std::sync::Arc;
 
+fn open_journal(folder: &tempfile::TempDir) -> Arc<SqliteJournal> {
+    Arc::new(SqliteJournal::open(&DataFolder::lock(folder.path()).unwrap()).unwrap())
+}
+
+fn attach_request(conversation: ConversationId) -> GatewayAttachRequest {
+    let (principal, gateway) = (test_visitor(1), gateway_id());
+    GatewayAttachRequest { conversation, principal, gateway, cursor: Seq::ZERO }
+}
+
+fn all_events(conversation: ConversationId, principal: Option<Principal>) -> EventPageQuery {
+    let exclusive_start = Seq::ZERO;
+    EventPageQuery { conversation, principal, exclusive_start, limit: 1_000, backwards: false }
+}
+
 async fn start_sessions(
     journal: &Arc<SqliteJournal>,
     bus: &Arc<LocalBus>,
@@ -81,17 +95,13 @@ async fn messages_survive_restart_without_duplicates() {
     let bus = Arc::new(LocalBus::new());
     let mut subscription = bus.subscribe_as_gateway(gateway_id());
     {
-        let folder = DataFolder::lock(folder.path()).unwrap();
-        let journal = Arc::new(SqliteJournal::open(&folder).unwrap());
+        let journal = open_journal(&folder);
         let sessions = start_sessions(&journal, &bus, 1).await;
         submit_as_client(&sessions, id, &visitor, start_command()).await.unwrap();
-        let request = GatewayAttachRequest {
-            conversation: id,
-            principal: visitor.clone(),
-            gateway: gateway_id(),
-            cursor: Seq::ZERO,
-        };
-        assert_eq!(sessions.attach_gateway(request).await.unwrap().visible_head, Seq::new(2));
+        assert_eq!(
+            sessions.attach_gateway(attach_request(id)).await.unwrap().visible_head,
+            Seq::new(2)
+        );
         // Many messages in flight, each sent twice.
         let keys: Vec<String> = (0..300).map(|n| format!("m{}", n / 2)).collect();
         let replies = join_all(keys.iter().map(|key| send_as_visitor(&sessions, id, key))).await;
@@ -108,8 +118,7 @@ async fn messages_survive_restart_without_duplicates() {
         sessions.stop().await;
         journal.close();
     }
-    let folder = DataFolder::lock(folder.path()).unwrap();
-    let journal = Arc::new(SqliteJournal::open(&folder).unwrap());
+    let journal = open_journal(&folder);
     let sessions = start_sessions(&journal, &bus, 2).await;
     // The conversation is not in memory, so the list shows the journal's state.
     let list = sessions
@@ -126,14 +135,7 @@ async fn messages_survive_restart_without_duplicates() {
     let replies =
         join_all(["m0", "new", "m149"].map(|key| send_as_visitor(&sessions, id, key))).await;
     assert_eq!(replies, [(3, true), (153, false), (152, true)]);
-    let query = EventPageQuery {
-        conversation: id,
-        principal: Some(visitor.clone()),
-        exclusive_start: Seq::ZERO,
-        limit: 1_000,
-        backwards: false,
-    };
-    let page = sessions.read_event_page(query).await.unwrap();
+    let page = sessions.read_event_page(all_events(id, Some(visitor.clone()))).await.unwrap();
     assert_eq!(
         page.events.iter().map(|e| e.seq.get()).collect::<Vec<_>>(),
         (1..=153).collect::<Vec<_>>()
@@ -146,8 +148,7 @@ async fn messages_survive_restart_without_duplicates() {
 #[tokio::test]
 async fn journal_refuses_writes_of_former_owner() {
     let folder = tempfile::tempdir().unwrap();
-    let folder = DataFolder::lock(folder.path()).unwrap();
-    let journal = Arc::new(SqliteJournal::open(&folder).unwrap());
+    let journal = open_journal(&folder);
     let bus = Arc::new(LocalBus::new());
     let (id, visitor) = (conversation_id(1), test_visitor(1));
     let old = start_sessions(&journal, &bus, 1).await;
@@ -168,20 +169,13 @@ async fn journal_refuses_writes_of_former_owner() {
 #[tokio::test]
 async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     let folder = tempfile::tempdir().unwrap();
-    let folder = DataFolder::lock(folder.path()).unwrap();
-    let journal = Arc::new(SqliteJournal::open(&folder).unwrap());
+    let journal = open_journal(&folder);
     let bus = Arc::new(LocalBus::new());
     let mut subscription = bus.subscribe_as_gateway(gateway_id());
     let sessions = start_sessions(&journal, &bus, 1).await;
     let (id, visitor) = (conversation_id(1), test_visitor(1));
     submit_as_client(&sessions, id, &visitor, start_command()).await.unwrap();
-    let request = GatewayAttachRequest {
-        conversation: id,
-        principal: visitor.clone(),
-        gateway: gateway_id(),
-        cursor: Seq::ZERO,
-    };
-    sessions.attach_gateway(request).await.unwrap();
+    sessions.attach_gateway(attach_request(id)).await.unwrap();
     let command = Command::Erase { reason: ErasedReason::Request };
     let erase = || {
         let (origin, command) = (Origin::System, command.clone());
@@ -202,14 +196,7 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     assert_eq!(erase().await, Ok(CommandOutcome::Done), "erasing again must change nothing");
     let summary = sessions.read_conversation_summary(id, Some(visitor.clone())).await.unwrap();
     assert!(summary.erased && summary.head_seq == Seq::new(204), "{summary:?}");
-    let query = EventPageQuery {
-        conversation: id,
-        principal: None,
-        exclusive_start: Seq::ZERO,
-        limit: 999,
-        backwards: false,
-    };
-    let page = sessions.read_event_page(query).await.unwrap();
+    let page = sessions.read_event_page(all_events(id, None)).await.unwrap();
     assert_eq!(page.events.len(), 204);
     assert!(!page.events.iter().any(|event| contains_message_text(&event.encoded_event)));
     let scanned = sessions.scan_event_page(id, Audience::Public, Seq::ZERO).await.unwrap();
@@ -224,10 +211,8 @@ fn contains_message_text(bytes: &[u8]) -> bool {
 
 #[tokio::test]
 async fn erasure_works_in_steps_and_continues_after_a_crash() {
-    let temp = tempfile::tempdir().unwrap();
-    let open_journal =
-        || Arc::new(SqliteJournal::open(&DataFolder::lock(temp.path()).unwrap()).unwrap());
-    let (bus, journal) = (Arc::new(LocalBus::new()), open_journal());
+    let folder = tempfile::tempdir().unwrap();
+    let (bus, journal) = (Arc::new(LocalBus::new()), open_journal(&folder));
     let sessions = start_sessions(&journal, &bus, 1).await;
     let (id, visitor) = (conversation_id(1), test_visitor(1));
     submit_as_client(&sessions, id, &visitor, start_command()).await.unwrap();
@@ -244,7 +229,7 @@ async fn erasure_works_in_steps_and_continues_after_a_crash() {
     sessions.stop().await;
     drop((sessions, journal));
 
-    let journal = open_journal();
+    let journal = open_journal(&folder);
     let sessions = start_sessions(&journal, &bus, 2).await;
     let pending = sessions.list_pending_erasures(None, 10).await.unwrap();
     assert_eq!(pending, [PendingErasure { erased_up_to, ..erasure }]);
@@ -263,7 +248,7 @@ async fn erasure_works_in_steps_and_continues_after_a_crash() {
         backwards: false,
     };
     assert_eq!(journal.read_record_page(query).await.unwrap().records.len(), 304);
-    for entry in std::fs::read_dir(temp.path()).unwrap() {
+    for entry in std::fs::read_dir(folder.path()).unwrap() {
         let path = entry.unwrap().path();
         assert!(!contains_message_text(&std::fs::read(&path).unwrap()), "{}", path.display());
     }

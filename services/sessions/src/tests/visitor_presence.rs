@@ -1,9 +1,6 @@
 //! Tests of the visitors' connection state, and of commands that depend on it.
 
-use crate::testing::{
-    SessionsFixture, conversation_id, gateway_id, run_ready_tasks, start_command, test_agent,
-    test_visitor,
-};
+use crate::testing::*;
 use frontdesk_core::conversation::{
     AlarmKind, Command, ConversationPhase, DueQueueAlarm, VisitorConnection,
 };
@@ -18,7 +15,7 @@ use tokio::time::sleep;
 
 /// In seconds since the start of the test; `None` while the visitor is connected.
 async fn visitor_away_since(fixture: &SessionsFixture, id: ConversationId) -> Option<u64> {
-    let summary = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    let summary = fixture.summary(id).await;
     match summary.alarm_tracker.visitor_connection.expect("the summary has no connection state") {
         VisitorConnection::Connected => None,
         VisitorConnection::Disconnected { since } => {
@@ -68,7 +65,7 @@ async fn visitor_is_connected_while_any_gateway_has_them() {
     // The agent at that gateway still receives events.
     fixture.send_message(id, &test_visitor(1), "m1").await;
     run_ready_tasks().await;
-    assert_eq!(fixture.bus.published_seqs(&gateway_id(), id), [5]);
+    assert_eq!(fixture.published_seqs(id), [5]);
     attach_visitor_at(&fixture, id, gateway_id()).await;
     assert_eq!(visitor_away_since(&fixture, id).await, None, "the visitor has reconnected");
 }
@@ -136,6 +133,6 @@ async fn visitor_lost_alarm_is_refused_while_connected() {
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     sleep(Duration::from_secs(100)).await;
     fixture.submit_command(id, Origin::System, visitor_lost_alarm(100)).await.unwrap();
-    let closed = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
+    let closed = fixture.summary(id).await;
     assert!(matches!(closed.phase, ConversationPhase::Closed { .. }));
 }

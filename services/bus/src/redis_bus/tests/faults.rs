@@ -1,6 +1,6 @@
 //! Tests with servers that crash, freeze or start late.
 
-use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key, parse_gateway_id};
+use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key};
 use crate::redis_bus::message_mac::ChannelMacKey;
 use crate::testing::RedisServer;
 use crate::{Bus, PublishOutcome, SubscriptionItem};
@@ -12,8 +12,7 @@ use std::time::{Duration, Instant};
 async fn check_delivery_recovers(bus: &crate::RedisBus, gateway: &mut TestGateway) {
     gateway.wait_until_live_is(true).await;
     gateway.receive_until_lagged().await;
-    gateway.publish_until_outcome(bus, "a", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("a").await;
+    gateway.expect_delivery(bus, "a").await;
 }
 
 #[tokio::test]
@@ -62,10 +61,7 @@ async fn bus_starts_while_redis_is_down() {
     let mut server = RedisServer::start();
     server.kill();
     let bus = connect_bus(&server.settings());
-    let mut gateway = TestGateway {
-        id: parse_gateway_id("g1"),
-        subscription: bus.subscribe_as_gateway(parse_gateway_id("g1")),
-    };
+    let mut gateway = TestGateway::subscribe(&bus, "g1");
     assert_eq!(gateway.publish_to_self(&bus, "lost"), PublishOutcome::BusUnavailable);
     server.restart();
     check_delivery_recovers(&bus, &mut gateway).await;
@@ -78,8 +74,7 @@ async fn reconnected_publisher_reports_lagged_before_next_batch() {
     let (publishing_bus, subscribed_bus) =
         (connect_bus(&server.settings()), connect_bus(&server.settings()));
     let mut gateway = TestGateway::subscribe_until_live(&subscribed_bus, "g1").await;
-    gateway.publish_until_outcome(&publishing_bus, "a", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("a").await;
+    gateway.expect_delivery(&publishing_bus, "a").await;
     disconnect_publishers(&server, &gateway, &publishing_bus).await;
     gateway.publish_until_outcome(&publishing_bus, "b", PublishOutcome::Accepted).await;
     let mut received = vec![gateway.receive_next().await];
@@ -120,8 +115,7 @@ async fn slow_gateway_gets_lagged_and_stays_connected() {
         tokio::task::yield_now().await;
     }
     gateway.receive_until_lagged().await;
-    gateway.publish_until_outcome(&bus, "a", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("a").await;
+    gateway.expect_delivery(&bus, "a").await;
 }
 
 #[tokio::test]

@@ -42,11 +42,13 @@ struct TestGateway {
 }
 
 impl TestGateway {
+    fn subscribe(bus: &RedisBus, name: &str) -> Self {
+        let id = parse_gateway_id(name);
+        Self { subscription: bus.subscribe_as_gateway(id.clone()), id }
+    }
+
     async fn subscribe_until_live(bus: &RedisBus, name: &str) -> Self {
-        let mut gateway = Self {
-            id: parse_gateway_id(name),
-            subscription: bus.subscribe_as_gateway(parse_gateway_id(name)),
-        };
+        let mut gateway = Self::subscribe(bus, name);
         gateway.wait_until_live_is(true).await;
         gateway.receive_until_lagged().await;
         gateway
@@ -76,6 +78,11 @@ impl TestGateway {
 
     fn publish_to_self(&self, bus: &RedisBus, batch: &'static str) -> PublishOutcome {
         bus.publish_to_gateway(&self.id, Bytes::from_static(batch.as_bytes()))
+    }
+
+    async fn expect_delivery(&mut self, bus: &RedisBus, batch: &'static str) {
+        self.publish_until_outcome(bus, batch, PublishOutcome::Accepted).await;
+        self.receive_until_batch(batch).await;
     }
 
     /// Publishes the batch until the bus returns `outcome`.

@@ -69,10 +69,7 @@ async fn refused_login_counts_as_unavailable_redis() {
     settings.username = Some("bus".to_owned());
     settings.password = Some("let me in".to_owned());
     let bus = connect_bus(&settings);
-    let mut gateway = TestGateway {
-        id: parse_gateway_id("g1"),
-        subscription: bus.subscribe_as_gateway(parse_gateway_id("g1")),
-    };
+    let mut gateway = TestGateway::subscribe(&bus, "g1");
     let wait_for_refused_login = async {
         let stats = || server.run_command::<String>(cmd("INFO").arg("stats").to_owned()).unwrap();
         while stats().contains("acl_access_denied_auth:0") {
@@ -87,18 +84,7 @@ async fn refused_login_counts_as_unavailable_redis() {
     let user = ["SETUSER", "bus", "on", ">let me in", "&*", "+@all"];
     server.run_command::<()>(cmd("ACL").arg(&user).to_owned()).unwrap();
     gateway.wait_until_live_is(true).await;
-    gateway.publish_until_outcome(&bus, "a", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("a").await;
-}
-
-#[tokio::test]
-async fn batch_reaches_gateway_on_another_bus() {
-    let server = RedisServer::start();
-    let (publishing_bus, subscribed_bus) =
-        (connect_bus(&server.settings()), connect_bus(&server.settings()));
-    let mut gateway = TestGateway::subscribe_until_live(&subscribed_bus, "g1").await;
-    gateway.publish_until_outcome(&publishing_bus, "a", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("a").await;
+    gateway.expect_delivery(&bus, "a").await;
 }
 
 #[tokio::test]
@@ -136,8 +122,7 @@ async fn subscription_follows_channel_after_cluster_failover() {
     cluster.first_master_of_key("frontdesk:g1").kill();
     gateway.receive_until_lagged().await;
     gateway.wait_until_live_is(true).await;
-    gateway.publish_until_outcome(&bus, "a", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("a").await;
+    gateway.expect_delivery(&bus, "a").await;
 }
 
 #[tokio::test]
@@ -155,12 +140,10 @@ async fn lost_cluster_node_affects_only_its_channels() {
     cluster.first_master_of_key("frontdesk:g1").kill();
     first.publish_until_outcome(&bus, "a", PublishOutcome::BusUnavailable).await;
     first.wait_until_live_is(false).await;
-    second.publish_until_outcome(&bus, "b", PublishOutcome::Accepted).await;
-    second.receive_until_batch("b").await;
+    second.expect_delivery(&bus, "b").await;
     cluster.first_master_of_key("frontdesk:g1").restart();
     first.wait_until_live_is(true).await;
-    first.publish_until_outcome(&bus, "c", PublishOutcome::Accepted).await;
-    first.receive_until_batch("c").await;
+    first.expect_delivery(&bus, "c").await;
 }
 
 #[tokio::test]
@@ -173,6 +156,5 @@ async fn bus_follows_new_master_after_sentinel_failover() {
     gateway.publish_until_outcome(&bus, "a", PublishOutcome::BusUnavailable).await;
     gateway.wait_until_live_is(true).await;
     gateway.receive_until_lagged().await;
-    gateway.publish_until_outcome(&bus, "b", PublishOutcome::Accepted).await;
-    gateway.receive_until_batch("b").await;
+    gateway.expect_delivery(&bus, "b").await;
 }

@@ -10,12 +10,9 @@ use frontdesk_proto::v1::{
 use tonic::transport::Channel;
 
 async fn start_conversation(fixture: &GatewayFixture) -> (TestClient, String) {
-    let (mut visitor, _) =
-        TestClient::connect_and_sign_in(fixture, false, fixture.new_visitor_token(), vec![]).await;
-    match visitor.send_and_wait(Request::Start(v1::StartConversation::default())).await {
-        Frame::Conversation(state) => (visitor, state.conversation_id),
-        other => panic!("not started: {other:?}"),
-    }
+    let mut visitor = fixture.connect(fixture.new_visitor_token()).await;
+    let id = visitor.start_conversation().await;
+    (visitor, id)
 }
 
 fn subscribe_request(id: &str) -> Request {
@@ -46,8 +43,7 @@ fn with_token<T>(token: &str, message: T) -> tonic::Request<T> {
 async fn supervisor_access_is_recorded_once_per_connection() {
     let fixture = GatewayFixture::start().await;
     let (_visitor, id) = start_conversation(&fixture).await;
-    let (mut supervisor, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.supervisor_token(), vec![]).await;
+    let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
     for request in
         [subscribe_request(&id), subscribe_request(&id), history_request(&id), history_request(&id)]
     {
@@ -76,8 +72,7 @@ async fn supervisor_access_is_recorded_once_per_connection() {
 async fn agent_and_visitor_access_is_not_recorded() {
     let fixture = GatewayFixture::start().await;
     let (mut visitor, id) = start_conversation(&fixture).await;
-    let (mut agent, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
+    let mut agent = fixture.connect(fixture.agent_token()).await;
     fixture.sessions.offer_to_agent(id.parse().unwrap(), test_agent_id());
     for client in [&mut visitor, &mut agent] {
         assert!(matches!(
@@ -94,8 +89,7 @@ async fn supervisor_access_to_own_conversation_is_not_recorded() {
     let fixture = GatewayFixture::start().await;
     let (_visitor, id) = start_conversation(&fixture).await;
     fixture.sessions.offer_to_agent(id.parse().unwrap(), test_supervisor_id());
-    let (mut supervisor, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.supervisor_token(), vec![]).await;
+    let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
     assert!(matches!(
         supervisor.send_and_wait(subscribe_request(&id)).await,
         Frame::Conversation(_)
@@ -107,17 +101,13 @@ async fn supervisor_access_to_own_conversation_is_not_recorded() {
 async fn requests_fail_while_audit_log_is_unavailable() {
     let fixture = GatewayFixture::start().await;
     let (_visitor, id) = start_conversation(&fixture).await;
-    let (mut supervisor, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.supervisor_token(), vec![]).await;
+    let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
     fixture.calls.inject(
         "record_audit_entry",
         Fault::Refuse(frontdesk_rpc::ApiError::Internal("no log".into())),
     );
     for request in [subscribe_request(&id), history_request(&id)] {
-        match supervisor.send_and_wait(request).await {
-            Frame::Error(e) => assert_eq!(e.code(), ErrorCode::Unavailable),
-            other => panic!("not refused: {other:?}"),
-        }
+        assert_eq!(supervisor.refusal_of(request).await, ErrorCode::Unavailable);
     }
     assert_eq!(
         fixture.sessions.attached_gateway_count(id.parse().unwrap()),

@@ -1,15 +1,14 @@
 //! Tests of the limits for clients and of their error messages.
 
-use super::tests::{expect_error, send_message_request, start_conversation};
+use super::tests::{expect_error, send_message_request};
 use crate::testing::{GatewayFixture, TestClient};
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 
 #[tokio::test]
 async fn rapid_sends_are_limited_without_disconnect() {
     let fixture = GatewayFixture::start_with_limit("person_requests_per_second", 21).await;
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
-    let id = start_conversation(&mut client).await;
+    let mut client = fixture.connect(fixture.new_visitor_token()).await;
+    let id = client.start_conversation().await;
     let (mut sent, mut limited) = (0, 0);
     for batch in 0..3 {
         let frames = (0..40)
@@ -43,7 +42,7 @@ async fn connections_per_person_and_hello_time_are_limited() {
     })
     .await;
     let token = fixture.new_visitor_token();
-    let (_first, _) = TestClient::connect_and_sign_in(&fixture, true, token.clone(), vec![]).await;
+    let _first = fixture.connect_with_json(token.clone()).await;
     let mut second = TestClient::connect(&fixture, true).await;
     second.send_request(1, Request::Hello(v1::Hello { token, ..Default::default() })).await;
     assert_eq!(second.wait_for_close_code().await, Some(4100));
@@ -54,10 +53,8 @@ async fn connections_per_person_and_hello_time_are_limited() {
 #[tokio::test]
 async fn connections_per_site_are_limited() {
     let fixture = GatewayFixture::start_with_limit("site_connections", 2).await;
-    let (_first, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
-    let (second, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
+    let _first = fixture.connect_with_json(fixture.new_visitor_token()).await;
+    let second = fixture.connect_with_json(fixture.new_visitor_token()).await;
     let hello =
         || Request::Hello(v1::Hello { token: fixture.new_visitor_token(), ..Default::default() });
     let mut third = TestClient::connect(&fixture, true).await;
@@ -102,11 +99,7 @@ async fn connections_per_address_are_limited() {
 
 #[tokio::test]
 async fn trusted_proxy_header_sets_client_address() {
-    let fixture = GatewayFixture::start_with_settings(|s| {
-        s.limits.set_limit("network_connections", 1).unwrap();
-        s.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
-    })
-    .await;
+    let fixture = start_behind_proxy(&[("network_connections", 1)]).await;
     let (_first, closed) = connect_from_address(&fixture, "198.51.100.1").await;
     assert_eq!(closed, None);
     let (_other, closed) = connect_from_address(&fixture, "198.51.100.2, 127.0.0.2").await;
@@ -117,7 +110,7 @@ async fn trusted_proxy_header_sets_client_address() {
 
 async fn start_behind_proxy(limits: &[(&str, u64)]) -> GatewayFixture {
     GatewayFixture::start_with_settings(|settings| {
-        settings.trusted_proxies = vec!["127.0.0.1".parse().unwrap()];
+        settings.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
         for (name, amount) in limits {
             settings.limits.set_limit(name, *amount).unwrap();
         }
@@ -155,8 +148,8 @@ async fn stored_bytes_are_limited_by_network_and_reading_goes_on() {
     let text = "x".repeat(20_000);
     for is_first_visitor in [true, false] {
         let token = fixture.new_visitor_token();
-        let (mut client, _) = TestClient::connect_and_sign_in(&fixture, false, token, vec![]).await;
-        let id = start_conversation(&mut client).await;
+        let mut client = fixture.connect(token).await;
+        let id = client.start_conversation().await;
         let answer = client.send_and_wait(send_message_request(&id, "m", &text)).await;
         if is_first_visitor {
             assert!(matches!(answer, Frame::Sent(_)), "{answer:?}");
@@ -183,11 +176,10 @@ async fn requests_in_the_batch_of_the_hello_draw_on_the_budgets() {
 #[tokio::test]
 async fn open_conversations_are_limited_and_start_is_validated() {
     let fixture = GatewayFixture::start().await;
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
+    let mut client = fixture.connect(fixture.new_visitor_token()).await;
     let mut last = String::new();
     for _ in 0..5 {
-        last = start_conversation(&mut client).await;
+        last = client.start_conversation().await;
     }
     let start_request = |conversation_id: String, queue: &str| {
         let queue = queue.into();
@@ -196,25 +188,20 @@ async fn open_conversations_are_limited_and_start_is_validated() {
     assert!(matches!(client.send_and_wait(start_request(last, "")).await, Frame::Conversation(_)));
     let full = client.send_and_wait(start_request(String::new(), "")).await;
     assert_eq!(expect_error(full).0, ErrorCode::FailedPrecondition);
-    let (mut other, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
+    let mut other = fixture.connect(fixture.new_visitor_token()).await;
     let no_queue = other.send_and_wait(start_request(String::new(), "nowhere")).await;
     assert!(matches!(no_queue, Frame::Conversation(state) if state.warnings.len() == 1));
     let v4 =
         other.send_and_wait(start_request("b2f7e2c0-3c1f-4d6e-9d9b-111111111111".into(), "")).await;
     assert_eq!(expect_error(v4).0, ErrorCode::InvalidArgument);
     let ancient = "00000000-0001-7000-8000-000000000001".to_owned();
-    assert_eq!(
-        expect_error(other.send_and_wait(start_request(ancient, "")).await).0,
-        ErrorCode::InvalidArgument
-    );
+    assert_eq!(other.refusal_of(start_request(ancient, "")).await, ErrorCode::InvalidArgument);
 }
 
 #[tokio::test]
 async fn silent_client_is_disconnected_after_two_ping_intervals() {
     let fixture = GatewayFixture::start_with_settings(|s| s.ping_interval_seconds = 1).await;
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
+    let mut client = fixture.connect_with_json(fixture.new_visitor_token()).await;
     let ping = client.next_frame().await.and_then(|f| f.frame);
     assert!(matches!(ping, Some(Frame::Ping(_))), "{ping:?}");
     assert_eq!(client.wait_for_close_code().await, Some(4002));
@@ -226,6 +213,6 @@ async fn connection_ends_when_token_expires() {
     let lifetime = frontdesk_core::time::Millis::from_secs(2);
     let role = frontdesk_core::principal::UserRole::Visitor;
     let token = fixture.token_with_lifetime(role, uuid::Uuid::now_v7(), lifetime);
-    let (mut client, _) = TestClient::connect_and_sign_in(&fixture, false, token, vec![]).await;
+    let mut client = fixture.connect(token).await;
     assert_eq!(client.wait_for_close_code().await, Some(4201));
 }

@@ -1,13 +1,13 @@
 //! Tests of guests and supervisors over real sockets, with fakes of the other roles.
 
-use super::tests::{assign_to_agent, expect_error, send_message_request, start_conversation};
+use super::tests::{assign_to_agent, expect_error, send_message_request};
 use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 
 /// A visitor, the agent who has the conversation, and a supervisor.
 struct StaffChatFixture {
-    gateway_fixture: GatewayFixture,
+    fixture: GatewayFixture,
     visitor: TestClient,
     agent: TestClient,
     supervisor: TestClient,
@@ -16,31 +16,13 @@ struct StaffChatFixture {
 
 impl StaffChatFixture {
     async fn start() -> Self {
-        let gateway_fixture = GatewayFixture::start().await;
-        let (mut visitor, _) = TestClient::connect_and_sign_in(
-            &gateway_fixture,
-            true,
-            gateway_fixture.new_visitor_token(),
-            vec![],
-        )
-        .await;
-        let (mut agent, _) = TestClient::connect_and_sign_in(
-            &gateway_fixture,
-            false,
-            gateway_fixture.agent_token(),
-            vec![],
-        )
-        .await;
-        let (supervisor, _) = TestClient::connect_and_sign_in(
-            &gateway_fixture,
-            false,
-            gateway_fixture.supervisor_token(),
-            vec![],
-        )
-        .await;
-        let conversation_id = start_conversation(&mut visitor).await;
-        assign_to_agent(&gateway_fixture, &mut agent, &conversation_id).await;
-        Self { gateway_fixture, visitor, agent, supervisor, conversation_id }
+        let fixture = GatewayFixture::start().await;
+        let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
+        let mut agent = fixture.connect(fixture.agent_token()).await;
+        let supervisor = fixture.connect(fixture.supervisor_token()).await;
+        let conversation_id = visitor.start_conversation().await;
+        assign_to_agent(&fixture, &mut agent, &conversation_id).await;
+        Self { fixture, visitor, agent, supervisor, conversation_id }
     }
 
     fn whisper_request(&self) -> Request {
@@ -86,16 +68,13 @@ async fn whisper_reaches_agent_but_not_visitor() {
     );
     events_until(&mut chat.agent, |body| matches!(body, Body::Whisper(w) if w.text == "be kind"))
         .await;
-    assert_eq!(
-        expect_error(chat.agent.send_and_wait(whisper).await).0,
-        ErrorCode::PermissionDenied
-    );
+    assert_eq!(chat.agent.refusal_of(whisper).await, ErrorCode::PermissionDenied);
     let sent =
         chat.agent.send_and_wait(send_message_request(&chat.conversation_id, "m", "hello")).await;
     assert!(matches!(sent, Frame::Sent(_)), "{sent:?}");
     let before = events_until(&mut chat.visitor, |body| matches!(body, Body::Message(_))).await;
     assert!(!before.iter().any(|body| matches!(body, Body::Whisper(_))), "{before:?}");
-    chat.gateway_fixture.gateway.stop().await;
+    chat.fixture.gateway.stop().await;
 }
 
 #[tokio::test]
@@ -124,7 +103,7 @@ async fn joined_supervisor_receives_events_and_can_be_dismissed() {
         v1::LeaveConversation { conversation_id, agent_id: test_supervisor_id().to_string() };
     assert!(matches!(chat.agent.send_and_wait(Request::Leave(dismiss)).await, Frame::Done(_)));
     events_until(&mut chat.visitor, |body| matches!(body, Body::GuestLeft(l) if l.dismissed)).await;
-    chat.gateway_fixture.gateway.stop().await;
+    chat.fixture.gateway.stop().await;
 }
 
 #[tokio::test]
@@ -162,13 +141,7 @@ async fn mentioned_and_invited_agents_are_notified() {
     );
 
     // A new connection receives the same invitation again.
-    let (mut reconnected, _) = TestClient::connect_and_sign_in(
-        &chat.gateway_fixture,
-        true,
-        chat.gateway_fixture.supervisor_token(),
-        vec![],
-    )
-    .await;
+    let mut reconnected = chat.fixture.connect_with_json(chat.fixture.supervisor_token()).await;
     let repeated =
         next_matching_frame(&mut reconnected, |frame| matches!(frame, Frame::Invitation(_))).await;
     let Frame::Invitation(first) = invitation else { unreachable!() };
@@ -180,7 +153,7 @@ async fn mentioned_and_invited_agents_are_notified() {
     let stranger = v1::InviteAgent { agent_id: uuid::Uuid::now_v7().to_string(), ..invite };
     let refused = expect_error(chat.agent.send_and_wait(Request::Invite(stranger)).await);
     assert_eq!(refused.0, ErrorCode::NotFound);
-    chat.gateway_fixture.gateway.stop().await;
+    chat.fixture.gateway.stop().await;
 }
 
 #[tokio::test]
@@ -202,5 +175,5 @@ async fn takeover_moves_conversation_from_agent_to_supervisor() {
     let priority = v1::SetPriority { conversation_id, extra_priority_minutes: 2_000 };
     let absurd = expect_error(chat.supervisor.send_and_wait(Request::SetPriority(priority)).await);
     assert_eq!(absurd.0, ErrorCode::InvalidArgument);
-    chat.gateway_fixture.gateway.stop().await;
+    chat.fixture.gateway.stop().await;
 }

@@ -14,20 +14,8 @@ pub(super) fn send_message_request(id: &str, client_msg_id: &str, text: &str) ->
         conversation_id: id.into(),
         client_msg_id: client_msg_id.into(),
         text: text.into(),
-        attachment_ids: Vec::new(),
-        previous_client_msg_id: String::new(),
-        answer: None,
+        ..Default::default()
     })
-}
-
-pub(super) async fn start_conversation(client: &mut TestClient) -> String {
-    match client.send_and_wait(Request::Start(v1::StartConversation::default())).await {
-        Frame::Conversation(state) => {
-            assert_eq!(state.queue_position.unwrap().position, 1);
-            state.conversation_id
-        }
-        other => panic!("not started: {other:?}"),
-    }
 }
 
 pub(super) fn expect_error(frame: Frame) -> (ErrorCode, v1::Error) {
@@ -63,7 +51,7 @@ async fn visitor_and_agent_chat_over_both_formats() {
     assert_eq!(welcome.participant.unwrap().name, "Ana");
     assert_eq!(welcome.agent_state.unwrap().status(), v1::AgentStatus::Away);
 
-    let id = start_conversation(&mut visitor).await;
+    let id = visitor.start_conversation().await;
     assign_to_agent(&fixture, &mut agent, &id).await;
     for n in 0..20 {
         let text = format!("grüße 你好 {n}");
@@ -95,11 +83,9 @@ async fn visitor_and_agent_chat_over_both_formats() {
 #[tokio::test]
 async fn internal_note_is_hidden_from_visitor() {
     let fixture = GatewayFixture::start().await;
-    let (mut visitor, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
-    let (mut agent, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
-    let id = start_conversation(&mut visitor).await;
+    let mut visitor = fixture.connect(fixture.new_visitor_token()).await;
+    let mut agent = fixture.connect(fixture.agent_token()).await;
+    let id = visitor.start_conversation().await;
     assign_to_agent(&fixture, &mut agent, &id).await;
     let note = v1::AddNote {
         conversation_id: id.clone(),
@@ -130,13 +116,11 @@ async fn internal_note_is_hidden_from_visitor() {
 async fn reconnect_resumes_without_loss_or_duplicates() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.new_visitor_token();
-    let (mut visitor, _) =
-        TestClient::connect_and_sign_in(&fixture, true, token.clone(), vec![]).await;
-    let id = start_conversation(&mut visitor).await;
+    let mut visitor = fixture.connect_with_json(token.clone()).await;
+    let id = visitor.start_conversation().await;
     let (mut last_seq, _, _) = visitor.next_event().await;
     drop(visitor);
-    let (mut other, _) =
-        TestClient::connect_and_sign_in(&fixture, false, token.clone(), vec![]).await;
+    let mut other = fixture.connect(token.clone()).await;
     for n in 0..30 {
         other.send_and_wait(send_message_request(&id, &format!("m{n}"), "x")).await;
     }
@@ -157,9 +141,8 @@ async fn reconnect_resumes_without_loss_or_duplicates() {
 #[tokio::test]
 async fn invalid_cursor_error_names_the_conversation() {
     let fixture = GatewayFixture::start().await;
-    let (mut visitor, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
-    let id = start_conversation(&mut visitor).await;
+    let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
+    let id = visitor.start_conversation().await;
     let subscribe = |seq| Request::Subscribe(v1::Subscribe { cursor: Some(cursor_at(&id, seq)) });
     let (code, e) = expect_error(visitor.send_and_wait(subscribe(99)).await);
     assert_eq!((code, e.conversation_id.as_str()), (ErrorCode::InvalidArgument, id.as_str()));
@@ -170,11 +153,8 @@ async fn invalid_cursor_error_names_the_conversation() {
     assert!(welcome.resumed_conversations.is_empty());
     let (code, e) = expect_error(stranger.wait_for_answer(0).await);
     assert_eq!((code, e.conversation_id.as_str()), (ErrorCode::NotFound, id.as_str()));
-    assert_eq!(expect_error(stranger.send_and_wait(subscribe(0)).await).0, ErrorCode::NotFound);
-    assert_eq!(
-        expect_error(stranger.send_and_wait(send_message_request(&id, "m", "x")).await).0,
-        ErrorCode::NotFound
-    );
+    assert_eq!(stranger.refusal_of(subscribe(0)).await, ErrorCode::NotFound);
+    assert_eq!(stranger.refusal_of(send_message_request(&id, "m", "x")).await, ErrorCode::NotFound);
 }
 
 #[tokio::test]
@@ -233,8 +213,7 @@ async fn malformed_batches_disconnect_but_unknown_requests_do_not() {
         client.send_websocket_message(raw).await;
         assert_eq!(client.wait_for_close_code().await, Some(code));
     }
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
+    let mut client = fixture.connect_with_json(fixture.new_visitor_token()).await;
     client.send_websocket_message(Message::text("{\"frames\":[{\"id\":77,\"dance\":{}}]}")).await;
     assert_eq!(expect_error(client.wait_for_answer(77).await).0, ErrorCode::Unimplemented);
     client.send_websocket_message(Message::text("{}")).await;
@@ -247,7 +226,7 @@ async fn token_refresh_works_only_for_same_person() {
     let fixture = GatewayFixture::start().await;
     let visitor_id = Uuid::now_v7();
     let token = fixture.token_for(UserRole::Visitor, visitor_id);
-    let (mut client, _) = TestClient::connect_and_sign_in(&fixture, true, token, vec![]).await;
+    let mut client = fixture.connect_with_json(token).await;
     let refresh = |token: String| Request::RefreshToken(v1::RefreshToken { token });
     let Frame::TokenRefreshed(new) = client.send_and_wait(refresh(String::new())).await else {
         panic!("not refreshed")
@@ -262,12 +241,10 @@ async fn token_refresh_works_only_for_same_person() {
 #[tokio::test]
 async fn disconnect_signs_off_agent_and_detaches_conversation() {
     let fixture = GatewayFixture::start().await;
-    let (mut visitor, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![]).await;
-    let (agent, _) =
-        TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
+    let mut visitor = fixture.connect(fixture.new_visitor_token()).await;
+    let agent = fixture.connect(fixture.agent_token()).await;
     assert_eq!(fixture.presence.connection_count(), 1);
-    let id: ConversationId = start_conversation(&mut visitor).await.parse().unwrap();
+    let id: ConversationId = visitor.start_conversation().await.parse().unwrap();
     assert_eq!(fixture.sessions.attached_gateway_count(id), 1);
     drop(agent);
     drop(visitor);
@@ -281,8 +258,7 @@ async fn disconnect_signs_off_agent_and_detaches_conversation() {
 #[tokio::test]
 async fn gateway_stop_tells_clients_to_reconnect() {
     let fixture = GatewayFixture::start().await;
-    let (mut client, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
+    let mut client = fixture.connect_with_json(fixture.new_visitor_token()).await;
     let (code, ()) = tokio::join!(client.wait_for_close_code(), fixture.gateway.stop());
     assert_eq!(code, Some(4000));
 }

@@ -71,8 +71,7 @@ mod tests {
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let token = fixture.token_for(UserRole::Visitor, visitor.id);
         let id = fixture.sessions.start_conversation(&visitor);
-        let (mut client, _) =
-            TestClient::connect_and_sign_in(&fixture, true, token.clone(), vec![]).await;
+        let mut client = fixture.connect_with_json(token.clone()).await;
         fixture.sessions.apply_command(id, &Origin::Client(visitor), &Command::Close).unwrap();
         let request = v1::GetHistory { conversation_id: id.to_string(), ..Default::default() };
         let Frame::History(history) = client.send_and_wait(Request::GetHistory(request)).await

@@ -79,11 +79,8 @@ mod tests {
     async fn signed_out_account_is_disconnected_and_its_tokens_refused() {
         let fixture = GatewayFixture::start().await;
         let shared = &fixture.gateway.shared.live;
-        let (mut visitor, _) =
-            TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![])
-                .await;
-        let (mut agent, _) =
-            TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
+        let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
+        let mut agent = fixture.connect(fixture.agent_token()).await;
         close_revoked_sessions(shared).await;
         assert_eq!(request_transcript_status(&fixture, &fixture.agent_token()).await, 404);
         fixture.desk.change_accounts(|account| account.token_generation = 1);
@@ -101,13 +98,8 @@ mod tests {
             client.send_request(1, Request::Hello(Hello { token, ..Hello::default() })).await;
             assert_eq!(client.wait_for_close_code().await, TOKEN_REFUSED);
         }
-        let (mut fresh_client, _) = TestClient::connect_and_sign_in(
-            &fixture,
-            true,
-            fixture.agent_token_of_generation(1),
-            vec![],
-        )
-        .await;
+        let mut fresh_client =
+            fixture.connect_with_json(fixture.agent_token_of_generation(1)).await;
         close_revoked_sessions(shared).await;
         assert!(matches!(
             fresh_client.send_and_wait(Request::ListTeam(Default::default())).await,
@@ -127,10 +119,8 @@ mod tests {
             let grant = TokenContent { principal: &bot, basis: &basis, generation: 0 };
             shared.token_issuer.issue(grant, system_time(), Millis::from_mins(10)).unwrap().token
         });
-        let (mut revoked, _) =
-            TestClient::connect_and_sign_in(&fixture, true, revoked_token.clone(), vec![]).await;
-        let (mut other, _) =
-            TestClient::connect_and_sign_in(&fixture, true, other_token, vec![]).await;
+        let mut revoked = fixture.connect_with_json(revoked_token.clone()).await;
+        let mut other = fixture.connect_with_json(other_token).await;
         fixture.desk.change_config(|site| site.sign_in.last_api_key_id = ApiKeyId(1));
         close_connections_of_revoked_keys(shared).await;
         assert_eq!(revoked.wait_for_close_code().await, SIGNED_OUT);
@@ -145,12 +135,8 @@ mod tests {
         let keyring = fixture.gateway.token_keyring();
         let other_key =
             TokenKey { kid: "other".into(), secret: STANDARD.encode([9; 32]), ..test_token_key() };
-        let (mut renewed, _) =
-            TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![])
-                .await;
-        let (mut outdated, _) =
-            TestClient::connect_and_sign_in(&fixture, false, fixture.new_visitor_token(), vec![])
-                .await;
+        let mut renewed = fixture.connect_with_json(fixture.new_visitor_token()).await;
+        let mut outdated = fixture.connect(fixture.new_visitor_token()).await;
         keyring.replace_keys(&[other_key.clone(), test_token_key()]).unwrap();
         // This connection continues with the new key; the other one ends.
         let refreshed = renewed.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
@@ -166,8 +152,7 @@ mod tests {
     #[tokio::test]
     async fn connection_with_token_from_after_the_sign_out_stays_open() {
         let fixture = GatewayFixture::start().await;
-        let (mut agent, _) =
-            TestClient::connect_and_sign_in(&fixture, false, fixture.agent_token(), vec![]).await;
+        let mut agent = fixture.connect(fixture.agent_token()).await;
         let token = fixture.agent_token_of_generation(1);
         let refreshed = agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
         assert!(matches!(refreshed, Frame::TokenRefreshed(_)), "{refreshed:?}");

@@ -5,17 +5,17 @@ use super::board_updates::BoardUpdater;
 use super::{BoardWatchers, SiteId};
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
-use crate::live::frames::outbox::{FrameDurability, Outbox};
+use crate::live::frames::outbox::FrameDurability;
 use crate::live::metrics::GatewayMetrics;
-use crate::testing::{GatewayFixture, TestClient, TestSite, demo_site, system_time};
+use crate::testing::*;
 use frontdesk_core::conversation::{
     Command, Conversation, ConversationPhase, ConversationSummary, StartRequest,
 };
-use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId};
+use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::{
     AgentProfile, AgentStatus, AgentView, Reservation, ReservationState,
 };
-use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Participant, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::agent_view_to_agent_state;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
@@ -33,11 +33,7 @@ use uuid::Uuid;
 const JUST_OVER_A_SECOND: Duration = Duration::from_millis(1_010);
 
 fn new_watcher() -> Arc<ReaderConnection> {
-    let (id, name) = (Uuid::now_v7(), Arc::from(""));
-    let principal =
-        Principal { site: demo_site(), role: UserRole::Supervisor, id, name, is_bot: false };
-    let outbox = Arc::new(Outbox::new(WireFormat::Protobuf));
-    Arc::new(ReaderConnection::new(ConnectionId::from_uuid(Uuid::now_v7()), principal, outbox))
+    new_reader(UserRole::Supervisor, Uuid::now_v7())
 }
 
 /// Empties the outbox. Returns the number of waiting conversations on each board in it.
@@ -227,16 +223,11 @@ async fn board_is_sent_after_failed_loads() {
 #[tokio::test]
 async fn only_supervisors_may_watch_board() {
     let fixture = GatewayFixture::start().await;
-    let (mut visitor, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.new_visitor_token(), vec![]).await;
-    let (mut agent, _) =
-        TestClient::connect_and_sign_in(&fixture, true, fixture.agent_token(), vec![]).await;
+    let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
+    let mut agent = fixture.connect_with_json(fixture.agent_token()).await;
     let watch = |on| Request::WatchBoard(v1::WatchBoard { enabled: on });
     for client in [&mut visitor, &mut agent] {
-        match client.send_and_wait(watch(true)).await {
-            Frame::Error(e) => assert_eq!(e.code(), ErrorCode::PermissionDenied),
-            other => panic!("not refused: {other:?}"),
-        }
+        assert_eq!(client.refusal_of(watch(true)).await, ErrorCode::PermissionDenied);
     }
     let start = Request::Start(v1::StartConversation::default());
     let Frame::Conversation(started) = visitor.send_and_wait(start).await else {
@@ -262,35 +253,12 @@ async fn only_supervisors_may_watch_board() {
 }
 
 fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSummary {
-    let id = ConversationId::from_uuid(Uuid::from_u128(n + 1));
-    let principal = Principal {
-        site: demo_site(),
-        role: UserRole::Visitor,
-        id: Uuid::from_u128(9),
-        name: "".into(),
-        is_bot: false,
-    };
-    let attributes = [(Arc::from("tier"), Arc::from("gold"))].into();
-    let start = StartRequest {
-        queue: "sales".parse().unwrap(),
-        attributes,
-        page: "".into(),
-        language: "".into(),
-        time_zone: None,
-        consent_version: None,
-        first_message: None,
-        channel: Default::default(),
-        extra_priority_minutes: 0,
-        customer: None,
-        invitation: None,
-    };
-    let (opened, _) = Conversation::start_conversation(
-        id,
-        &Origin::Client(principal),
-        &Command::Start(start),
-        system_time(),
-    )
-    .unwrap();
+    let visitor = Origin::Client(test_principal(UserRole::Visitor, Uuid::max()));
+    let attributes = [("tier".into(), "gold".into())].into();
+    let start = Command::Start(StartRequest { attributes, ..start_request("sales") });
+    let opened =
+        Conversation::start_conversation(conversation_id(n + 1), &visitor, &start, system_time());
+    let (opened, _) = opened.unwrap();
     ConversationSummary { phase: phase.clone(), ..opened.summary() }
 }
 

@@ -1,7 +1,7 @@
 //! Tests of uploads that are slow, too many, or interrupted.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::testing::{Fault, GatewayFixture, TestClient, test_principal};
+use crate::testing::{Fault, GatewayFixture, test_principal};
 use axum::body::Body;
 use axum::http::{Request, StatusCode, request};
 use bytes::Bytes;
@@ -148,7 +148,7 @@ async fn message_marks_only_complete_files_as_sent() {
     visitor.upload(1, 1).await;
     tokio::time::resume();
     let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
-    let (mut client, _) = TestClient::connect_and_sign_in(&fixture, true, token, vec![]).await;
+    let mut client = fixture.connect_with_json(token).await;
     let files = fixture.desk.attachments.lock().clone();
     for file in files.values() {
         let message = v1::SendMessage {
@@ -171,7 +171,7 @@ async fn refused_message_leaves_only_unsent_files_to_the_sweep() {
     visitor.upload(1, 1).await;
     tokio::time::resume();
     let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
-    let (mut client, _) = TestClient::connect_and_sign_in(&fixture, true, token, vec![]).await;
+    let mut client = fixture.connect_with_json(token).await;
     let file = fixture.desk.attachments.lock().keys().next().unwrap().to_string();
     let too_long = "x".repeat(frontdesk_core::conversation::MAX_TEXT_BYTES + 1);
     for (client_msg_id, text, second_file, expected) in [
