@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 pub(crate) struct StoredConversation {
     pub(crate) conversation: Conversation,
-    /// What lists return. It lags behind messages, as it may in the journal.
+    /// What lists return.
     pub(crate) listed_summary: ConversationSummary,
     pub(crate) events: Vec<Event>,
     pub(crate) gateways: BTreeSet<NodeId>,
@@ -41,6 +41,8 @@ pub struct FakeSessions {
     /// The most entries of a page or a list, as if they were large. It is 2 unless a test changes
     /// it, so that short tests need several pages.
     pub page_length: Mutex<usize>,
+    /// Whether a message leaves the lists unchanged, as most messages do in the journal.
+    pub lists_lag_behind_messages: Mutex<bool>,
     pub rules: Mutex<Option<RuleEngine>>,
     /// What the owners report about the visitors of all conversations.
     pub visitor_connection: Mutex<Option<VisitorConnection>>,
@@ -67,6 +69,7 @@ impl FakeSessions {
             owner_changes: broadcast::channel(16).0,
             routing: Mutex::default(),
             page_length: Mutex::new(2),
+            lists_lag_behind_messages: Mutex::default(),
             rules: Mutex::default(),
             visitor_connection: Mutex::default(),
             hints: Mutex::default(),
@@ -142,7 +145,7 @@ impl FakeSessions {
         applied.events.iter().for_each(|event| self.publish_event(stored, event));
         stored.events.extend(applied.events);
         match (command, origin) {
-            (Command::Send { .. }, _) => {}
+            (Command::Send { .. }, _) if *self.lists_lag_behind_messages.lock() => {}
             (Command::Typing { typing, .. }, Origin::Client(by)) => {
                 self.publish_typing(stored, by, *typing)
             }

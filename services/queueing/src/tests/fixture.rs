@@ -8,11 +8,13 @@ use frontdesk_core::conversation::{
     Command, ConversationSummary, TransferTarget, VisitorConnection,
 };
 use frontdesk_core::ids::{ConversationId, OfferId};
-use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::presence::{AgentProfile, PresenceAction};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
 use frontdesk_core::queue::{AlarmRule, QueueLimits};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_fakes::{FakeRoles, TestClock, new_message, start_request, test_principal};
+use frontdesk_fakes::{
+    FakePresence, FakeRoles, TestClock, new_message, start_request, test_principal,
+};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
     Clock as _, ConversationObserver as _, QueueKey, QueuePosition, Queueing as _, ShardOwnership,
@@ -128,6 +130,18 @@ impl QueueingFixture {
     pub(super) fn connect_agent(&self, capacity: u32) {
         let profile = AgentProfile { capacity, ..AgentProfile::default() };
         self.roles.presence.connect_agent(test_agent_id(), profile);
+    }
+
+    /// The agent's slots are all taken.
+    pub(super) fn connect_busy_agent(&self, capacity: u32) {
+        self.connect_agent(capacity);
+        self.roles.presence.expect_action(PresenceAction::Reserve {
+            key: FakePresence::key_of(test_agent_id()),
+            conversation: conversation_id(0),
+            weight: capacity,
+            expires_at: self.now() + Millis::from_mins(1),
+            queue_limit: None,
+        });
     }
 
     pub(super) fn latest_summary(&self, n: u128) -> Arc<ConversationSummary> {

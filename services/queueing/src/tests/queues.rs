@@ -75,7 +75,7 @@ async fn changed_positions_are_sent_once_a_second() {
         [(conversation_id(2), 1, false), (conversation_id(3), 2, false)]
     );
 
-    fixture.connect_agent(1);
+    fixture.connect_busy_agent(1);
     sleep(Duration::from_millis(1_100)).await;
     assert_eq!(
         fixture.take_position_updates(),
@@ -108,7 +108,7 @@ async fn queue_change_is_announced_once() {
 #[tokio::test(start_paused = true)]
 async fn wait_estimate_needs_a_finished_chat() {
     let fixture = QueueingFixture::new();
-    fixture.connect_agent(2);
+    fixture.connect_busy_agent(2);
     let (queueing, _running) = fixture.start_queueing();
     let_tasks_run().await;
     notify(&queueing, [fixture.open_conversation(1, 0), fixture.open_conversation(2, 1)]).await;
@@ -138,7 +138,7 @@ async fn wait_estimate_needs_a_finished_chat() {
 async fn wait_estimate_after_restart_uses_recorded_chats() {
     let fixture = QueueingFixture::new();
     sleep_secs(3 * 24 * 3_600).await;
-    fixture.connect_agent(2);
+    fixture.connect_busy_agent(2);
     fixture.record_finished_chat(7, [100, 110, 210]);
     fixture.record_finished_chat(8, [200_000, 200_010, 200_310]);
     // Chats that end after the start arrive as notifications and are not read from the records.
@@ -155,7 +155,7 @@ async fn wait_estimate_after_restart_uses_recorded_chats() {
 async fn recorded_chats_are_read_again_when_site_returns() {
     let fixture = QueueingFixture::new();
     sleep_secs(300).await;
-    fixture.connect_agent(2);
+    fixture.connect_busy_agent(2);
     fixture.record_finished_chat(7, [100, 110, 210]);
     fixture.open_conversation(1, 290);
     let (queueing, _running) = fixture.start_queueing();

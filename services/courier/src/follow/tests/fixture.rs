@@ -136,6 +136,7 @@ impl Fixture {
         let folder = tempfile::tempdir().unwrap();
         let clock = TestClock::running_from(at_second(1_800_000_000));
         let roles = FakeRoles::new(clock.clone());
+        *roles.sessions.lists_lag_behind_messages.lock() = true;
         let deps = CourierDeps {
             sessions: roles.sessions.clone(),
             desk: roles.desk.clone(),

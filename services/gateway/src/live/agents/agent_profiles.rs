@@ -137,7 +137,7 @@ mod tests {
         let fixture = GatewayFixture::start().await;
         fixture.calls.inject("propose_action", Fault::Unavailable);
         // The agent's account has another profile.
-        let _client = connect_agent(&fixture, AgentProfile::default());
+        let _client = connect_agent(&fixture, AgentProfile { capacity: 1, ..Default::default() });
         sleep(CHECK_INTERVAL + REMOVAL_RETRY_PAUSE).await;
         assert_eq!(fixture.presence.connection_count(), 0);
         fixture.calls.heal();
@@ -162,7 +162,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn closed_connection_is_reported_until_presence_answers() {
         let fixture = GatewayFixture::start().await;
-        let client = connect_agent(&fixture, AgentProfile::default());
+        let client = connect_agent(&fixture, AgentProfile { capacity: 1, ..Default::default() });
         client.register_with_presence().await.unwrap();
         fixture.calls.inject("propose_action", Fault::Unavailable);
         drop(client);
