@@ -9,6 +9,8 @@ COPY package.json package-lock.json ./
 COPY proto/clients/typescript/package.json proto/clients/typescript/
 COPY services/web/package.json services/web/
 RUN npm ci --no-audit --no-fund
+COPY proto/buf.yaml proto/
+COPY proto/google proto/google
 COPY proto/frontdesk proto/frontdesk
 COPY proto/clients/typescript proto/clients/typescript
 COPY services/web services/web

@@ -1,17 +1,9 @@
 //! Compiles the internal schema with protox, so that no protoc is needed, into prost types and
-//! tonic services. The public files are here for imports and for gRPC reflection.
+//! tonic services.
 
-use std::{env, error::Error, fs, path::PathBuf};
+use std::error::Error;
 
-use prost::Message as _;
-
-const PROTO_FILES: [&str; 9] = [
-    "frontdesk/v1/event.proto",
-    "frontdesk/v1/queue.proto",
-    "frontdesk/v1/chat.proto",
-    "frontdesk/v1/auth.proto",
-    "frontdesk/v1/configuration.proto",
-    "frontdesk/v1/admin.proto",
+const PROTO_FILES: [&str; 3] = [
     "frontdesk/internal/v1/command.proto",
     "frontdesk/internal/v1/delivery.proto",
     "frontdesk/internal/v1/streams.proto",
@@ -19,9 +11,7 @@ const PROTO_FILES: [&str; 9] = [
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=frontdesk");
-    let out = PathBuf::from(env::var("OUT_DIR")?);
     let descriptors = protox::compile(PROTO_FILES, ["."])?;
-    fs::write(out.join("frontdesk.bin"), descriptors.encode_to_vec())?;
 
     tonic_prost_build::configure()
         .compile_well_known_types(true)

@@ -1,9 +1,10 @@
 //! Compiles the public schema with protox, so that no protoc is needed, into prost types, tonic
 //! services and the canonical JSON mapping.
 
-use std::{env, error::Error, fs, path::Path};
+use std::{env, error::Error, fs, path::PathBuf};
 
 use prost::Message as _;
+use protox::prost_reflect::DescriptorPool;
 
 const SCHEMA_FOLDER: &str = "frontdesk/v1";
 
@@ -15,14 +16,19 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
     files.sort();
-    let descriptors = protox::compile(files, ["."])?;
+    let mut compiler = protox::Compiler::new(["."])?;
+    compiler.include_source_info(true).include_imports(true).open_files(files)?;
+    let descriptors = compiler.file_descriptor_set();
+    let out = PathBuf::from(env::var("OUT_DIR")?);
+    // Unlike `descriptors`, this encoding keeps the options of the methods.
+    fs::write(out.join("frontdesk.bin"), compiler.encode_file_descriptor_set())?;
+    fs::write(out.join("requests.rs"), generate_request_traits(&compiler.descriptor_pool()))?;
 
     let mut messages = descriptors.file.iter().flat_map(|file| &file.message_type);
     let event = messages.find(|message| message.name() == "Event").ok_or("no message Event")?;
     let bodies = event.field.iter().filter(|field| field.oneof_index == Some(0));
     let type_names: Vec<&str> = bodies.map(|field| field.name()).collect();
-    let path = Path::new(&env::var("OUT_DIR")?).join("event_types.rs");
-    fs::write(path, generate_event_types(&type_names))?;
+    fs::write(out.join("event_types.rs"), generate_event_types(&type_names))?;
 
     pbjson_build::Builder::new()
         .register_descriptors(&descriptors.encode_to_vec())?
@@ -61,4 +67,25 @@ fn generate_event_types(names: &[&str]) -> String {
             pub fn type_name(&self) -> &'static str {{ match self {{ {arms} }} }}
         }}"
     )
+}
+
+/// Lets each request name its method and its answer.
+fn generate_request_traits(pool: &DescriptorPool) -> String {
+    let mut code = String::new();
+    for service in pool.services() {
+        for method in service.methods().filter(|method| !method.is_client_streaming()) {
+            let kind = if method.is_server_streaming() { "StreamRequest" } else { "UnaryRequest" };
+            code += &format!(
+                "impl crate::method::{kind} for {} {{
+                    const PATH: &str = \"/{}/{}\";
+                    type Answer = {};
+                }}",
+                method.input().name(),
+                service.full_name(),
+                method.name(),
+                method.output().name(),
+            );
+        }
+    }
+    code
 }

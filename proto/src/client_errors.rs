@@ -4,6 +4,7 @@
 use crate::ApiError;
 use crate::convert::duration_to_proto;
 use crate::v1::{self, ErrorCode};
+use frontdesk_schema::grpc_error::status_with_error;
 use frontdesk_schema::grpc_retry::RETRY_DELAY_METADATA;
 use tonic::{Code, Status};
 
@@ -15,7 +16,9 @@ const MAX_ERROR_MESSAGE_BYTES: usize = 500;
 /// The error frame's code, the gRPC code and the HTTP status of a failure.
 pub fn client_status_codes(error: &ApiError) -> (ErrorCode, Code, u16) {
     match error {
-        ApiError::InvalidArgument(_) => (ErrorCode::InvalidArgument, Code::InvalidArgument, 400),
+        ApiError::InvalidArgument(_) | ApiError::InvalidFields(_) => {
+            (ErrorCode::InvalidArgument, Code::InvalidArgument, 400)
+        }
         ApiError::Unauthenticated(_) => (ErrorCode::Unauthenticated, Code::Unauthenticated, 401),
         ApiError::Forbidden(_) | ApiError::VisitorBlocked => {
             (ErrorCode::PermissionDenied, Code::PermissionDenied, 403)
@@ -41,12 +44,21 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
         conversation_id: String::new(),
         reason: if *error == ApiError::VisitorBlocked { "visitor_blocked" } else { "" }.to_owned(),
         details: Default::default(),
+        problems: match error {
+            ApiError::InvalidFields(problems) => problems.clone(),
+            _ => Vec::new(),
+        },
     }
 }
 
 /// As a gRPC status.
 pub fn error_to_client_grpc_status(error: &ApiError) -> Status {
-    let mut status = Status::new(client_status_codes(error).1, public_error_message(error));
+    grpc_status_with_body(error, error_to_client_error(error))
+}
+
+/// As a gRPC status with this `body`, which may add a reason to the error.
+pub fn grpc_status_with_body(error: &ApiError, body: v1::Error) -> Status {
+    let mut status = status_with_error(client_status_codes(error).1, body);
     if let Some(wait) = error.retry_after() {
         // Rounded up, because an earlier retry would be refused again.
         let millis = u64::try_from(wait.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX);

@@ -1,9 +1,12 @@
 //! The closed vocabulary of failures between roles; mapped to clients in `client_errors`.
 
+use crate::v1::FieldProblem;
 use frontdesk_core::conversation::CommandError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::{LimitExceeded, LimitScope};
 use std::time::Duration;
+
+const MAX_PROBLEM_TEXT_BYTES: usize = 200;
 
 /// Why a call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -11,6 +14,9 @@ pub enum ApiError {
     /// Malformed, or breaks a documented limit. Final.
     #[error("invalid argument: {0}")]
     InvalidArgument(String),
+    /// Like `InvalidArgument`, with the fields at fault. Final.
+    #[error("invalid argument: {}", summarize_problems(.0))]
+    InvalidFields(Vec<FieldProblem>),
     /// No token, or a bad or expired one.
     #[error("not signed in: {0}")]
     Unauthenticated(String),
@@ -56,7 +62,7 @@ impl ApiError {
     /// Its kind in one word, for labels and traces.
     pub const fn metric_label(&self) -> &'static str {
         match self {
-            Self::InvalidArgument(_) => "invalid",
+            Self::InvalidArgument(_) | Self::InvalidFields(_) => "invalid",
             Self::Unauthenticated(_) => "unauthenticated",
             Self::Forbidden(_) | Self::VisitorBlocked => "forbidden",
             Self::NotFound(_) => "not_found",
@@ -67,6 +73,14 @@ impl ApiError {
             Self::Unimplemented(_) => "unimplemented",
             Self::Internal(_) => "internal",
         }
+    }
+
+    /// One field of a request is at fault.
+    pub fn invalid_field(field: &str, reason: impl ToString) -> Self {
+        // Both may quote a client's input.
+        let cut = |text: &str| text[..text.floor_char_boundary(MAX_PROBLEM_TEXT_BYTES)].to_owned();
+        let (field, reason) = (cut(field), cut(&reason.to_string()));
+        Self::InvalidFields(vec![FieldProblem { field, reason, line: 0, column: 0 }])
     }
 
     /// A part is away or full: try again in about 200 ms.
@@ -96,6 +110,16 @@ impl ApiError {
             _ => None,
         }
     }
+}
+
+fn summarize_problems(problems: &[FieldProblem]) -> String {
+    let Some(FieldProblem { line, field, reason, .. }) = problems.first() else {
+        return String::new();
+    };
+    let count = (problems.len() > 1).then(|| format!("first of {} problems", problems.len()));
+    let line = (*line > 0).then(|| format!("line {line}"));
+    let field = (!field.is_empty()).then(|| field.clone());
+    [count, line, field, Some(reason.clone())].into_iter().flatten().collect::<Vec<_>>().join(": ")
 }
 
 impl From<CommandError> for ApiError {

@@ -5,12 +5,13 @@
 
 #![warn(missing_docs)]
 
+pub mod api_methods;
 pub mod client_errors;
 pub mod convert;
 mod error;
 
 pub use error::ApiError;
-pub use frontdesk_schema::{protobuf_time, raw_codec, v1};
+pub use frontdesk_schema::{FILE_DESCRIPTOR_SET, grpc_error, method, protobuf_time, raw_codec, v1};
 
 /// What travels between nodes.
 #[allow(missing_docs, reason = "generated; the documentation is in the .proto files")]
@@ -18,6 +19,3 @@ pub use frontdesk_schema::{protobuf_time, raw_codec, v1};
 pub mod internal {
     tonic::include_proto!("frontdesk.internal.v1");
 }
-
-/// Encoded `FileDescriptorSet` of the schema, for gRPC reflection.
-pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/frontdesk.bin"));

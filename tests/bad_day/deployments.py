@@ -133,7 +133,7 @@ class Deployment:
 
     def sign_in(self, account):
         login = {"site": self.ready["site"], "email": account["email"], "password": account["password"]}
-        url, headers = f"{self.targets[0]}/v1/agent/sign-in", {"Content-Type": "application/json"}
+        url, headers = f"{self.targets[0]}/v1/auth:signIn", {"Content-Type": "application/json"}
         with urllib.request.urlopen(urllib.request.Request(url, json.dumps(login).encode(), headers), timeout=30) as r:
             return json.load(r)["token"]
 

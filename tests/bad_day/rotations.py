@@ -48,7 +48,7 @@ def expect_only_new_secrets(cluster, folder):
             context.wrap_socket(connection, server_hostname="frontdesk.internal").close()
     for target in cluster.targets:
         body, headers = json.dumps({"siteKey": cluster.ready["siteKey"]}).encode(), {"Content-Type": "application/json"}
-        request = urllib.request.Request(f"{target}/v1/visitor/token", body, headers)
+        request = urllib.request.Request(f"{target}/v1/auth:issueVisitorToken", body, headers)
         with urllib.request.urlopen(request, timeout=30, context=context) as response:
             header = json.load(response)["token"].split(".")[0]
         expect(json.loads(base64.urlsafe_b64decode(header + "=="))["kid"] == "new", "the old key still signs tokens")

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { callApi } from "@frontdesk/client/api";
 import {
   clickSave,
   openAdminPage,
@@ -10,7 +11,7 @@ import {
   saveDraft,
   signInToAdmin,
 } from "./support/admin.mjs";
-import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { expectAccessible, expectEventually, saveScreenshot } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
 import { signInOnPage } from "./support/user-actions.mjs";
 
@@ -36,7 +37,7 @@ setUpFixture(async (fixture) => {
 });
 
 const expectValue = (field, value) =>
-  retryUntilPassing(async () => assert.equal(await field.inputValue(), value));
+  expectEventually(() => field.inputValue(), value);
 
 async function queueField(user, queue, label) {
   return (await openEntry(user, queue)).getByLabel(label, { exact: true });
@@ -109,7 +110,7 @@ test("unsaved changes cause a warning, and outlast the end of the session", asyn
   });
   await sam.page.getByRole("link", { name: "Console" }).click({ noWaitAfter: true });
   assert.equal(await warning, "beforeunload");
-  const { email } = frontdesk.agents.find(({ role }) => role === "supervisor");
+  const { email } = frontdesk.loginOf("supervisor");
   await frontdesk.ctl("agents", "sign-out", email);
   await sam.page.getByText("Your session has ended.").waitFor();
   await signInToAdmin(sam, frontdesk);
@@ -163,16 +164,13 @@ test("a new API key works until it is revoked", async () => {
   await dialog.getByRole("button", { name: "Create" }).click();
   const apiKey = await dialog.getByLabel("API key").inputValue();
   await dialog.getByRole("button", { name: "Done" }).click();
-  const signInWithKey = async () => {
-    const headers = { "Content-Type": "application/json" };
-    const request = { method: "POST", headers, body: JSON.stringify({ apiKey }) };
-    return (await fetch(`${frontdesk.listen}/v1/agent/sign-in`, request)).status;
-  };
-  assert.equal(await signInWithKey(), 200);
+  const access = { baseUrl: frontdesk.listen, token: apiKey };
+  const callWithKey = () => callApi(access, "GetWaitingCount", {}).then(() => 200, ({ status }) => status);
+  assert.equal(await callWithKey(), 200);
   await page.getByRole("button", { name: "Revoke" }).click();
   await dialog.getByRole("button", { name: "Revoke" }).click();
   await page.getByText("Order bot").first().waitFor({ state: "detached" });
-  await retryUntilPassing(async () => assert.equal(await signInWithKey(), 401));
+  await expectEventually(() => callWithKey(), 401);
 });
 
 test("an identity secret is shown once, and can be removed", async () => {

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
-import { expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { expectEventually, expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
 import { startShop } from "./support/shop.mjs";
 import { acceptOffer, setStatusOnline, submitStartForm } from "./support/user-actions.mjs";
@@ -73,9 +73,7 @@ test("the preview shows colour, text and logo before they are saved", async () =
   await page.getByLabel("Headline", { exact: true }).fill("Fresh from the oven");
   await page.getByRole("group", { name: "Logo" }).locator("[type=file]").setInputFiles(LOGO);
   await preview.getByText("Fresh from the oven").waitFor();
-  await retryUntilPassing(async () =>
-    assert.equal(await preview.locator("img").evaluate((image) => image.naturalWidth), 256),
-  );
+  await expectEventually(() => preview.locator("img").evaluate((image) => image.naturalWidth), 256);
   await page.getByRole("radio", { name: "Button" }).check();
   const launcher = preview.getByRole("button", { name: "Open chat" });
   await retryUntilPassing(async () => assert.equal(await backgroundOf(launcher), COLOR.computed));

@@ -3,7 +3,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { clickSave, saveDraft } from "./support/admin.mjs";
+import {
+  expectEventually,
+  expectGoodPage,
+  expectOnlyRefusal,
+  retryUntilPassing,
+  saveScreenshot,
+} from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
 import { openWidget, signInOnPage, submitStartForm } from "./support/user-actions.mjs";
 
@@ -35,20 +42,9 @@ const textbox = (name) => page.getByRole("textbox", { name, exact: true });
 const preview = () => page.frameLocator(".visitor-preview iframe");
 const goToPage = (name) => page.getByRole("navigation").getByRole("link", { name }).click();
 
-async function save() {
-  const bar = page.getByRole("region", { name: "Unsaved changes" });
-  await bar.getByRole("button", { name: "Save", exact: true }).click();
-  await bar.waitFor({ state: "hidden" });
-}
-
 async function readSavedRule(name) {
   const { rules } = JSON.parse(await frontdesk.ctl("config", "get", "--output", "json"));
   return rules.find((rule) => rule.name === name);
-}
-
-async function checkAppearance(name) {
-  await expectAccessible(owner);
-  await saveScreenshot(page, `admin-${name}`);
 }
 
 test("a greeting reaches a visitor, and its results come back", async () => {
@@ -61,7 +57,7 @@ test("a greeting reaches a visitor, and its results come back", async () => {
   await delay.fill("1");
   await textbox("Pages").fill("/demo");
   await textbox("Pages").press("Enter");
-  await save();
+  await saveDraft(owner);
 
   await retryUntilPassing(async () => {
     const answer = await fetch(`${frontdesk.listen}/v1/widget/${frontdesk.siteKey}`);
@@ -80,7 +76,7 @@ test("a greeting reaches a visitor, and its results come back", async () => {
   await page.getByRole("switch", { name: "Try a second text" }).check();
   await textbox("Text B").fill("Any questions?");
   await page.getByRole("spinbutton", { name: "Visitors who see no greeting" }).fill("20");
-  await save();
+  await saveDraft(owner);
   assert.deepEqual(await readSavedRule("Greeting"), {
     name: "Greeting",
     on: "visit",
@@ -88,7 +84,7 @@ test("a greeting reaches a visitor, and its results come back", async () => {
     when: { page: ["*/demo*"] },
     do: [{ invite: { a: { en: "Looking for a lamp?" }, b: { en: "Any questions?" }, nothing: "20%" } }],
   });
-  await checkAppearance("greeting");
+  await expectGoodPage(owner, "admin-greeting");
 });
 
 test("a new rule is tried on past chats, and a problem stands at its field", async () => {
@@ -109,13 +105,11 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
 
   await click("Add action");
   await click("Add a tag");
-  await page.getByRole("button", { name: "Save", exact: true }).click();
-  await retryUntilPassing(async () =>
-    assert.equal(await textbox("Add a tag").getAttribute("aria-invalid"), "true"),
-  );
-  await checkAppearance("rule");
+  await clickSave(owner);
+  await expectEventually(() => textbox("Add a tag").getAttribute("aria-invalid"), "true");
+  await expectGoodPage(owner, "admin-rule");
   await textbox("Add a tag").fill("refund");
-  await save();
+  await saveDraft(owner);
   await goToPage("Rules");
   await page.getByText(/^When the visitor writes, if the message contains “refund”: send/).waitFor();
 });
@@ -135,12 +129,12 @@ test("a follow-up with a mail of its own and a macro that parks are set up in fo
   await textbox("Subject").fill("We miss you");
   await page.locator(".mail-preview").getByText("Hello Emma,").waitFor();
   await page.getByText(/^45 days after a chat ends, .* send the mail “We miss you”/).waitFor();
-  await page.getByRole("button", { name: "Save", exact: true }).click();
+  await clickSave(owner);
   await page.getByText("Enter the address that your mails come from.").waitFor();
   await textbox("Your sender address").fill("shop@demo.example");
   await page.getByText("Would have fired 0 times in the last 30 days").waitFor();
-  await checkAppearance("follow-up");
-  await save();
+  await expectGoodPage(owner, "admin-follow-up");
+  await saveDraft(owner);
   assert.deepEqual(await readSavedRule("Come back"), {
     name: "Come back",
     on: "closed",
@@ -159,8 +153,8 @@ test("a follow-up with a mail of its own and a macro that parks are set up in fo
   await click("Add action");
   await click("Move ahead in the queue");
   await page.getByRole("combobox", { name: "Move ahead in the queue" }).selectOption("Urgent");
-  await checkAppearance("macro");
-  await save();
+  await expectGoodPage(owner, "admin-macro");
+  await saveDraft(owner);
   assert.deepEqual((await readSavedRule("Your turn")).do.slice(1), [{ priority: "urgent" }, { park: "reply" }]);
 });
 
@@ -178,7 +172,7 @@ test("the server accepts every template", async () => {
       await page.locator(".rule-editor").waitFor();
     }
   }
-  await save();
+  await saveDraft(owner);
   await goToPage("Rules");
   await page.getByText("Would have fired").first().waitFor();
   await saveScreenshot(page, "admin-rules");
@@ -190,8 +184,8 @@ test("a changed quick reply answers a visitor", async () => {
   await textbox("Button 2").fill("Shipping");
   await textbox("Send a message").first().fill("Shipping is free.");
   await preview().getByText("Shipping", { exact: true }).waitFor();
-  await checkAppearance("question");
-  await save();
+  await expectGoodPage(owner, "admin-question");
+  await saveDraft(owner);
 
   // Changes reach chats within 2 s, so the first visitor may come too early.
   let timeout = 1_000;
@@ -212,11 +206,12 @@ test("a canned reply is saved, and the handwritten rule is untouched", async () 
   await textbox("Shortcut").fill("thanks");
   await textbox("Text").fill("Thank you, {name}!");
   await preview().getByText("Thank you, Emma!").first().waitFor();
-  await save();
+  await saveDraft(owner);
   await goToPage("Canned replies");
   await page.getByText("Used 0 times in the last 30 days").waitFor();
   const message = { en: "Thank you, {name}!" };
   assert.deepEqual(await readSavedRule("thanks"), { name: "thanks", on: "hand", do: [{ message }] });
   assert.deepEqual(await readSavedRule(HANDWRITTEN_RULE.name), HANDWRITTEN_RULE);
-  assert.deepEqual([...owner.problems, ...visitor.problems], []);
+  expectOnlyRefusal(owner, 400);
+  assert.deepEqual(visitor.problems, []);
 });

@@ -7,9 +7,10 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Frontdesk } from "@frontdesk/client";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
-import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { expectAccessible, expectEventually, saveScreenshot } from "./support/browser.mjs";
+import { expectAccessibleAtAllSizes } from "./support/console-fixture.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
-import { signInOnPage } from "./support/user-actions.mjs";
+import { click, signInOnPage } from "./support/user-actions.mjs";
 
 const RECEIVER = fileURLToPath(
   new URL("../../proto/clients/typescript/examples/webhook-receiver.mjs", import.meta.url),
@@ -31,26 +32,15 @@ async function startReceiver(t, secret) {
   t.after(() => child.kill());
   const lines = [];
   createInterface({ input: child.stdout }).on("line", (line) => lines.push(line));
-  await retryUntilPassing(() => assert.equal(lines.length, 1));
+  await expectEventually(() => lines.length, 1);
   return { url: lines.shift().split(" ").at(-1), lines };
 }
-
-const click = (scope, name) => scope.getByRole("button", { name, exact: true }).click();
 
 async function takeSecret(page) {
   const dialog = page.getByRole("dialog");
   const secret = await dialog.getByRole("textbox", { name: "Webhook secret" }).inputValue();
   await click(dialog, "Done");
   return secret;
-}
-
-async function checkLooks(user, name) {
-  for (const width of [390, 1280]) {
-    await user.page.setViewportSize({ width, height: 1100 });
-    await expectAccessible(user);
-    await saveScreenshot(user.page, `${name}-${width}`);
-    assert.ok((await user.page.evaluate(() => document.documentElement.scrollWidth)) <= width);
-  }
 }
 
 test("a supervisor adds a webhook, sees it fail, and repairs it", async (t) => {
@@ -73,7 +63,7 @@ test("a supervisor adds a webhook, sees it fail, and repairs it", async (t) => {
   t.after(() => desk.close());
   const chat = await desk.start({ text: "Größe 42?" });
   await card.getByText("This address is in a private network.").waitFor();
-  await checkLooks(owner, "webhook-failing");
+  await expectAccessibleAtAllSizes(owner, "webhook-failing");
   await click(card, "Skip failed events");
   await click(dialog, "Skip failed events");
   await card.getByText("Active", { exact: true }).waitFor();
@@ -87,7 +77,7 @@ test("a supervisor adds a webhook, sees it fail, and repairs it", async (t) => {
   await click(card, "Resend past events");
   await dialog.getByLabel("All events since").fill("2020-01-01");
   await click(dialog, "Resend past events");
-  await retryUntilPassing(() => assert.deepEqual(receiver.lines, [`${chat.id}: Größe 42?`]));
+  await expectEventually(() => receiver.lines, [`${chat.id}: Größe 42?`]);
 
   await click(card, "Replace secret");
   await dialog.getByLabel("End the previous secret at once").check();
@@ -102,7 +92,7 @@ test("the board links to a webhook that is stuck", async () => {
   const { page } = supervisor;
   // A real webhook needs three days for this. The server's tests move its clock.
   const json = { webhooks: [{ name: "our-crm", state: "WEBHOOK_STATE_STUCK" }, { name: "other" }] };
-  await page.route("**/v1/admin/ListWebhooks", (route) => route.fulfill({ json }));
+  await page.route("**/v1/webhooks", (route) => route.fulfill({ json }));
   await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/supervisor/`);
   const notice = page.getByRole("alert").filter({ hasText: "The webhook our-crm is stuck" });
   await notice.waitFor();

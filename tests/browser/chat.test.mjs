@@ -11,6 +11,7 @@ import {
   saveScreenshot,
   expectMessages,
 } from "./support/browser.mjs";
+import { PICTURE } from "./support/samples.mjs";
 import {
   acceptOffer,
   sendAgentMessage,
@@ -31,10 +32,6 @@ const MULTILINGUAL_MESSAGES = [
   ["agent", "Ευχαριστώ! https://example.com/track?id=1&x=2"],
 ];
 // The smallest PNG: one transparent pixel.
-const PICTURE = Buffer.from(
-  "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==",
-  "base64",
-);
 
 let browser;
 let frontdesk;

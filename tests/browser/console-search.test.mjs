@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Frontdesk } from "@frontdesk/client";
-import { expectAccessible, expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { findComposer, setUpConsoleFixture } from "./support/console-fixture.mjs";
+import { expectEventually, expectMessages, retryUntilPassing } from "./support/browser.mjs";
+import { expectAccessibleAtAllSizes, findComposer, setUpConsoleFixture } from "./support/console-fixture.mjs";
 import { acceptOffer, setStatusOnline } from "./support/user-actions.mjs";
 
 const fixture = setUpConsoleFixture(`
@@ -33,19 +33,7 @@ function waitUntilIndexed(text, count) {
 }
 
 const expectRows = (page, count) =>
-  retryUntilPassing(async () => assert.equal(await page.locator(".history-row").count(), count));
-
-async function expectAccessibleAtBothSizes(user, name) {
-  for (const size of [{ width: 390, height: 844 }, { width: 1280, height: 720 }]) {
-    await user.page.setViewportSize(size);
-    await expectAccessible(user);
-    assert.equal(await user.page.evaluate(() => document.documentElement.scrollWidth), size.width);
-    for (const colorScheme of process.env.SCREENSHOT_DIR ? ["dark", "light"] : []) {
-      await user.page.emulateMedia({ colorScheme });
-      await saveScreenshot(user.page, `${name}-${size.width}-${colorScheme}`);
-    }
-  }
-}
+  expectEventually(() => page.locator(".history-row").count(), count);
 
 test("an agent finds, saves, pages and reads closed chats, and each has a link", async (t) => {
   const { page } = fixture.agent;
@@ -70,7 +58,7 @@ test("an agent finds, saves, pages and reads closed chats, and each has a link",
   await page.getByLabel("Name of the search").fill("Refunds");
   await page.keyboard.press("Enter");
   await expectRows(page, 1);
-  await expectAccessibleAtBothSizes(fixture.agent, "search");
+  await expectAccessibleAtAllSizes(fixture.agent, "search");
 
   await page.getByRole("button", { name: "Clear" }).click();
   await page.reload();
@@ -90,7 +78,7 @@ test("an agent finds, saves, pages and reads closed chats, and each has a link",
 
   await page.getByRole("link", { name: "Customers" }).click();
   await expectRows(page, 2);
-  await expectAccessibleAtBothSizes(fixture.agent, "customers");
+  await expectAccessibleAtAllSizes(fixture.agent, "customers");
 });
 
 test("earlier chats stand beside a new one, and lead to the customer's page", async (t) => {
@@ -106,13 +94,13 @@ test("earlier chats stand beside a new one, and lead to the customer's page", as
 
   const earlier = page.getByRole("region", { name: "Earlier chats" });
   await earlier.getByRole("link", { name: /from my phone.*not verified/ }).waitFor();
-  await expectAccessibleAtBothSizes(fixture.agent, "earlier-chats");
+  await expectAccessibleAtAllSizes(fixture.agent, "earlier-chats");
   await earlier.getByRole("link", { name: /My lamp flickers/ }).click();
   await expectMessages(page, ["My lamp flickers"]);
   await page.getByRole("link", { name: "All chats of this customer" }).click();
   await page.getByRole("heading", { name: "Ana Silva", level: 2 }).waitFor();
   await expectRows(page, 3);
-  await expectAccessibleAtBothSizes(fixture.agent, "customer");
+  await expectAccessibleAtAllSizes(fixture.agent, "customer");
 });
 
 test("the console says when the results are incomplete", async () => {

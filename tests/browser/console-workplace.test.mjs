@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { expectAccessible, expectEventually, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import {
   DESKTOP,
   expectAccessibleAtAllSizes,
@@ -12,12 +12,8 @@ import {
   PHONE,
   setUpConsoleFixture,
 } from "./support/console-fixture.mjs";
+import { PICTURE } from "./support/samples.mjs";
 import { acceptOffer, setStatusOnline, signIn } from "./support/user-actions.mjs";
-
-const PICTURE = Buffer.from(
-  "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==",
-  "base64",
-);
 
 const fixture = setUpConsoleFixture(`
 widget: { show_typing_text: true }
@@ -42,7 +38,7 @@ questions:
 `);
 
 const expectDraft = (page, text) =>
-  retryUntilPassing(async () => assert.equal(await findComposer(page).inputValue(), text));
+  expectEventually(() => findComposer(page).inputValue(), text);
 
 test("a key that types a letter is not a shortcut", async (t) => {
   const { page } = fixture.agent;
@@ -99,7 +95,7 @@ test("a slash finds canned replies in the visitor's language, the most used firs
   for (const key of ["ArrowDown", "ArrowDown", "Enter"]) await page.keyboard.press(key);
   await expectDraft(page, "Ihr Paket ist unterwegs. Danke 👍");
   await page.keyboard.press("Enter");
-  await retryUntilPassing(() => assert.equal(chat.messages.at(-1).text, "Ihr Paket ist unterwegs. Danke 👍"));
+  await expectEventually(() => chat.messages.at(-1).text, "Ihr Paket ist unterwegs. Danke 👍");
   // The server counts uses every few seconds, and a chat keeps its order while it is shown.
   await retryUntilPassing(async () => {
     await findChatRow(page, "Ada").click();

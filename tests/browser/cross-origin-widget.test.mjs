@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { after, before, test } from "node:test";
-import { retryUntilPassing, saveScreenshot, expectMessages } from "./support/browser.mjs";
+import { expectEventually, expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { PICTURE } from "./support/samples.mjs";
 import {
   acceptOffer,
   sendAgentMessage,
@@ -17,15 +18,6 @@ import {
 import { setUpFixture } from "./support/fixture.mjs";
 
 // The smallest PNG: one transparent pixel.
-const PICTURE = {
-  name: "Beleg.png",
-  mimeType: "image/png",
-  buffer: Buffer.from(
-    "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==",
-    "base64",
-  ),
-};
-
 let frontdesk;
 let visitor;
 let agent;
@@ -79,18 +71,16 @@ test("the widget works on a page of another origin", async () => {
     [visitor, agent],
     [agent, visitor],
   ]) {
-    await from.page.locator("input[type=file]").setInputFiles(PICTURE);
+    await from.page.locator("input[type=file]").setInputFiles({ name: "Beleg.png", mimeType: "image/png", buffer: PICTURE });
     const send = from.page.getByRole("button", { name: "Send", exact: true });
     await retryUntilPassing(async () => assert.ok(await send.isEnabled()));
     await send.click();
     await to.page.locator(".attachment-picture img").last().waitFor();
   }
-  await retryUntilPassing(async () =>
-    assert.equal(await visitor.page.locator(".attachment-picture img").count(), 2),
-  );
+  await expectEventually(() => visitor.page.locator(".attachment-picture img").count(), 2);
   const file = visitor.page.getByRole("button", { name: "Download Beleg.png" }).last();
   const [download] = await Promise.all([visitor.page.waitForEvent("download"), file.click()]);
-  assert.deepEqual(await readFile(await download.path()), PICTURE.buffer);
+  assert.deepEqual(await readFile(await download.path()), PICTURE);
   await saveScreenshot(visitor.page, "widget-cross-origin");
   const host = visitor.page.locator("frontdesk-chat");
   const padding = await host.evaluate((element) => getComputedStyle(element).padding);
@@ -116,7 +106,7 @@ test("a refused page is logged with the setting that allows it", async () => {
   await refused.waitFor();
   assert.equal(consoleProblems().length, 2);
   assert.match(consoleProblems()[0], /^Frontdesk: /);
-  await retryUntilPassing(() => assert.equal(logEntries().length, 1));
+  await expectEventually(() => logEntries().length, 1);
   assert.ok(logEntries()[0].includes(origin));
 
   await frontdesk.apply(`${originsSetting}\nqueues: [{ name: general }, { name: sales }]\n`);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
-import { openWidget, submitStartForm } from "./support/user-actions.mjs";
+import { click, openWidget, submitStartForm } from "./support/user-actions.mjs";
 
 const DESK = `
 queues: [{ name: general }]
@@ -30,8 +30,6 @@ setUpFixture(async (fixture) => {
     frontdesk.applyAndRestart(DESK),
   ]);
 });
-
-const click = (scope, name) => scope.getByRole("button", { name, exact: true }).click();
 
 test("a visitor who has left rates the chat through the link in a mail", async () => {
   await openWidget(visitor, frontdesk.demo);

@@ -13,6 +13,7 @@ import {
 import { setUpFixture } from "./support/fixture.mjs";
 import {
   acceptOffer,
+  click,
   openWidget,
   sendAgentMessage,
   setStatusOnline,
@@ -42,8 +43,6 @@ mail:
   addresses: [{ address: support@demo.example }]
 `);
 });
-
-const click = ({ page }, name) => page.getByRole("button", { name, exact: true }).click();
 
 /** Opens the mailbox when its newest mail contains the text, and returns that mail. */
 async function openMail(text) {

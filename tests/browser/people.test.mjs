@@ -2,14 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { expectGoodPage, expectOnlyRefusal, retryUntilPassing } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
-import {
-  sendAgentMessage,
-  setStatusOnline,
-  signInOnPage,
-  startAcceptedChat,
-} from "./support/user-actions.mjs";
+import { click, sendAgentMessage, setStatusOnline, signInOnPage, startAcceptedChat } from "./support/user-actions.mjs";
 
 const EMAIL = "kim@shop.example";
 
@@ -24,34 +19,18 @@ setUpFixture(async (fixture) => {
   [supervisor, kim, visitor] = await fixture.openUsers(3, { reducedMotion: "reduce" });
 });
 
-const click = ({ page }, name) => page.getByRole("button", { name, exact: true }).click();
-
-async function expectGoodPage(user, name) {
-  await saveScreenshot(user.page, `people-${name}`);
-  await expectAccessible(user);
-}
-
-/** The browser logs each refusal as an error. */
-function expectOnlyRefusal(user, status) {
-  assert.deepEqual(
-    user.problems.filter((problem) => !problem.includes(`status of ${status}`)),
-    [],
-  );
-  user.problems = [];
-}
-
 test("a supervisor invites a colleague", async () => {
   const { page } = supervisor;
   await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/admin/#/people`);
   await click(supervisor, "Invite a colleague");
   await page.getByLabel("E-mail").fill(EMAIL);
   await page.getByLabel("Name").fill("Kim");
-  await expectGoodPage(supervisor, "invite");
+  await expectGoodPage(supervisor, "people-invite");
   await click(supervisor, "Create invitation");
   link = await page.getByRole("textbox", { name: "Link" }).inputValue();
   const mail = await page.getByRole("link", { name: /my mail program/ }).getAttribute("href");
   assert.ok(mail.startsWith(`mailto:${EMAIL}?`) && mail.includes(encodeURIComponent(link)), mail);
-  await expectGoodPage(supervisor, "link");
+  await expectGoodPage(supervisor, "people-link");
   await click(supervisor, "Done");
   await page.getByRole("link", { name: /Kim.*Invited/ }).waitFor();
 });
@@ -60,7 +39,7 @@ test("the colleague joins with the link, which works once", async () => {
   await kim.page.goto(link);
   await kim.page.getByLabel("Your name").fill("Kim Novak");
   await kim.page.getByLabel("New password").fill("first password");
-  await expectGoodPage(kim, "join");
+  await expectGoodPage(kim, "people-join");
   await click(kim, "Join the team");
   await kim.page.getByText("Kim Novak").waitFor();
   assert.equal(new URL(kim.page.url()).hash, "");
@@ -77,7 +56,7 @@ test("the supervisor changes what the colleague does", async () => {
   await page.getByRole("textbox", { name: "Skills" }).fill("Tax Law");
   await page.keyboard.press("Enter");
   await page.getByLabel("Level in tax-law").selectOption("5");
-  await expectGoodPage(supervisor, "person");
+  await expectGoodPage(supervisor, "people-person");
   await page.getByRole("button", { name: /^Save/ }).click();
   await retryUntilPassing(async () => assert.match(await frontdesk.ctl("config", "get"), /tax-law: 5/));
 });
@@ -94,7 +73,7 @@ test("a chat goes on after a new name, picture and password", async () => {
   await click(kim, "Save password");
   await page.getByRole("alert").getByText("The current password is wrong.").waitFor();
   expectOnlyRefusal(kim, 403);
-  await expectGoodPage(kim, "password");
+  await expectGoodPage(kim, "people-password");
   await page.getByLabel("Current password").fill("first password");
   await click(kim, "Save password");
   await page.getByText("Your password is changed.").waitFor();
@@ -104,7 +83,7 @@ test("a chat goes on after a new name, picture and password", async () => {
   await dialog.locator("input[type=file]").setInputFiles(picture);
   await dialog.locator("img[src^='data:']").waitFor();
   await dialog.getByLabel("Your name").fill("Kim N.");
-  await expectGoodPage(kim, "profile");
+  await expectGoodPage(kim, "people-profile");
   await click(kim, "Save");
   await page.locator(".agent-profile", { hasText: "Kim N." }).waitFor();
   await sendAgentMessage(kim, "How can I help?");
@@ -114,7 +93,7 @@ test("a chat goes on after a new name, picture and password", async () => {
 test("the agent blocks the visitor, and the supervisor lifts the block", async () => {
   await click(kim, "Block visitor");
   await kim.page.getByRole("dialog").getByLabel("Reason").fill("Insults");
-  await expectGoodPage(kim, "block");
+  await expectGoodPage(kim, "people-block");
   await click(kim, "Block");
   await kim.page.getByText("Mallory is blocked.").waitFor();
   await visitor.page.getByRole("textbox", { name: "Write a message…" }).waitFor({ state: "hidden" });
@@ -122,7 +101,7 @@ test("the agent blocks the visitor, and the supervisor lifts the block", async (
   await supervisor.page.getByRole("main").getByRole("link", { name: "People" }).click();
   await supervisor.page.getByText("Insults").waitFor();
   await supervisor.page.getByText("Blocked by Kim N. until").waitFor();
-  await expectGoodPage(supervisor, "list");
+  await expectGoodPage(supervisor, "people-list");
   await click(supervisor, "Unblock Mallory");
   await supervisor.page.getByText("Nobody is blocked.").waitFor();
 });
@@ -132,14 +111,14 @@ test("the form asks for a site only if the account exists in several", async () 
   // The server of this test has one site, so the first answer is made up.
   const details = { [frontdesk.site]: "Demo shop", other: "Other shop" };
   const refuse = (route) => route.fulfill({ status: 409, json: { reason: "site_required", details } });
-  await page.route("**/v1/agent/sign-in", refuse, { times: 1 });
+  await page.route("**/v1/auth:signIn", refuse, { times: 1 });
   await page.goto(`${frontdesk.listen}/console/`);
   await page.getByLabel("E-mail").fill(EMAIL);
   await page.getByLabel("Password").fill("second password");
   assert.equal(await page.getByRole("radio").count(), 0);
   await click(visitor, "Sign in");
   await page.getByRole("radio", { name: "Demo shop" }).check();
-  await expectGoodPage(visitor, "sites");
+  await expectGoodPage(visitor, "people-sites");
   await click(visitor, "Sign in");
   await page.locator(".agent-profile", { hasText: "Kim N." }).waitFor();
   expectOnlyRefusal(visitor, 409);

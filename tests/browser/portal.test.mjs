@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
 import {
+  click,
   sendAgentMessage,
   sendVisitorMessage,
   setStatusOnline,
@@ -35,7 +36,6 @@ mail: { sender_address: support@demo.example, unread_after: 1s }
   await agent.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
 });
 
-const click = ({ page }, name) => page.getByRole("button", { name, exact: true }).click();
 const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
 
 /** Waits until the newest mail contains the text, and returns the mail's link to the portal. */

@@ -52,7 +52,7 @@ setUpFixture(async (fixture) => {
 
 /** One visitor gives up. Alex serves three, who answer the survey. */
 async function recordChats() {
-  const { listen, site, siteKey } = frontdesk;
+  const { listen, siteKey } = frontdesk;
   const clients = [];
   const startChat = (queue) => {
     clients.push(new Frontdesk(listen, { siteKey, storage: "none" }));
@@ -60,8 +60,7 @@ async function recordChats() {
   };
   try {
     await (await startChat("general")).close().stored;
-    const { email, password } = frontdesk.agents.find(({ role }) => role === "agent");
-    const agent = new Agent(listen, { site, email, password });
+    const agent = new Agent(listen, frontdesk.loginOf("agent"));
     clients.push(agent);
     const agentChats = agent.chats();
     for (const [queue, tags, stars, score] of [

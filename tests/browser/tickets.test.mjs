@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
-import { expectAccessible, retryUntilPassing } from "./support/browser.mjs";
+import { expectAccessible, expectEventually, retryUntilPassing } from "./support/browser.mjs";
 import {
   expectAccessibleAtAllSizes,
   findChatRow,
@@ -34,22 +34,14 @@ agents:
 const showView = (page, name) => page.locator(".view-tabs").getByRole("button", { name }).click();
 const findNotice = (page, text) => page.locator(".notice-line", { hasText: text });
 
-async function post(path, token, body, type = "application/json") {
-  const headers = { "Content-Type": type, ...(token && { Authorization: `Bearer ${token}` }) };
-  const request = { method: "POST", headers, body };
-  const response = await fetch(fixture.frontdesk.listen + path, request);
-  const answer = await response.json();
-  assert.ok(response.ok, JSON.stringify(answer));
-  return answer;
-}
-
 /** Hands a mail over as a mail server does. */
 async function deliverMail(lines) {
-  const { email, password } = fixture.frontdesk.agents.find(({ role }) => role === "supervisor");
-  const { token } = await post("/v1/agent/sign-in", "", JSON.stringify({ email, password }));
-  const keyRequest = JSON.stringify({ bot: "postman", scopes: ["API_KEY_SCOPE_MAIL"] });
-  const { apiKey } = await post("/v1/admin/CreateApiKey", token, keyRequest);
-  await post("/v1/mail", apiKey, lines.join("\r\n"), "message/rfc822");
+  const { frontdesk } = fixture;
+  const key = { bot: "postman", scopes: ["API_KEY_SCOPE_MAIL"] };
+  const { apiKey } = await frontdesk.callAs("supervisor", "CreateApiKey", key);
+  const headers = { "Content-Type": "message/rfc822", Authorization: `Bearer ${apiKey}` };
+  const response = await fetch(`${frontdesk.listen}/v1/mail`, { method: "POST", headers, body: lines.join("\r\n") });
+  assert.ok(response.ok, await response.text());
 }
 
 test("a parked chat frees its slot, and comes back when the customer answers", async (t) => {
@@ -127,7 +119,7 @@ test("ending a chat asks for the required field", async (t) => {
   await page.keyboard.type("A-1042");
   await page.keyboard.press("Enter");
   await findNotice(page, "Order number: A-1042").waitFor();
-  await retryUntilPassing(() => assert.equal(chat.state.phase, "closed"));
+  await expectEventually(() => chat.state.phase, "closed");
 });
 
 test("the board lists what is overdue first, and counts parked chats", async (t) => {

@@ -25,7 +25,7 @@ let secondAgent;
 setUpFixture(async (fixture) => {
   ({ frontdesk } = fixture);
   [visitor, firstAgent, secondAgent] = await fixture.openUsers(3);
-  const { email } = frontdesk.agents.find(({ role }) => role === "supervisor");
+  const { email } = frontdesk.loginOf("supervisor");
   await frontdesk.apply(`
 queues:
   - { name: general }

@@ -3,7 +3,6 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -11,8 +10,9 @@ import { text as readText } from "node:stream/consumers";
 import { after, before, test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
 import { build } from "esbuild";
-import { launchBrowser, openPage, retryUntilPassing } from "./support/browser.mjs";
+import { expectEventually, launchBrowser, openPage, retryUntilPassing } from "./support/browser.mjs";
 import { startFrontdesk } from "./support/frontdesk.mjs";
+import { signJwt } from "./support/samples.mjs";
 
 const README = new URL("../../proto/clients/typescript/README.md", import.meta.url);
 const BOUNDED = { timeout: 90_000 };
@@ -30,8 +30,7 @@ function openDesk(t, options = {}, url = frontdesk.listen) {
 }
 
 function openAgent(t, role, url = frontdesk.listen) {
-  const { email, password } = frontdesk.agents.find((account) => account.role === role);
-  const agent = new Agent(url, { site: frontdesk.site, email, password });
+  const agent = new Agent(url, frontdesk.loginOf(role));
   t.after(() => agent.close());
   return agent;
 }
@@ -54,7 +53,7 @@ async function runExample(t, marker, key = "") {
 
 const listTexts = (chat) => chat?.messages.map((message) => message.text);
 const expectTexts = (getChat, texts) =>
-  retryUntilPassing(() => assert.deepEqual(listTexts(getChat()), texts));
+  expectEventually(() => listTexts(getChat()), texts);
 
 /** Passes requests below `/chat` on, and sends each response only when it is complete. */
 async function startBufferingProxy(t) {
@@ -118,17 +117,13 @@ test("visitor and agent poll behind a proxy that holds responses back", BOUNDED,
   await agentChat.send("Hi").stored;
   await expectTexts(() => chat, ["Hello", "Hi"]);
   await chat.close().stored;
-  await retryUntilPassing(() => assert.deepEqual(agent.state.chats, []));
+  await expectEventually(() => agent.state.chats, []);
   assert.deepEqual(listTexts(agentChat), ["Hello", "Only for us", "Hi"]);
 });
 
 test("a chat with a file follows its customer to another device", BOUNDED, async (t) => {
   const secret = (await frontdesk.ctl("identity", "create-secret")).trim();
-  const identity = () => {
-    const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-    const signed = `${encode({ alg: "HS256" })}.${encode({ sub: 4711, exp: Date.now() / 1000 + 600 })}`;
-    return `${signed}.${createHmac("sha256", secret).update(signed).digest("base64url")}`;
-  };
+  const identity = () => signJwt(secret, { sub: 4711 });
   const desk = openDesk(t);
   const chat = await desk.start({ text: "Anonymous" });
   await desk.identify(identity);
@@ -171,7 +166,7 @@ test("the README's React component shows each new message", BOUNDED, async (t) =
 test("a new visitor solves the site's proof of work", BOUNDED, async (t) => {
   await frontdesk.apply("proof_of_work_bits: 10\nqueues: [{ name: parcels }, { name: general }]");
   const request = { method: "POST", body: JSON.stringify({ siteKey: frontdesk.siteKey }) };
-  const url = new URL("/v1/visitor/token", frontdesk.listen);
+  const url = new URL("/v1/auth:issueVisitorToken", frontdesk.listen);
   await retryUntilPassing(async () => assert.equal((await fetch(url, request)).status, 409));
   await openDesk(t).start({ text: "Not a robot" });
 });

@@ -1,10 +1,11 @@
 // An agent can tell the data that the shop has signed from the data that a visitor has typed.
 
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
 import { test } from "node:test";
+import { callApi } from "@frontdesk/client/api";
 import { findAccessibilityProblems, saveScreenshot } from "./support/browser.mjs";
 import { setUpFixture } from "./support/fixture.mjs";
+import { signJwt } from "./support/samples.mjs";
 import { acceptOffer, setStatusOnline, signIn } from "./support/user-actions.mjs";
 
 let frontdesk;
@@ -17,34 +18,20 @@ setUpFixture(async (fixture) => {
   await setStatusOnline(agent);
 });
 
-async function post(path, body) {
-  const request = { method: "POST", body: JSON.stringify(body) };
-  const response = await fetch(new URL(path, frontdesk.listen), request);
-  assert.equal(response.status, 200);
-  return response.text();
-}
-
-async function requestToken(fields) {
-  const answer = await post("/v1/visitor/token", { siteKey: frontdesk.siteKey, ...fields });
-  return JSON.parse(answer).token;
-}
-
-function signJwt(secret, claims) {
-  const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
-  const exp = Date.now() / 1000 + 600;
-  const signed = `${encode({ alg: "HS256" })}.${encode({ ...claims, exp })}`;
-  return `${signed}.${createHmac("sha256", secret).update(signed).digest("base64url")}`;
+function requestToken(fields) {
+  const { listen: baseUrl, siteKey } = frontdesk;
+  return callApi({ baseUrl }, "IssueVisitorToken", { siteKey, ...fields });
 }
 
 test("a sign-in during the chat shows the verified data apart, also after a reload", async () => {
-  const token = await requestToken({});
+  const { token } = await requestToken({});
   const start = {
     visitorName: "The Queen",
     attributes: { tier: "platinum", cart: "3 books" },
     firstMessage: { clientMsgId: "1", text: "Where is my parcel?" },
   };
-  const hello = { id: 1, hello: { token } };
-  await post("/v1/frames", { frames: [hello, { id: 2, start }] });
+  const body = JSON.stringify({ frames: [{ id: 1, hello: { token } }, { id: 2, start }] });
+  await (await fetch(`${frontdesk.listen}/v1/frames`, { method: "POST", body })).text();
   await acceptOffer(agent, "Where is my parcel?");
   const typed = agent.page.getByRole("region", { name: "Visitor", exact: true });
   const verified = agent.page.getByRole("region", { name: "Verified customer" });

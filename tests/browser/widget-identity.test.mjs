@@ -2,9 +2,9 @@
 // storage or a wrong clock.
 
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { expectMessages, retryUntilPassing } from "./support/browser.mjs";
+import { signJwt } from "./support/samples.mjs";
 import { sendVisitorMessage } from "./support/user-actions.mjs";
 import {
   callWidget,
@@ -26,12 +26,8 @@ const fixture = setUpWidgetFixture(ROOMY_DESK, async () => {
   secret = (await fixture.frontdesk.ctl("identity", "create-secret")).trim();
 });
 
-function signJwt(name, { seconds = 600, key = secret, ...claims } = {}) {
-  const exp = Math.floor(Date.now() / 1000) + seconds;
-  const content = [{ alg: "HS256", typ: "JWT" }, { sub: `id-${name}`, name, exp, ...claims }]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
-    .join(".");
-  return `${content}.${createHmac("sha256", key).update(content).digest("base64url")}`;
+function signIdentity(name, { seconds, key = secret, ...claims } = {}) {
+  return signJwt(key, { sub: `id-${name}`, name, ...claims }, seconds);
 }
 
 /** A page with `data-identity-url`. `session.name` is the customer who is signed in to the shop. */
@@ -39,7 +35,7 @@ function addPageWithSession(session, claims) {
   const { shop } = fixture;
   const identityUrl = shop.addRoute((response) => {
     session.requestCount = (session.requestCount ?? 0) + 1;
-    if (session.name) response.end(signJwt(session.name, claims));
+    if (session.name) response.end(signIdentity(session.name, claims));
     else response.writeHead(204).end();
   });
   return shop.addPage({ script: RECORD_EVENTS, body: shop.tag(`data-identity-url="${identityUrl}"`) });
@@ -79,7 +75,7 @@ test("an anonymous chat stays with the customer who signs in", async (t) => {
   await openPanel(visitor.page);
   await fixture.startAcceptedChat(visitor.page, "Before signing in");
   await findComposer(visitor.page).fill("After signing in");
-  await callWidget(visitor.page, "identify", signJwt("Emmy"));
+  await callWidget(visitor.page, "identify", signIdentity("Emmy"));
   await expectOnPage(visitor.page, readIdentityEvents, ["Emmy"]);
   await findComposer(visitor.page).press("Enter");
   for (const { page } of [visitor, fixture.agent])
@@ -94,7 +90,7 @@ for (const [kind, claims, reason] of [
   ["foreign", { aud: "another-shop" }, /aud/i],
 ]) {
   test(`a JWT that is ${kind} is named in the console, and the visitor chats anonymously`, async (t) => {
-    const script = `${RECORD_EVENTS} frontdesk("identify", async () => "${signJwt("Mallory", claims)}");`;
+    const script = `${RECORD_EVENTS} frontdesk("identify", async () => "${signIdentity("Mallory", claims)}");`;
     const visitor = await fixture.visit(t, fixture.shop.addPage({ script }));
     await openPanel(visitor.page);
     await expectConsoleMessage(visitor, reason);
@@ -106,7 +102,7 @@ for (const [kind, claims, reason] of [
 
 test("logging out in one tab leaves nothing of the person in any tab", async (t) => {
   const { shop } = fixture;
-  const script = `frontdesk("identify", "${signJwt("Ada")}"); frontdesk("track", "saw", "teapot");`;
+  const script = `frontdesk("identify", "${signIdentity("Ada")}"); frontdesk("track", "saw", "teapot");`;
   const address = shop.addPage({ script: RECORD_EVENTS + script });
   const visitor = await fixture.visit(t, address);
   const first = visitor.page;
@@ -129,7 +125,7 @@ test("logging out in one tab leaves nothing of the person in any tab", async (t)
 
   await openPanel(first);
   assert.equal(await findFirstMessageField(first).inputValue(), "");
-  await callWidget(first, "identify", signJwt("Bob"));
+  await callWidget(first, "identify", signIdentity("Bob"));
   await first.getByText("Hi Bob").waitFor();
   await fixture.startAcceptedChat(first, "Bob's question");
   await expectMessages(first, ["Bob's question"]);
@@ -171,7 +167,7 @@ test("a late answer about the previous customer does not replace the next one", 
     });
     frontdesk("identify", () => answer);
     frontdesk("identify", jwt);
-  }, signJwt("Kurt"));
+  }, signIdentity("Kurt"));
   await page.getByText("Hi Kurt").waitFor();
   await page.evaluate(() => answerLate());
   await fixture.startAcceptedChat(page, "Kurt's question");

@@ -3,14 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, expectMessages, saveScreenshot } from "./support/browser.mjs";
+import { PIXEL } from "./support/samples.mjs";
 import {
   callWidget,
   expectOnPage,
   expectStyle,
   findFirstMessageField,
   openPanel,
-  PIXEL,
-  postAsStaff,
   setUpWidgetFixture,
   startChat,
 } from "./support/widget-fixture.mjs";
@@ -52,7 +51,7 @@ const fixture = setUpWidgetFixture("queues: [{ name: general }]", applyDesk, { h
 
 async function applyDesk() {
   const { frontdesk } = fixture;
-  const { imageId } = await postAsStaff(frontdesk, "supervisor", "/v1/admin/UploadImage", { content: PIXEL });
+  const { imageId } = await frontdesk.callAs("supervisor", "UploadImage", { content: PIXEL });
   await frontdesk.apply(describeDesk(imageId));
 }
 
@@ -72,7 +71,10 @@ function watchWidget(chance) {
   const { fetch } = window;
   window.fetch = (url, options) => {
     if (options?.cache === "no-cache") window.confirmations += 1;
-    if (`${url}`.endsWith("/counts")) counts.push(Object.values(JSON.parse(options.body)).join(" "));
+    if (`${url}`.endsWith(":count")) {
+      const { rule, variant, step } = JSON.parse(options.body);
+      counts.push(`${rule} ${variant} ${step.replace("INVITATION_STEP_", "").toLowerCase()}`);
+    }
     return fetch(url, options);
   };
 }

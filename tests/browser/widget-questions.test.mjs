@@ -3,15 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, expectMessages, saveScreenshot } from "./support/browser.mjs";
+import { PIXEL } from "./support/samples.mjs";
 import { acceptOffer } from "./support/user-actions.mjs";
-import {
-  findComposer,
-  openPanel,
-  PIXEL,
-  postAsStaff,
-  setUpWidgetFixture,
-  startChat,
-} from "./support/widget-fixture.mjs";
+import { findComposer, openPanel, setUpWidgetFixture, startChat } from "./support/widget-fixture.mjs";
 
 const DESK = `
 widget: { show_typing_text: true }
@@ -110,7 +104,7 @@ test("a visitor gives a code, an address, a number and a text, and corrects mist
 test("the agent sees typed text and emoji, and the site's survey replaces the five stars", async (t) => {
   const visitor = await visitWithOpenPanel(t, 'data-queue="plain"', { timezoneId: "Asia/Kolkata" });
   const { page } = visitor;
-  await postAsStaff(fixture.frontdesk, "agent", "/v1/agent/profile", { name: "Alex", picture: PIXEL });
+  await fixture.frontdesk.callAs("agent", "ChangeOwnProfile", { name: "Alex", picture: PIXEL });
   await fixture.startAcceptedChat(page, "Survey me");
   await page.locator(".panel-header img.avatar").waitFor();
   await fixture.agent.page.getByText(/Kolkata|Calcutta/).first().waitFor({ state: "attached" });

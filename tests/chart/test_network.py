@@ -2,7 +2,9 @@
 
 import ipaddress
 import json
+import os
 import re
+import subprocess
 import unittest
 
 import chart
@@ -242,7 +244,7 @@ class Routes(unittest.TestCase):
     """Compares the public paths of routes and ingresses with the paths that gateways serve."""
 
     def setUp(self):
-        text = (chart.REPOSITORY_FOLDER / "services/gateway/src/api/openapi.json").read_text()
+        text = subprocess.check_output([os.environ["FRONTDESK_BIN"], "docs", "openapi"])
         self.paths = {re.sub(r"\{[^}]*\}", "x", path) for path in json.loads(text)["paths"]}
         sources = "".join(p.read_text() for p in chart.REPOSITORY_FOLDER.glob("services/gateway/src/*/mod.rs"))
         pages = re.findall(r'\.add_(?:get|post)_route\(\s*"(/[^"]*)"', sources)

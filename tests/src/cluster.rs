@@ -2,6 +2,7 @@
 //! signals to its processes.
 
 use crate::deadline::{wait_until, with_timeout};
+use crate::gateway::TestGateway;
 use crate::log_warnings;
 use crate::process::TestProcess;
 use crate::program_paths;
@@ -81,12 +82,7 @@ impl TestCluster {
     /// lifted unless the settings contain `gateway.unlimited_networks`.
     pub async fn start_with_settings(arguments: &[&str], settings: &[(String, String)]) -> Self {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-        let mut command = Command::new(program_paths::frontdesk_program_path());
-        for (name, _) in std::env::vars_os() {
-            if name.to_string_lossy().starts_with("FRONTDESK_") {
-                command.env_remove(name);
-            }
-        }
+        let mut command = program_paths::frontdesk_command();
         command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
         command.args(["cluster", "up", "--base-port", "0", "--output", "json", "--data"]);
         command.arg(folder.path()).args(arguments);
@@ -160,6 +156,13 @@ impl TestCluster {
 
     pub fn gateway_urls(&self) -> Vec<&str> {
         self.ready_message.gateways.iter().map(String::as_str).collect()
+    }
+
+    /// Gateway number `n`, from 0.
+    pub fn gateway(&self, n: usize) -> TestGateway {
+        let ClusterReadyMessage { gateways, site, site_key, agents, .. } =
+            self.ready_message.clone();
+        TestGateway { url: gateways[n].clone(), site, site_key, accounts: agents }
     }
 
     pub fn data_folder(&self) -> &Path {

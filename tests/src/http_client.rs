@@ -3,6 +3,7 @@
 
 use crate::deadline::with_step_timeout;
 use bytes::Bytes;
+use frontdesk_proto::v1::Error;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
 use http::{HeaderMap, Method, Request, StatusCode, request};
 use http_body_util::{BodyExt as _, Full};
@@ -35,13 +36,19 @@ impl TestHttpClient {
         Request::builder().method(method).uri(path).header(HOST, self.address.to_string())
     }
 
+    /// Without `authorization` if the token is empty.
     pub fn build_request_with_token(
         &self,
         token: &str,
         method: Method,
         path: &str,
     ) -> request::Builder {
-        self.build_request(method, path).header(AUTHORIZATION, format!("Bearer {token}"))
+        let request = self.build_request(method, path);
+        if token.is_empty() {
+            request
+        } else {
+            request.header(AUTHORIZATION, format!("Bearer {token}"))
+        }
     }
 
     pub async fn get(&self, path: &str) -> TestHttpResponse {
@@ -91,8 +98,18 @@ impl TestHttpClient {
         // Ends with the request, because the sender is then dropped.
         let connection_task = tokio::spawn(connection);
         let response = async {
-            let (parts, body) = sender.send_request(request).await?.into_parts();
-            let body = body.collect().await?.to_bytes();
+            let (parts, mut body) = sender.send_request(request).await?.into_parts();
+            // A stream of the API may never end, so only its beginning is read.
+            let body =
+                if parts.headers.get(CONTENT_TYPE).is_some_and(|t| t == "application/x-ndjson") {
+                    body.frame()
+                        .await
+                        .transpose()?
+                        .and_then(|frame| frame.into_data().ok())
+                        .unwrap_or_default()
+                } else {
+                    body.collect().await?.to_bytes()
+                };
             Ok(TestHttpResponse { status: parts.status, headers: parts.headers, body })
         }
         .await;
@@ -114,6 +131,15 @@ impl TestHttpResponse {
         serde_json::from_slice(&self.body).unwrap_or_else(|e| {
             panic!("the answer is not the expected JSON ({e}): {}", self.body_text())
         })
+    }
+
+    /// The body of a success, or else the status and the error's reason.
+    #[track_caller]
+    pub fn parse_or_refusal<T: DeserializeOwned>(&self) -> Result<T, String> {
+        match self.status.as_u16() {
+            200 => Ok(self.parse_json_body()),
+            status => Err(format!("{status} {}", self.parse_json_body::<Error>().reason)),
+        }
     }
 
     pub fn body_text(&self) -> String {

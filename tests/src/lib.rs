@@ -4,6 +4,7 @@
 //! These are black-box tests. They use only the server's protocol, its standard output and its data
 //! folder. They wait for conditions with a time limit, and panic when a promise is broken.
 
+pub mod caller;
 pub mod cluster;
 pub mod deadline;
 pub mod dialogue_corpus;
@@ -12,6 +13,7 @@ pub mod documented_commands;
 pub mod fake_clock;
 pub mod fault_proxy;
 pub mod frames_client;
+pub mod gateway;
 pub mod http_client;
 pub mod linearizability;
 pub mod load_test;

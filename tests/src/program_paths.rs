@@ -2,6 +2,18 @@
 
 use std::env;
 use std::path::PathBuf;
+use std::process::Command;
+
+/// Runs `frontdesk` without the settings in the environment of this test.
+pub fn frontdesk_command() -> Command {
+    let mut command = Command::new(frontdesk_program_path());
+    for (name, _) in env::vars_os() {
+        if name.to_string_lossy().starts_with("FRONTDESK_") {
+            command.env_remove(name);
+        }
+    }
+    command
+}
 
 /// The path of the `frontdesk` program: `FRONTDESK_TEST_BINARY`, or the one in the target folder of
 /// this test. Panics when there is none.

@@ -24,14 +24,6 @@ pub struct ServerReadyMessage {
     pub data: PathBuf,
 }
 
-impl ServerReadyMessage {
-    /// Host and port of the base address.
-    pub fn listen_address(&self) -> SocketAddr {
-        let address = self.listen.split_once("://").and_then(|(_, a)| a.parse().ok());
-        address.unwrap_or_else(|| panic!("the server printed an invalid address: {}", self.listen))
-    }
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct StaffAccount {
     /// `agent` or `supervisor`.

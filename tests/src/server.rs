@@ -1,16 +1,15 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
+use crate::cluster::settings_as_env_variables;
 use crate::deadline::{STEP_TIMEOUT, with_timeout};
 use crate::fake_clock::FakeClock;
+use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
 use crate::log_warnings;
 use crate::process::TestProcess;
 use crate::program_paths;
-use crate::ready_message::{ServerReadyMessage, StaffAccount};
-use frontdesk_client::GatewayAddress;
-use frontdesk_proto::v1::Token;
-use serde_json::json;
-use std::net::SocketAddr;
+use crate::ready_message::ServerReadyMessage;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
@@ -93,6 +92,7 @@ impl ServerOptions {
     pub async fn start_server(self) -> TestServer {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
         let mut server = TestServer {
+            gateway: TestGateway::default(),
             process: None,
             ready_message: None,
             ready_json: String::new(),
@@ -112,16 +112,8 @@ pub fn frontdesk_dev_command(
     listen_address: &str,
     settings: &[(String, String)],
 ) -> Command {
-    let mut command = Command::new(program_paths::frontdesk_program_path());
-    for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("FRONTDESK_") {
-            command.env_remove(name);
-        }
-    }
-    for (name, value) in with_lifted_limits(settings) {
-        let variable = format!("FRONTDESK_{}", name.to_uppercase().replace('.', "__"));
-        command.env(variable, value);
-    }
+    let mut command = program_paths::frontdesk_command();
+    command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
     command.arg("dev").arg("--data").arg(data_folder).args([
         "--listen",
         listen_address,
@@ -134,6 +126,7 @@ pub fn frontdesk_dev_command(
 /// A running server. Stopped when dropped.
 #[derive(Debug)]
 pub struct TestServer {
+    gateway: TestGateway,
     process: Option<TestProcess>,
     /// The message of the first start, which alone contains the passwords. The port never changes.
     ready_message: Option<ServerReadyMessage>,
@@ -152,8 +145,7 @@ impl TestServer {
     /// Starts the server again with the same data and port, after `kill` or `terminate`.
     pub async fn start_again(&mut self) {
         assert!(self.process.is_none(), "the server is already running");
-        let listen_address = self.ready_message.as_ref().map(|r| r.listen_address().to_string());
-        let listen_address = listen_address.as_deref().unwrap_or("127.0.0.1:0");
+        let listen_address = self.url.split_once("://").map_or("127.0.0.1:0", |(_, rest)| rest);
         let mut command =
             frontdesk_dev_command(&self.data_folder, listen_address, &self.options.settings);
         command.envs(self.options.env_variables.iter().cloned());
@@ -171,7 +163,12 @@ impl TestServer {
         assert_eq!(ready_message.event, "ready");
         match &mut self.ready_message {
             Some(first_message) => first_message.health = ready_message.health,
-            None => (self.ready_message, self.ready_json) = (Some(ready_message), first_line),
+            None => {
+                let ServerReadyMessage { listen, site, site_key, agents, .. } =
+                    ready_message.clone();
+                self.gateway = TestGateway { url: listen, site, site_key, accounts: agents };
+                (self.ready_message, self.ready_json) = (Some(ready_message), first_line);
+            }
         }
     }
 
@@ -221,74 +218,21 @@ impl TestServer {
         &self.ready_json
     }
 
-    pub fn listen_address(&self) -> SocketAddr {
-        self.ready_message().listen_address()
-    }
-
-    pub fn base_url(&self) -> &str {
-        &self.ready_message().listen
-    }
-
-    /// The address for the client library.
-    pub fn gateway_address(&self) -> GatewayAddress {
-        self.base_url().parse().expect("the server printed an invalid address")
-    }
-
     pub fn data_folder(&self) -> &Path {
         &self.data_folder
-    }
-
-    /// An HTTP client for this server.
-    pub fn http_client(&self) -> TestHttpClient {
-        TestHttpClient::new(self.listen_address())
     }
 
     /// An HTTP client for the health checks, metrics and debug pages.
     pub fn operator_http_client(&self) -> TestHttpClient {
         TestHttpClient::new(self.ready_message().health.expect("the server has no health address"))
     }
+}
 
-    pub fn accounts_with_role(&self, role: &str) -> Vec<StaffAccount> {
-        self.ready_message().agents.iter().filter(|a| a.role == role).cloned().collect()
-    }
+impl Deref for TestServer {
+    type Target = TestGateway;
 
-    /// The account of agent number `n`, from 0.
-    pub fn agent_account(&self, n: usize) -> StaffAccount {
-        let agents = self.accounts_with_role("agent");
-        agents
-            .get(n)
-            .cloned()
-            .unwrap_or_else(|| panic!("there is no agent {n}, only {} agents", agents.len()))
-    }
-
-    /// The account of the first supervisor.
-    pub fn supervisor_account(&self) -> StaffAccount {
-        self.accounts_with_role("supervisor")
-            .into_iter()
-            .next()
-            .expect("the server has no supervisor account")
-    }
-
-    pub async fn request_visitor_token(&self) -> Token {
-        let request = json!({ "siteKey": self.ready_message().site_key });
-        self.http_client()
-            .post_json("/v1/visitor/token", &request)
-            .await
-            .expect_ok()
-            .parse_json_body()
-    }
-
-    pub async fn sign_in(&self, account: &StaffAccount) -> Token {
-        let request = json!({
-            "site": self.ready_message().site,
-            "email": account.email,
-            "password": account.password,
-        });
-        self.http_client()
-            .post_json("/v1/agent/sign-in", &request)
-            .await
-            .expect_ok()
-            .parse_json_body()
+    fn deref(&self) -> &TestGateway {
+        &self.gateway
     }
 }
 

@@ -1,15 +1,12 @@
 //! A real HTTP receiver of webhooks. It records every request, and the test decides the answers.
 
-use crate::deadline::{wait_until, with_step_timeout};
-use crate::server::TestServer;
+use crate::deadline::wait_until;
+use crate::gateway::TestGateway;
 use axum::Router;
 use axum::extract::State;
 use bytes::Bytes;
-use frontdesk_client::{AdminClient, connect_admin_client, verify_webhook};
-use frontdesk_proto::v1::{
-    ApplyConfigurationRequest, CreateWebhookSecretRequest, Cursor, Event,
-    FollowConversationRequest, GetConversationRequest, WebhookPayload,
-};
+use frontdesk_client::verify_webhook;
+use frontdesk_proto::v1::{Event, WebhookPayload};
 use http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -117,41 +114,8 @@ async fn receive_request(
     status
 }
 
-/// Applies a document, which must have no problems.
-pub async fn apply_document(admin: &mut AdminClient, document: &str) {
-    let request = ApplyConfigurationRequest { document: document.into(), ..Default::default() };
-    let answer = admin.apply_configuration(request).await.expect("cannot apply the document");
-    assert_eq!(answer.into_inner().problems, []);
-}
-
 /// Adds or changes a webhook, and returns a new secret. `fields` are YAML, such as `url: …`.
-pub async fn add_webhook(admin: &mut AdminClient, name: &str, fields: &str) -> String {
-    apply_document(admin, &format!("webhooks: [{{ name: {name}, {fields} }}]")).await;
-    let request = CreateWebhookSecretRequest { name: name.into(), expire_previous_in: None };
-    admin.create_webhook_secret(request).await.expect("cannot create a secret").into_inner().secret
-}
-
-/// Signs in as the first supervisor.
-pub async fn connect_supervisor(server: &TestServer) -> AdminClient {
-    let token = server.sign_in(&server.supervisor_account()).await.token;
-    connect_admin_client(&server.gateway_address(), &token).await.expect("cannot connect")
-}
-
-/// All events that a conversation has now, of all audiences.
-pub async fn read_journal(admin: &mut AdminClient, conversation: &str) -> Vec<Event> {
-    let conversation_id = conversation.to_owned();
-    let request = GetConversationRequest { conversation_id: conversation_id.clone() };
-    let answer = admin.get_conversation(request).await.expect("cannot read it").into_inner();
-    let head = answer.conversation.expect("the answer has no conversation").head_seq;
-    let mut events: Vec<Event> = answer.events.into_iter().filter_map(|push| push.event).collect();
-    if events.len() < head as usize {
-        let cursor = Some(Cursor { conversation_id, seq: events.len() as u32, event_at: None });
-        let stream = admin.follow_conversation(FollowConversationRequest { cursor }).await;
-        let mut stream = stream.expect("cannot follow the conversation").into_inner();
-        while events.len() < head as usize {
-            let push = with_step_timeout("the next event", stream.message()).await;
-            events.extend(push.expect("the stream failed").expect("the stream ended").event);
-        }
-    }
-    events
+pub fn add_webhook(gateway: &TestGateway, name: &str, fields: &str) -> String {
+    gateway.apply_document(&format!("webhooks: [{{ name: {name}, {fields} }}]"));
+    gateway.run_ctl(&["webhooks", "create-secret", name]).trim().to_owned()
 }

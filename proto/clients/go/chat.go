@@ -70,7 +70,7 @@ func main() {
 
 func (v *visitor) signIn(siteKey string) {
 	retry(func() error {
-		body, err := v.post("/v1/visitor/token", object{"siteKey": siteKey})
+		body, err := v.post("/v1/auth:issueVisitorToken", object{"siteKey": siteKey})
 		if err != nil {
 			return err
 		}

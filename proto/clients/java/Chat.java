@@ -47,7 +47,7 @@ public class Chat {
   Chat(String url, String siteKey) throws Exception {
     this.url = url.replaceAll("/+$", "");
     String request = "{\"siteKey\": %s}".formatted(Json.quote(siteKey));
-    token = retry(() -> Json.parse(post("/v1/visitor/token", request))).get("token").text();
+    token = retry(() -> Json.parse(post("/v1/auth:issueVisitorToken", request))).get("token").text();
   }
 
   /** Sends one request, and returns when the server has carried it out. */

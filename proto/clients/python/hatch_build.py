@@ -10,20 +10,10 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from proto_schema_parser import ast
 from proto_schema_parser.parser import Parser
 
-SCHEMA_FILES = [
-    "rules.proto",
-    "tickets.proto",
-    "channels.proto",
-    "mail.proto",
-    "event.proto",
-    "queue.proto",
-    "chat.proto",
-    "auth.proto",
-    "webhooks.proto",
-]
 # The Python type and the default value of each type that the schema does not declare.
 BUILT_IN_TYPES = {
     "string": ("str", '""'),
+    "bytes": ("bytes", 'b""'),
     "bool": ("bool", "False"),
     "int32": ("int", "0"),
     "uint32": ("int", "0"),
@@ -44,6 +34,20 @@ import dataclasses
 import enum
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
+from typing import ClassVar, Generic, TypeVar
+
+ResponseT = TypeVar("ResponseT")
+
+
+class ApiRequest(Generic[ResponseT]):
+    """The request of a method that has one answer. `Api.call` sends it."""
+
+    __slots__ = ()
+    _verb: ClassVar[str]
+    _path: ClassVar[str]
+    _has_body: ClassVar[bool]
+    _server_seconds: ClassVar[int]
+    _response: ClassVar[str]
 '''
 
 
@@ -57,10 +61,17 @@ class SchemaHook(BuildHookInterface):
 
 
 def generate_module(folder: Path) -> str:
-    files = [Parser().parse((folder / name).read_text(encoding="utf-8")) for name in SCHEMA_FILES]
+    files = [Parser().parse(path.read_text("utf-8")) for path in sorted(folder.glob("*.proto"))]
     declarations = [pair for file in files for pair in pair_with_comments(file.file_elements)]
     enums = [(item, comment) for item, comment in declarations if isinstance(item, ast.Enum)]
     messages = [(item, comment) for item, comment in declarations if isinstance(item, ast.Message)]
+    methods = {
+        method.input_type.type: method
+        for service, _ in declarations
+        if isinstance(service, ast.Service)
+        for method in service.elements
+        if isinstance(method, ast.Method) and not method.output_type.stream
+    }
     types = BUILT_IN_TYPES | {item.name: (item.name, "None") for item, _ in messages}
     types |= {item.name: (item.name, f"{item.name}.UNSPECIFIED") for item, _ in enums}
 
@@ -70,7 +81,10 @@ def generate_module(folder: Path) -> str:
         lines += generate_enum_values(enum)
     for message, comment in messages:
         lines += ["", "@dataclasses.dataclass(frozen=True, kw_only=True, slots=True)"]
-        lines += [f"class {message.name}:", *format_docstring(comment or message.name)]
+        method = methods.get(message.name)
+        base = f'(ApiRequest["{method.output_type.type}"])' if method else ""
+        lines += [f"class {message.name}{base}:", *format_docstring(comment or message.name)]
+        lines += generate_route(method) if method else []
         lines += generate_fields(message.elements, types, is_oneof=False)
     return "\n".join(lines) + "\n"
 
@@ -97,6 +111,19 @@ def generate_enum_values(enum: ast.Enum) -> Iterator[str]:
         if isinstance(value, ast.EnumValue):
             yield f'    {value.name.removeprefix(prefix)} = "{value.name}"'
             yield from format_docstring(comment)
+
+
+def generate_route(method: ast.Method) -> Iterator[str]:
+    options = {
+        option.name: {field.name: field.value for field in option.value.elements}
+        for option in method.elements
+        if isinstance(option, ast.Option)
+    }
+    verb, path = next(iter(options["(google.api.http)"].items()))
+    yield f"    _verb, _path = {verb.upper()!r}, {path!r}"
+    yield f"    _has_body = {'body' in options['(google.api.http)']}"
+    yield f"    _server_seconds = {options['(rules)'].get('timeout_seconds', 0)}"
+    yield f"    _response = {method.output_type.type!r}"
 
 
 def generate_fields(

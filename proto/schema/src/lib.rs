@@ -3,7 +3,9 @@
 
 #![warn(missing_docs)]
 
+pub mod grpc_error;
 pub mod grpc_retry;
+pub mod method;
 pub mod protobuf_time;
 pub mod raw_codec;
 
@@ -14,4 +16,8 @@ pub mod v1 {
     tonic::include_proto!("frontdesk.v1");
     include!(concat!(env!("OUT_DIR"), "/frontdesk.v1.serde.rs"));
     include!(concat!(env!("OUT_DIR"), "/event_types.rs"));
+    include!(concat!(env!("OUT_DIR"), "/requests.rs"));
 }
+
+/// The schema as an encoded `FileDescriptorSet`, with its comments and options.
+pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/frontdesk.bin"));

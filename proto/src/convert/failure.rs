@@ -17,6 +17,7 @@ const MAX_STATUS_TEXT_BYTES: usize = 1_000;
 pub fn error_to_failure(error: &ApiError) -> Failure {
     let (kind, message) = match error {
         ApiError::InvalidArgument(m) => (Kind::InvalidArgument, m.as_str()),
+        ApiError::InvalidFields(_) => (Kind::InvalidArgument, "a field is not valid"),
         ApiError::Unauthenticated(m) => (Kind::Unauthenticated, m.as_str()),
         ApiError::Forbidden(m) => (Kind::Forbidden, m.as_str()),
         ApiError::VisitorBlocked => (Kind::Forbidden, "the visitor is blocked"),

@@ -16,8 +16,8 @@ pub const MAX_SUBJECT_BYTES: usize = 200;
 pub const MAX_NETWORK_ADDRESS_BYTES: usize = 200;
 pub const MAX_PAGE_ENTRIES: u32 = 100;
 
-/// An audited action. Other versions of Frontdesk may have more of them. Actions on conversations
-/// are recorded only when another agent has the conversation.
+/// An audited action. The methods of the API name further ones in the schema. Actions on
+/// conversations are recorded only when another agent has the conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct AuditAction(Cow<'static, str>);
@@ -34,30 +34,21 @@ impl AuditAction {
     /// Returned a conversation to its queue.
     pub const FORCE_RELEASE: Self = Self::new("force_release");
     pub const SET_PRIORITY: Self = Self::new("set_priority");
-    pub const EXPORT_VISITOR: Self = Self::new("export_visitor");
     pub const ERASE_VISITOR: Self = Self::new("erase_visitor");
     /// Created an account for a person whom an OpenID provider has verified.
     pub const CREATE_ACCOUNT: Self = Self::new("create_account");
     /// Changed an account's role because the OpenID provider reports another one.
     pub const CHANGE_ROLE: Self = Self::new("change_role");
-    /// Signed an account out on all devices.
-    pub const SIGN_OUT_ACCOUNT: Self = Self::new("sign_out_account");
     pub const CHANGE_PASSWORD: Self = Self::new("change_password");
     /// Changed the name or the picture of one's own account.
     pub const CHANGE_PROFILE: Self = Self::new("change_profile");
     /// Created a link for an invitation or for a new password.
     pub const CREATE_PASSWORD_LINK: Self = Self::new("create_password_link");
-    pub const BLOCK_VISITOR: Self = Self::new("block_visitor");
-    pub const LIFT_VISITOR_BLOCK: Self = Self::new("lift_visitor_block");
     /// Linked an account to a person's identity at an OpenID provider.
     pub const LINK_PROVIDER: Self = Self::new("link_provider");
-    /// Removed the links of an account to identities at OpenID providers.
-    pub const UNLINK_PROVIDER: Self = Self::new("unlink_provider");
     pub const SIGN_IN: Self = Self::new("sign_in");
     /// Refused the sign-in to an existing account. Only the first of a series is recorded.
     pub const REFUSED_SIGN_IN: Self = Self::new("refused_sign_in");
-    /// Exported the arrivals of a period, with the beginnings of first messages.
-    pub const READ_ARRIVALS: Self = Self::new("read_arrivals");
     pub const CLOSE: Self = Self::new("close");
     pub const ADD_NOTE: Self = Self::new("add_note");
     pub const SET_TAGS: Self = Self::new("set_tags");
@@ -67,15 +58,8 @@ impl AuditAction {
     pub const INVITE: Self = Self::new("invite");
     /// Put a configuration into force.
     pub const APPLY_CONFIGURATION: Self = Self::new("apply_configuration");
-    pub const CREATE_API_KEY: Self = Self::new("create_api_key");
-    pub const REVOKE_API_KEY: Self = Self::new("revoke_api_key");
     pub const CREATE_IDENTITY_SECRET: Self = Self::new("create_identity_secret");
     pub const REMOVE_IDENTITY_SECRET: Self = Self::new("remove_identity_secret");
-    pub const CREATE_WEBHOOK_SECRET: Self = Self::new("create_webhook_secret");
-    pub const TEST_WEBHOOK: Self = Self::new("test_webhook");
-    pub const RETRY_WEBHOOK: Self = Self::new("retry_webhook");
-    pub const REPLAY_WEBHOOK: Self = Self::new("replay_webhook");
-    pub const SKIP_WEBHOOK: Self = Self::new("skip_webhook");
 
     /// Moved all shards or clients away from a process.
     pub const DRAIN: Self = Self::new("drain");
@@ -168,6 +152,23 @@ pub struct AuditPosition {
     pub at: Timestamp,
     /// Orders entries of the same time.
     pub id: AuditId,
+}
+
+/// The form of a page token.
+impl fmt::Display for AuditPosition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.at.as_millis(), self.id)
+    }
+}
+
+impl FromStr for AuditPosition {
+    type Err = ();
+
+    fn from_str(token: &str) -> Result<Self, ()> {
+        let (at, id) = token.split_once('.').ok_or(())?;
+        let at = Timestamp::from_millis(at.parse().map_err(drop)?);
+        Ok(Self { at, id: id.parse().map_err(drop)? })
+    }
 }
 
 /// Selects entries by account.

@@ -22,6 +22,9 @@ pub enum DeskError {
     /// Another call changed the data at the same time, or the store is unavailable. Try again.
     #[error("unavailable: {0}")]
     Unavailable(String),
+    /// The error of another role, or one that only clients need to tell apart.
+    #[error(transparent)]
+    Api(#[from] ApiError),
     /// Caused by a bug or a damaged file.
     #[error("{0}")]
     Internal(String),
@@ -56,6 +59,7 @@ impl From<DeskError> for ApiError {
             DeskError::Forbidden(reason) => Self::Forbidden(reason),
             DeskError::NotFound(object) => Self::NotFound(object.into()),
             DeskError::Unavailable(reason) => Self::unavailable(reason),
+            DeskError::Api(error) => error,
             DeskError::Internal(reason) => Self::Internal(reason),
         }
     }

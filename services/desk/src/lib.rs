@@ -3,6 +3,7 @@
 //! erases the data of visitors.
 
 mod accounts;
+mod api;
 mod api_keys;
 mod attachments;
 mod audit;
@@ -14,7 +15,10 @@ mod error;
 mod expiring_cache;
 mod identity_secrets;
 mod images;
+mod mail_server;
 mod metrics;
+mod rule_results;
+mod search;
 mod seen_origins;
 mod service;
 mod service_state;
@@ -22,6 +26,8 @@ mod settings;
 mod sign_in;
 mod statistics;
 mod store;
+#[cfg(test)]
+mod test_api;
 #[cfg(test)]
 mod test_chats;
 #[cfg(test)]
@@ -32,8 +38,10 @@ mod webhooks;
 
 pub use accounts::password::Password;
 pub use accounts::{CreatedAgentWithPassword, NewAgent};
+pub use api::{DeskApiDeps, DeskApiService};
 pub use attachments::sweep::AttachmentSweep;
 pub use configuration::dev_site::{DevAccount, DevSite};
+pub use configuration::outcome::SiteConfigProblem;
 pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
 pub use service::DeskService;
@@ -56,4 +64,20 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("seen_origins"),
     schema!("sign_in"),
     schema!("statistics"),
+];
+
+/// Each feature adds the handlers of its methods of the public API.
+const FEATURES: &[fn(&mut api::Handlers)] = &[
+    accounts::api::add_handlers,
+    api_keys::api::add_handlers,
+    audit::api::add_handlers,
+    blocks::add_handlers,
+    configuration::api::add_handlers,
+    images::api::add_handlers,
+    mail_server::add_handlers,
+    rule_results::add_handlers,
+    search::add_handlers,
+    statistics::api::add_handlers,
+    visitor_data::api::add_handlers,
+    webhooks::api::add_handlers,
 ];

@@ -2,28 +2,23 @@
 
 pub use crate::service_state::DeskService;
 
+use crate::api_keys::unknown_key_error;
 use crate::attachments::store::AttachmentListQuery;
-use crate::blocks::MAX_LISTED_BLOCKS;
 use crate::error::DeskError;
 use crate::validate;
 use async_trait::async_trait;
-use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
-use frontdesk_core::identity::sign_in_settings::{
-    ApiKeyId, ApiKeyRevocations, IdentitySecretRecord,
-};
+use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
-use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
-use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::v1;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, ApiKeySignIn, ApiKeyWithAccount, ApplyOptions, ApplySiteConfigResult,
-    AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk, NewApiKey,
-    NewWebhookSecret, PasswordSignIn, ProviderSignIn, SiteConfig, SiteRulesUpdate,
-    TokenRevocationResult, UnbindIdentitiesResult,
+    AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
+    Desk, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig,
+    SiteRulesUpdate,
 };
 use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use std::collections::BTreeMap;
@@ -100,54 +95,6 @@ impl Desk for DeskService {
         }))
     }
 
-    async fn apply_site_config(
-        &self,
-        site: &SiteId,
-        document: &str,
-        options: ApplyOptions,
-        author: Option<AuditAuthor>,
-    ) -> Result<ApplySiteConfigResult, ApiError> {
-        Ok(self.apply_config_document(site, document, options, author).await?)
-    }
-
-    async fn export_site_document(
-        &self,
-        site: &SiteId,
-        known_version: u32,
-    ) -> Result<v1::Configuration, ApiError> {
-        Ok(self.export_current_config(site, known_version).await?)
-    }
-
-    async fn export_site_document_version(
-        &self,
-        site: &SiteId,
-        version: u32,
-    ) -> Result<v1::Configuration, ApiError> {
-        Ok(self.export_config_version(site, version).await?)
-    }
-
-    async fn list_site_document_versions(
-        &self,
-        site: &SiteId,
-        before: u32,
-        limit: u32,
-    ) -> Result<Vec<v1::ConfigurationVersion>, ApiError> {
-        Ok(self.list_config_history(site, before, limit).await?)
-    }
-
-    async fn add_site_image(&self, site: &SiteId, content: Vec<u8>) -> Result<ImageId, ApiError> {
-        Ok(self.store_uploaded_image(site, content).await?)
-    }
-
-    async fn set_agent_picture(
-        &self,
-        site: &SiteId,
-        agent: AgentId,
-        content: Option<Vec<u8>>,
-    ) -> Result<(), ApiError> {
-        Ok(self.store_agent_picture(site, agent, content).await?)
-    }
-
     async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {
         Ok(self.store.find_image(key).await.map_err(DeskError::from)?)
     }
@@ -164,24 +111,6 @@ impl Desk for DeskService {
 
     async fn list_seen_origins(&self, site: &SiteId) -> Result<Vec<(String, Timestamp)>, ApiError> {
         Ok(self.store.list_seen_origins(site).await.map_err(DeskError::from)?)
-    }
-
-    async fn revoke_account_tokens(
-        &self,
-        site: &SiteId,
-        account: &str,
-        author: AuditAuthor,
-    ) -> Result<TokenRevocationResult, ApiError> {
-        Ok(self.revoke_tokens_of_account(site, account, author).await?)
-    }
-
-    async fn unbind_provider_identities(
-        &self,
-        site: &SiteId,
-        account: &str,
-        author: AuditAuthor,
-    ) -> Result<UnbindIdentitiesResult, ApiError> {
-        Ok(self.unbind_identities_of_account(site, account, author).await?)
     }
 
     async fn sign_in_without_site(
@@ -204,13 +133,6 @@ impl Desk for DeskService {
 
     async fn list_accounts_with_email(&self, email: &str) -> Result<Vec<AgentAccount>, ApiError> {
         Ok(self.load_accounts_with_email(email).await?)
-    }
-
-    async fn list_password_links(
-        &self,
-        site: &SiteId,
-    ) -> Result<Vec<PasswordLinkWithAccount>, ApiError> {
-        Ok(self.load_password_links(site).await?)
     }
 
     async fn create_conversation_link(
@@ -252,23 +174,6 @@ impl Desk for DeskService {
         Ok(self.store_own_password(site, password, author).await?)
     }
 
-    async fn change_own_name(
-        &self,
-        site: &SiteId,
-        name: &str,
-        author: AuditAuthor,
-    ) -> Result<AgentAccount, ApiError> {
-        Ok(self.store_own_name(site, name, author).await?)
-    }
-
-    async fn block_visitor(
-        &self,
-        block: VisitorBlockRecord,
-        author: AuditAuthor,
-    ) -> Result<(), ApiError> {
-        Ok(self.store_visitor_block(block, author).await?)
-    }
-
     async fn is_visitor_blocked(
         &self,
         site: &SiteId,
@@ -277,24 +182,6 @@ impl Desk for DeskService {
     ) -> Result<bool, ApiError> {
         let block = self.store.find_visitor_block(site, visitor, now).await;
         Ok(block.map_err(DeskError::from)?.is_some())
-    }
-
-    async fn list_visitor_blocks(
-        &self,
-        site: &SiteId,
-        now: Timestamp,
-    ) -> Result<Vec<VisitorBlockRecord>, ApiError> {
-        let blocks = self.store.list_visitor_blocks(site, now, MAX_LISTED_BLOCKS).await;
-        Ok(blocks.map_err(DeskError::from)?)
-    }
-
-    async fn lift_visitor_block(
-        &self,
-        site: &SiteId,
-        visitor: VisitorId,
-        author: AuditAuthor,
-    ) -> Result<VisitorBlockRecord, ApiError> {
-        Ok(self.delete_visitor_block(site, visitor, author).await?)
     }
 
     async fn list_token_generations(
@@ -312,31 +199,14 @@ impl Desk for DeskService {
 
     async fn sign_in_with_api_key(
         &self,
-        attempt: ApiKeySignIn,
+        key: SentApiKey,
+        origin: SignInTimeAndAddress,
     ) -> Result<ApiKeyWithAccount, ApiError> {
-        self.check_api_key_and_sign_in(attempt).await
+        self.check_api_key_and_sign_in(&key, &origin).await
     }
 
-    async fn create_api_key(
-        &self,
-        site: &SiteId,
-        new_key: NewApiKey,
-        author: AuditAuthor,
-    ) -> Result<ApiKeyWithAccount, ApiError> {
-        Ok(self.store_api_key(site, &new_key, &author).await?)
-    }
-
-    async fn list_api_keys(&self, site: &SiteId) -> Result<Vec<ApiKeyWithAccount>, ApiError> {
-        Ok(self.load_api_keys(site).await?)
-    }
-
-    async fn revoke_api_key(
-        &self,
-        site: &SiteId,
-        id: ApiKeyId,
-        author: AuditAuthor,
-    ) -> Result<ApiKeyWithAccount, ApiError> {
-        Ok(self.delete_api_key(site, id, &author).await?)
+    async fn find_api_key(&self, key: SentApiKey) -> Result<ApiKeyWithAccount, ApiError> {
+        self.find_usable_api_key(&key).await?.ok_or_else(unknown_key_error)
     }
 
     async fn list_api_key_revocations(
@@ -361,15 +231,6 @@ impl Desk for DeskService {
         Ok(self.store_identity_secret(site, &secret, others_expire_at, &author).await?)
     }
 
-    async fn add_webhook_secret(
-        &self,
-        site: &SiteId,
-        secret: NewWebhookSecret,
-        author: AuditAuthor,
-    ) -> Result<(), ApiError> {
-        Ok(self.store_webhook_secret(site, &secret, &author).await?)
-    }
-
     async fn remove_identity_secret(
         &self,
         site: &SiteId,
@@ -381,10 +242,6 @@ impl Desk for DeskService {
 
     async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {
         Ok(self.write_audit_entry(entry).await?)
-    }
-
-    async fn read_audit_page(&self, query: AuditQuery) -> Result<AuditPage, ApiError> {
-        Ok(self.load_audit_page(query).await?)
     }
 
     async fn add_attachment_record(&self, record: AttachmentRecord) -> Result<(), ApiError> {

@@ -301,61 +301,11 @@ async fn failed_sign_ins_are_throttled_even_without_account() {
     );
 }
 
-#[tokio::test]
-async fn revoking_tokens_and_password_reset_raise_token_generation() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
-    let kim = desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
-    let author = AuditAuthor {
-        at: Timestamp::from_millis(1),
-        id: kim.id,
-        name: "Sam".into(),
-        role: UserRole::Supervisor,
-        network_address: "192.0.2.1".into(),
-    };
-    assert!(desk.list_token_generations(&demo_site_id()).await.unwrap().is_empty());
-    for (n, account) in (1..).zip([kim.id.to_string(), "Kim@demo.example".into()]) {
-        let ended =
-            desk.revoke_account_tokens(&demo_site_id(), &account, author.clone()).await.unwrap();
-        assert_eq!((ended.agent, ended.token_generation), (kim.id, n));
-        assert_eq!(
-            desk.find_agent_account(&demo_site_id(), kim.id)
-                .await
-                .unwrap()
-                .unwrap()
-                .token_generation,
-            n
-        );
-    }
-    desk.reset_password(&demo_site_id(), "kim@demo.example", operator_author()).await.unwrap();
-    assert_eq!(desk.list_token_generations(&demo_site_id()).await.unwrap()[&kim.id], 3);
-    let log =
-        desk.read_audit_page(AuditQuery::query_for_site(demo_site_id())).await.unwrap().entries;
-    let actions = log.iter().map(|entry| entry.action.clone());
-    let expected = [
-        AuditAction::CHANGE_PASSWORD,
-        AuditAction::SIGN_OUT_ACCOUNT,
-        AuditAction::SIGN_OUT_ACCOUNT,
-    ];
-    assert!(actions.eq(expected), "{log:?}");
-    for unknown_account in [Uuid::now_v7().to_string(), "nobody@demo.example".into(), "x".into()] {
-        assert!(
-            desk.revoke_account_tokens(&demo_site_id(), &unknown_account, author.clone())
-                .await
-                .is_err(),
-            "{unknown_account}"
-        );
-    }
-    let other = "other".parse().unwrap();
-    assert!(desk.revoke_account_tokens(&other, &kim.id.to_string(), author).await.is_err());
-}
-
 /// The log of a site, oldest first: each action with its details.
 async fn read_actions_and_details(desk: &DeskService) -> Vec<(AuditAction, serde_json::Value)> {
     desk.refused_sign_in_log.wait_for_writes().await;
     let log =
-        desk.read_audit_page(AuditQuery::query_for_site(demo_site_id())).await.unwrap().entries;
+        desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap();
     let details = |entry: &AuditEntry| serde_json::from_str(&entry.details).unwrap();
     log.iter().rev().map(|entry| (entry.action.clone(), details(entry))).collect()
 }
@@ -380,7 +330,7 @@ async fn sign_in_fails_unless_it_is_logged() {
         "refusals without a log entry do not count as failures"
     );
     let log =
-        desk.read_audit_page(AuditQuery::query_for_site(demo_site_id())).await.unwrap().entries;
+        desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap();
     let [entry] = log.as_slice() else { panic!("{log:?}") };
     assert_eq!((&entry.action, &*entry.subject), (&AuditAction::SIGN_IN, &*kim.id.to_string()));
     assert_eq!(

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_rpc::{
-    ApiError, Clock, CourierCalls, Desk, Presence, Queueing, Routing, Sessions, Statistics,
-    VisitorData,
+    ApiError, Clock, CourierCalls, Desk, DeskApi, Presence, Queueing, Routing, Sessions,
+    Statistics, VisitorData,
 };
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -58,6 +58,7 @@ pub struct GatewayDeps {
     pub queueing: Arc<dyn Queueing>,
     pub routing: Arc<dyn Routing>,
     pub desk: Arc<dyn Desk>,
+    pub desk_api: Arc<dyn DeskApi>,
     pub statistics: Arc<dyn Statistics>,
     pub visitor_data: Arc<dyn VisitorData>,
     pub courier: CourierCalls,

@@ -13,7 +13,6 @@ pub use crate::routes::fuzzing::{
     fuzz_sign_in_body, fuzz_visitor_token_body, fuzz_websocket_handshake,
 };
 
-use crate::api::audit_log_page::{decode_page_token, encode_page_token};
 use crate::identity::auth::parse_bearer_token;
 use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
@@ -25,6 +24,7 @@ use crate::live::frames::codec::{
 use crate::settings::{TokenAlgorithm, TokenKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use frontdesk_core::audit::AuditPosition;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -212,11 +212,8 @@ pub fn fuzz_authorization(bytes: &[u8]) -> bool {
 
 /// Parses the page token of the audit log.
 pub fn fuzz_audit_page_token(bytes: &[u8]) -> bool {
-    let position = std::str::from_utf8(bytes).ok().and_then(|text| decode_page_token(text).ok());
-    let reparsed = position.map(|position| {
-        decode_page_token(&encode_page_token(position))
-            .expect("an encoded page token can be decoded")
-    });
+    let position = String::from_utf8_lossy(bytes).parse::<AuditPosition>().ok();
+    let reparsed = position.and_then(|position| position.to_string().parse().ok());
     assert_eq!(reparsed, position);
     position.is_some()
 }

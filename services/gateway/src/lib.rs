@@ -25,6 +25,7 @@ mod settings;
 #[cfg(test)]
 mod testing;
 
+pub use api::openapi::openapi_document;
 pub use deps::{AttachmentBlobs, FileChunks, GatewayDeps, ReadinessCheck};
 pub use identity::oidc::check_oidc_provider;
 pub use identity::tokens::{TokenKeyError, check_token_keys};

@@ -1,11 +1,8 @@
 //! Starts and stops a gateway.
 
 use crate::admission::AdmissionState;
-use crate::admission::call_traces;
 use crate::admission::listener;
-use crate::api::ApiState;
-use crate::api::admin::GrpcAdminService;
-use crate::api::grpc_auth::GrpcAuthService;
+use crate::api::{self, ApiState};
 use crate::deps::GatewayDeps;
 use crate::identity::IdentityState;
 use crate::identity::oidc;
@@ -20,8 +17,6 @@ use crate::settings::{GatewaySettings, TokenKey};
 use axum::Router;
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::client_errors::CloseCode;
-use frontdesk_proto::v1::admin_service_server::AdminServiceServer;
-use frontdesk_proto::v1::auth_service_server::AuthServiceServer;
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity};
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -64,8 +59,8 @@ pub enum GatewayStartError {
     /// The settings of the OpenID provider are not valid.
     #[error("gateway.oidc: {0}")]
     Oidc(String),
-    /// The gRPC schema cannot be published for reflection.
-    #[error("cannot publish the gRPC schema for reflection: {0}")]
+    /// A method of the API is declared incompletely, or the schema cannot be published.
+    #[error("the schema of the API is not usable: {0}")]
     Schema(String),
 }
 
@@ -120,7 +115,8 @@ fn start_tasks(
 ) -> Result<(Arc<ApiState>, Router), GatewayStartError> {
     let oidc = oidc::create_oidc_client(&settings).map_err(GatewayStartError::Oidc)?;
     let identity = IdentityState::new(AdmissionState::new(settings, deps), token_issuer, oidc);
-    let shared = ApiState::start(PagesState::new(LiveState::start(identity)));
+    let shared = ApiState::start(PagesState::new(LiveState::start(identity)))
+        .map_err(|e| GatewayStartError::Schema(e.0))?;
     let router = build_gateway_router(&shared).inspect_err(|_| shared.stopping.cancel())?;
     Ok((shared, router))
 }
@@ -196,20 +192,16 @@ impl TokenKeyring {
 }
 
 fn build_gateway_router(shared: &Arc<ApiState>) -> Result<Router, GatewayStartError> {
-    let traced_services =
-        tonic::service::Routes::new(AuthServiceServer::new(GrpcAuthService::new(shared.clone())))
-            .add_service(AdminServiceServer::new(GrpcAdminService::new(shared.clone())))
-            .prepare()
-            .into_axum_router()
-            .reset_fallback()
-            .route_layer(axum::middleware::from_fn(call_traces::trace_grpc_call));
     let mut grpc = tonic::service::Routes::new(GrpcChatService::new(shared.live.clone()));
     if shared.settings.grpc_reflection {
         grpc = add_reflection(grpc).map_err(|e| GatewayStartError::Schema(e.to_string()))?;
     }
     let grpc = grpc.prepare().into_axum_router();
     // The fallback of the HTTP routes answers all unknown paths.
-    Ok(grpc.reset_fallback().merge(traced_services).merge(routes::build_http_router(shared)))
+    Ok(grpc
+        .reset_fallback()
+        .merge(api::grpc_routes(shared))
+        .merge(routes::build_http_router(shared)))
 }
 
 fn add_reflection(
@@ -218,9 +210,6 @@ fn add_reflection(
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(FILE_DESCRIPTOR_SET)
-            .with_service_name("frontdesk.v1.ChatService")
-            .with_service_name("frontdesk.v1.AuthService")
-            .with_service_name("frontdesk.v1.AdminService")
     };
     // The older version is for clients such as grpcurl before 1.8.8.
     Ok(routes.add_service(reflection().build_v1()?).add_service(reflection().build_v1alpha()?))

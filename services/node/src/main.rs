@@ -113,8 +113,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             result => result_to_exit_code("ctl", result),
         },
         FrontdeskCommand::Docs { page } => {
-            print!("{}", reference::render_page(page));
-            ExitCode::SUCCESS
+            result_to_exit_code("docs", reference::render_page(page).map(|page| print!("{page}")))
         }
         FrontdeskCommand::Schema => {
             println!("{:#}", *frontdesk_core::site::schema::SITE_SCHEMA);

@@ -1,42 +1,17 @@
 //! Converts the roles' types into the public Protobuf schema for supervisors, and back.
 
-use crate::{
-    AgentAccount, ApplySiteConfigResult, QueueView, RoutingExplanation, SiteConfigProblem,
-};
+use crate::{AgentAccount, PasswordLinkWithAccount, QueueView, RoutingExplanation};
+use frontdesk_core::identity::password_link::LinkPurpose;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::matching::skills::Skills;
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{ConvertError, millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use std::collections::HashMap;
 use std::sync::Arc;
-
-pub fn config_problem_to_proto(problem: SiteConfigProblem) -> v1::ConfigurationProblem {
-    let to_u32 = |n: u64| u32::try_from(n).unwrap_or(u32::MAX);
-    v1::ConfigurationProblem {
-        line: to_u32(problem.line),
-        column: to_u32(problem.column),
-        reason: problem.reason,
-        field: problem.field,
-    }
-}
-
-pub fn site_config_result_to_proto(
-    result: ApplySiteConfigResult,
-) -> v1::ApplyConfigurationResponse {
-    let problems = result.problems.into_iter().map(config_problem_to_proto);
-    let accounts = result.created_accounts.into_iter();
-    let accounts = accounts
-        .map(|account| v1::CreatedAccount { email: account.email, password: account.password });
-    v1::ApplyConfigurationResponse {
-        version: result.version,
-        kept: result.kept_parts,
-        changes: result.change_lines,
-        problems: problems.collect(),
-        created_accounts: accounts.collect(),
-    }
-}
 
 /// Adds the names of the candidates where they are known.
 pub fn routing_explanation_to_proto(
@@ -135,4 +110,40 @@ pub fn agent_account_from_proto(
         disabled: recorded.disabled,
         token_generation: 0,
     })
+}
+
+pub fn scope_to_proto(scope: ApiKeyScope) -> v1::ApiKeyScope {
+    match scope {
+        ApiKeyScope::Read => v1::ApiKeyScope::Read,
+        ApiKeyScope::Send => v1::ApiKeyScope::Send,
+        ApiKeyScope::Configure => v1::ApiKeyScope::Configure,
+        ApiKeyScope::Mail => v1::ApiKeyScope::Mail,
+    }
+}
+
+pub fn scope_from_proto(scope: v1::ApiKeyScope) -> Option<ApiKeyScope> {
+    match scope {
+        v1::ApiKeyScope::Unspecified => None,
+        v1::ApiKeyScope::Read => Some(ApiKeyScope::Read),
+        v1::ApiKeyScope::Send => Some(ApiKeyScope::Send),
+        v1::ApiKeyScope::Configure => Some(ApiKeyScope::Configure),
+        v1::ApiKeyScope::Mail => Some(ApiKeyScope::Mail),
+    }
+}
+
+pub fn password_link_to_proto(
+    PasswordLinkWithAccount { link, account }: &PasswordLinkWithAccount,
+    now: Timestamp,
+) -> v1::PasswordLink {
+    let purpose = match link.purpose {
+        LinkPurpose::Invitation => v1::PasswordLinkPurpose::Invitation,
+        LinkPurpose::Reset => v1::PasswordLinkPurpose::Reset,
+    };
+    v1::PasswordLink {
+        email: account.email.clone(),
+        name: account.profile.name.to_string(),
+        purpose: purpose.into(),
+        expires_at: Some(timestamp_to_proto(link.expires_at)),
+        usable: link.is_usable(account, now),
+    }
 }

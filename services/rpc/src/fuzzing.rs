@@ -3,8 +3,8 @@
 
 use crate::calls::{decode_json, encode_json};
 use crate::{
-    AgentAccount, ApiError, ApplySiteConfigResult, AuditPage, ClusterUpdate, ClusterView,
-    ConversationSummaryPage, Desk, QueuePosition, QueueView, RoutingExplanation, SiteConfig,
+    AgentAccount, ApiError, ClusterUpdate, ClusterView, ConversationSummaryPage, Desk,
+    ForwardedAnswer, QueuePosition, QueueView, RoutingExplanation, SiteConfig,
     StatisticsRecordPage,
 };
 use futures::FutureExt as _;
@@ -43,11 +43,10 @@ pub fn fuzz_role_answer(bytes: &[u8]) -> bool {
         b'r' => check_json_round_trip::<StatisticsRecordPage>(body),
         b's' => check_json_round_trip::<ConversationSummaryPage>(body),
         b'S' => check_json_round_trip::<SiteConfig>(body),
-        b'u' => check_json_round_trip::<AuditPage>(body),
         b'x' => check_json_round_trip::<RoutingExplanation>(body),
         b'p' => check_json_round_trip::<QueuePosition>(body),
         b'w' => check_json_round_trip::<QueueView>(body),
-        b'd' => check_json_round_trip::<ApplySiteConfigResult>(body),
+        b'd' => check_json_round_trip::<ForwardedAnswer>(body),
         b'o' => check_json_round_trip::<AgentAccount>(body),
         _ => false,
     }

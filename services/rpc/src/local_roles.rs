@@ -5,8 +5,8 @@ use crate::commands::command_service;
 use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::{conversation_observer_service, stream_queue_changes};
 use crate::{
-    ApiError, ClusterUpdate, Courier, CourierCalls, Desk, IncomingMail, OutgoingMail, ProcessCalls,
-    Queueing, Routing, Search, Sessions, Statistics, VisitorData, Voter, Webhooks,
+    ApiError, ClusterUpdate, Courier, CourierCalls, Desk, DeskApi, IncomingMail, OutgoingMail,
+    ProcessCalls, Queueing, Routing, Search, Sessions, Statistics, VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -60,14 +60,16 @@ impl LocalRoles {
             .add_service(role_service!(routing_role, Routing))
     }
 
-    /// Also adds the desk's services for statistics and visitor data.
+    /// Also adds the desk's services for the public API, statistics and visitor data.
     pub fn add_desk(
         self,
         desk: Arc<dyn Desk>,
+        api: Arc<dyn DeskApi>,
         statistics: Arc<dyn Statistics>,
         visitor_data: Arc<dyn VisitorData>,
     ) -> Self {
         self.add_service(role_service!(desk, Desk))
+            .add_service(role_service!(api, DeskApi))
             .add_service(role_service!(statistics, Statistics))
             .add_service(role_service!(visitor_data, VisitorData))
     }

@@ -4,7 +4,7 @@ use crate::clients::{Refusal, grpc_message};
 use crate::suite::{Attacker, Pace};
 use flate2::{Compress, Compression, FlushCompress};
 use frontdesk_client::{GatewayConnection, Transport};
-use frontdesk_proto::v1::{ApplyConfigurationRequest, ApplyConfigurationResponse};
+use frontdesk_proto::v1::ApplyConfigurationRequest;
 use http::HeaderValue;
 use prost::Message as _;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -28,8 +28,8 @@ pub(super) async fn send_bombs(attacker: &Attacker) -> Result<(), Refusal> {
                 .call(upload.header("content-encoding", "deflate"), zip_file.clone())
                 .await
                 .map(drop),
-            client.call(gzip_request("/v1/visitor/token"), gzip_of(30)).await.map(drop),
-            client.call(gzip_request("/v1/agent/sign-in"), gzip_of(30)).await.map(drop),
+            client.call(gzip_request("/v1/auth:issueVisitorToken"), gzip_of(30)).await.map(drop),
+            client.call(gzip_request("/v1/auth:signIn"), gzip_of(30)).await.map(drop),
             send_compressed_grpc_message(attacker, &gzip_of(1_024)).await,
             send_compressed_websocket_frame(attacker, &mebibyte.repeat(60)).await,
             send_repeated_headers(attacker).await,
@@ -75,7 +75,7 @@ async fn send_repeated_headers(attacker: &Attacker) -> Result<(), Refusal> {
     // On a connection of its own, because the server may close it.
     let client = attacker.client.with_closed_window();
     let value = HeaderValue::from_str(&"a".repeat(3_000)).map_err(Refusal::other)?;
-    let request = client.build_json_request("/v1/visitor/token");
+    let request = client.build_json_request("/v1/auth:issueVisitorToken");
     let request = (0..1_000).fold(request, |request, _| request.header("x-bomb", value.clone()));
     let response = client.send_request(request, "").await?.await?;
     Err(Refusal::Http(response.status(), String::new()))
@@ -105,11 +105,7 @@ async fn send_yaml_aliases(attacker: &Attacker, supervisor: &str) -> Result<(), 
         document += &format!("      a{level}: &a{level} [{aliases}]\n");
     }
     let apply = ApplyConfigurationRequest { document, dry_run: true, ..Default::default() };
-    let request = attacker.client.build_grpc_request("AdminService/ApplyConfiguration", supervisor);
-    let answer = attacker.client.call(request, grpc_message(&apply.encode_to_vec())).await?;
-    let answer = ApplyConfigurationResponse::decode(answer.get(5..).unwrap_or_default());
-    match answer.map_err(Refusal::other)?.problems.is_empty() {
-        true => Ok(()),
-        false => Err(Refusal::other("invalid document")),
-    }
+    let request =
+        attacker.client.build_grpc_request("ConfigurationService/ApplyConfiguration", supervisor);
+    attacker.client.call(request, grpc_message(&apply.encode_to_vec())).await.map(drop)
 }

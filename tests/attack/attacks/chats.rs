@@ -22,7 +22,7 @@ pub(super) async fn rotate_ipv6_addresses(attacker: &Attacker) -> Result<(), Ref
     let proxy = attacker.site.client_from(TRUSTED_PROXY);
     let fetch_token = async |number: usize| {
         let address = format!("2001:db8:0:{:x}::{:x}", number & 0xffff, number >> 16);
-        let request = proxy.build_json_request("/v1/visitor/token");
+        let request = proxy.build_json_request("/v1/auth:issueVisitorToken");
         let body = json!({ "siteKey": attacker.site.key }).to_string();
         proxy.call(request.header("x-forwarded-for", address), body).await.map(drop)
     };

@@ -21,7 +21,7 @@ pub(super) async fn flood_with_statistics(attacker: &Attacker) -> Result<(), Ref
         ..GetStatisticsRequest::default()
     };
     let ask = async |_| {
-        let request = client.build_grpc_request("AdminService/GetStatistics", &token);
+        let request = client.build_grpc_request("StatisticsService/GetStatistics", &token);
         let result = client.call(request, grpc_message(&query.encode_to_vec())).await;
         // Only a query that has begun can take the place of another.
         if let Err(Refusal::Grpc(code @ (Code::InvalidArgument | Code::PermissionDenied))) = result

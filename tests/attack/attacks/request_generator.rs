@@ -2,30 +2,27 @@
 //! change here. The requests name only the attacker's own chat, queue and accounts.
 
 use crate::suite::{ATTACKER_CHANNEL, ATTACKER_QUEUE};
+use frontdesk_tests::caller::{all_methods, live_requests};
 use frontdesk_tests::test_connection::new_uuid;
-use prost::Message as _;
 use prost::encoding::{bytes, string, uint64};
-use prost_types::field_descriptor_proto::Type;
-use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorSet};
+use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
-use std::collections::HashMap;
 use std::fmt;
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-const PACKAGE: &str = "frontdesk.v1";
 const ODD_TEXTS: [&str; 7] = ["", "a", "\0", "ΣΣ\u{202e}İ", "'; --", "%_*\\", "👨‍👩‍👧\r\n"];
 const ODD_NUMBERS: [u64; 4] = [0, 200, i32::MAX as u64, u64::MAX];
 
 /// A request of the live protocol, or a call of gRPC.
 pub(super) enum SchemaRequest {
     /// A field of `ClientFrame`.
-    Live(FieldDescriptorProto),
+    Live(FieldDescriptor),
     Call {
         method: String,
-        input_type: String,
+        input_type: MessageDescriptor,
     },
 }
 
@@ -38,37 +35,15 @@ impl fmt::Display for SchemaRequest {
     }
 }
 
-struct ProtocolSchema {
-    messages: HashMap<String, DescriptorProto>,
-    requests: Vec<SchemaRequest>,
-}
-
-static SCHEMA: LazyLock<ProtocolSchema> = LazyLock::new(|| {
-    let files = FileDescriptorSet::decode(frontdesk_proto::FILE_DESCRIPTOR_SET);
-    let (mut messages, mut requests) = (HashMap::new(), Vec::new());
-    for file in files.expect("invalid schema").file {
-        for message in &file.message_type {
-            let name = format!(".{}.{}", file.package(), message.name());
-            let entries = message.nested_type.iter();
-            messages
-                .extend(entries.map(|entry| (format!("{name}.{}", entry.name()), entry.clone())));
-            messages.insert(name, message.clone());
-        }
-        for service in file.service.iter().filter(|_| file.package() == PACKAGE) {
-            let calls = service.method.iter().filter(|method| !method.client_streaming());
-            requests.extend(calls.map(|method| SchemaRequest::Call {
-                method: format!("{}/{}", service.name(), method.name()),
-                input_type: method.input_type().to_owned(),
-            }));
-        }
-    }
-    let fields = messages[&format!(".{PACKAGE}.ClientFrame")].field.iter();
-    requests.extend(fields.filter(|f| f.oneof_index.is_some()).cloned().map(SchemaRequest::Live));
-    ProtocolSchema { messages, requests }
-});
-
 pub(super) fn all_requests() -> &'static [SchemaRequest] {
-    &SCHEMA.requests
+    static REQUESTS: LazyLock<Vec<SchemaRequest>> = LazyLock::new(|| {
+        let calls = all_methods().iter().map(|method| SchemaRequest::Call {
+            method: method.grpc_path.replace("/frontdesk.v1.", ""),
+            input_type: method.descriptor.input(),
+        });
+        calls.chain(live_requests().into_iter().map(SchemaRequest::Live)).collect()
+    });
+    &REQUESTS
 }
 
 /// Text fields are numbered in the order in which a request contains them.
@@ -122,15 +97,15 @@ impl RequestGenerator {
         }
     }
 
-    fn encode_message(&mut self, type_name: &str) -> Vec<u8> {
+    fn encode_message(&mut self, message: &MessageDescriptor) -> Vec<u8> {
         let mut encoded = Vec::new();
         // A start with a known id is a repetition, and the server would not look at the rest.
-        let is_start = type_name.ends_with(".StartConversation");
+        let is_start = message.name() == "StartConversation";
         let own_chat = is_start.then(|| std::mem::replace(&mut self.chat, new_uuid()));
-        for field in &SCHEMA.messages[type_name].field {
+        for field in message.fields() {
             // Protobuf keeps the last alternative on the wire. A sensible file id or earlier
             // message is unknown here, and would make nearly every message fail.
-            let is_optional = field.oneof_index.is_some()
+            let is_optional = field.containing_oneof().is_some()
                 || ["attachment_ids", "previous_client_msg_id"].contains(&field.name());
             let is_present = match (is_optional, &mut self.long_line) {
                 (false, _) => !self.is_odd(),
@@ -142,7 +117,7 @@ impl RequestGenerator {
                 }
             };
             if is_present {
-                self.encode_field(field, &mut encoded);
+                self.encode_field(&field, &mut encoded);
             }
         }
         if let Some(own_chat) = own_chat {
@@ -151,11 +126,11 @@ impl RequestGenerator {
         encoded
     }
 
-    fn encode_field(&mut self, field: &FieldDescriptorProto, encoded: &mut Vec<u8>) {
-        let tag = field.number() as u32;
-        match field.r#type() {
-            Type::Message => bytes::encode(tag, &self.encode_message(field.type_name()), encoded),
-            Type::String | Type::Bytes => string::encode(tag, &self.choose_text(field), encoded),
+    fn encode_field(&mut self, field: &FieldDescriptor, encoded: &mut Vec<u8>) {
+        let tag = field.number();
+        match field.kind() {
+            Kind::Message(message) => bytes::encode(tag, &self.encode_message(&message), encoded),
+            Kind::String | Kind::Bytes => string::encode(tag, &self.choose_text(field), encoded),
             // Requests have no numbers of fixed width.
             _ => uint64::encode(tag, &self.choose_number(field), encoded),
         }
@@ -175,7 +150,7 @@ impl RequestGenerator {
         self.long_line.take().map(|line| line.text)
     }
 
-    fn choose_text(&mut self, field: &FieldDescriptorProto) -> String {
+    fn choose_text(&mut self, field: &FieldDescriptor) -> String {
         if let Some(line) = self.take_long_line() {
             return line;
         }
@@ -201,11 +176,11 @@ impl RequestGenerator {
         }
     }
 
-    fn choose_number(&mut self, field: &FieldDescriptorProto) -> u64 {
+    fn choose_number(&mut self, field: &FieldDescriptor) -> u64 {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        match (field.r#type(), field.name()) {
+        match (field.kind(), field.name()) {
             _ if self.is_odd() => ODD_NUMBERS.choose(&mut self.random).copied().unwrap_or(0),
-            (Type::Bool, _) => self.random.random_range(0..2),
+            (Kind::Bool, _) => self.random.random_range(0..2),
             (_, "seconds") => now - 3_600 + self.random.random_range(0..7_200),
             _ => self.random.random_range(1..4),
         }

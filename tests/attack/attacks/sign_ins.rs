@@ -3,7 +3,7 @@
 use crate::clients::Refusal;
 use crate::suite::{Attacker, Pace};
 use frontdesk_proto::v1::SignInRequest;
-use http::StatusCode;
+use http::{Method, StatusCode};
 use serde_json::json;
 
 /// Signs in with a new address each time, to fill the tables of the throttles.
@@ -26,11 +26,15 @@ pub(super) async fn forge_credentials(attacker: &Attacker) -> Result<(), Refusal
     let (client, site) = (&attacker.client, &attacker.site);
     let jwt = format!("eyJhbGciOiJFZERTQSJ9.{}.{}", "A".repeat(8_000), "A".repeat(86));
     let forge = async |number: usize| {
+        let key = format!("fdk_{}_{number}_{}", site.name, "0".repeat(48));
+        if number.is_multiple_of(3) {
+            let request = client.build_request(Method::GET, "/v1/queues", &key);
+            return expect_wrong_credentials(attacker, client.call(request, "").await);
+        }
         let (path, body) = if number.is_multiple_of(2) {
-            let key = format!("fdk_{}_{number}_{}", site.name, "0".repeat(48));
-            ("/v1/agent/sign-in", json!({ "apiKey": key }))
+            ("/v1/auth:signIn", json!({ "apiKey": key }))
         } else {
-            ("/v1/visitor/token", json!({ "siteKey": site.key, "identityToken": jwt }))
+            ("/v1/auth:issueVisitorToken", json!({ "siteKey": site.key, "identityToken": jwt }))
         };
         expect_wrong_credentials(
             attacker,

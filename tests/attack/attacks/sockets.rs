@@ -7,7 +7,7 @@ use tokio::io::AsyncWriteExt as _;
 /// Sends the headers of a request and half of its body, then nothing.
 pub(super) async fn send_half_bodies(attacker: &Attacker) -> Result<(), Refusal> {
     let send_half_body = async |number: usize| {
-        let path = ["/v1/visitor/token", "/v1/agent/sign-in"][number % 2];
+        let path = ["/v1/auth:issueVisitorToken", "/v1/auth:signIn"][number % 2];
         let request = format!(
             "POST {path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n\
              content-length: 32000\r\n\r\n{}",

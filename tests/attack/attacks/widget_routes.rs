@@ -24,12 +24,13 @@ pub(super) async fn flood_widget_routes(attacker: &Attacker) -> Result<(), Refus
                 get(format!("/v1/sites/demo/agents/00000000-0000-7000-8000-{number:012x}/picture"))
             }
             4 => {
-                let count = json!({ "rule": invented, "variant": "a", "step": "shown" });
-                post(&format!("/v1/widget/{key}/counts"), count)
+                let count =
+                    json!({ "siteKey": key, "rule": invented, "step": "INVITATION_STEP_SHOWN" });
+                post("/v1/invitations:count", count)
             }
-            5 => post("/v1/password-link", json!({ "token": invented })),
-            6 => post("/v1/conversation-link", json!({ "secret": invented })),
-            _ => post("/v1/password-link/use", json!({ "token": invented, "password": invented })),
+            5 => post("/v1/passwordLinks:read", json!({ "token": invented })),
+            6 => post("/v1/conversationLinks:open", json!({ "secret": invented })),
+            _ => post("/v1/passwordLinks:use", json!({ "token": invented, "password": invented })),
         };
         client.call(request, body).await.map(drop)
     };

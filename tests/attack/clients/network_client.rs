@@ -155,11 +155,11 @@ impl NetworkClient {
     }
 
     pub(crate) async fn fetch_visitor_token(&self, site_key: &str) -> Result<String, Refusal> {
-        self.fetch_token("/v1/visitor/token", json!({ "siteKey": site_key })).await
+        self.fetch_token("/v1/auth:issueVisitorToken", json!({ "siteKey": site_key })).await
     }
 
     pub(crate) async fn sign_in(&self, account: &SignInRequest) -> Result<String, Refusal> {
-        self.fetch_token("/v1/agent/sign-in", json!(account)).await
+        self.fetch_token("/v1/auth:signIn", json!(account)).await
     }
 
     async fn fetch_token(&self, path: &str, body: serde_json::Value) -> Result<String, Refusal> {

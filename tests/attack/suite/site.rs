@@ -1,9 +1,10 @@
 //! The site that attackers and bystanders share: its queues, rules and accounts.
 
 use crate::clients::{NetworkClient, new_chat_request};
-use frontdesk_client::{Transport, connect_admin_client};
+use frontdesk_client::Transport;
 use frontdesk_core::queue::routes::MAX_ROUTES;
 use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest, StartConversation};
+use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::ready_message::StaffAccount;
 use serde_json::json;
@@ -43,11 +44,8 @@ impl AttackedSite {
         let password = supervisor.password.as_deref().expect("the password is unknown");
         let token = operator.sign_in(&credentials(&supervisor.email, password)).await;
         let token = token.expect("cannot sign in");
-        let admin = connect_admin_client(&operator.gateway_address(), &token).await;
         let request = ApplyConfigurationRequest { document: site_document(), ..Default::default() };
-        let applied = admin.expect("cannot connect").apply_configuration(request).await;
-        let applied = applied.expect("cannot configure the site").into_inner();
-        assert!(applied.problems.is_empty(), "{:?}", applied.problems);
+        let applied = TestCaller { gateway: operator.gateway_address(), token }.call(request).await;
         let accounts_named = |prefix: &str| -> Vec<SignInRequest> {
             let accounts = applied.created_accounts.iter().filter(|a| a.email.starts_with(prefix));
             accounts.map(|account| credentials(&account.email, &account.password)).collect()

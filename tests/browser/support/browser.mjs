@@ -66,12 +66,17 @@ export async function retryUntilPassing(assertion, waitMs = WAIT_MS) {
   }
 }
 
+/** Waits until `read` gives the expected value. */
+export function expectEventually(read, expected) {
+  return retryUntilPassing(async () => assert.deepEqual(await read(), expected));
+}
+
 export async function getMessageTexts(page) {
   return page.locator("[role=log] .message-bubble .message-text").allInnerTexts();
 }
 
 export function expectMessages(page, expected) {
-  return retryUntilPassing(async () => assert.deepEqual(await getMessageTexts(page), expected));
+  return expectEventually(() => getMessageTexts(page), expected);
 }
 
 /** Saves a screenshot in the folder SCREENSHOT_DIR if it is set. */
@@ -106,4 +111,16 @@ export async function expectAccessible(...users) {
       assert.deepEqual(await findAccessibilityProblems(page), [], `${page.url()} ${colorScheme}`);
     }
   }
+}
+
+/** Saves a screenshot, and checks the page's accessibility. */
+export async function expectGoodPage(user, name) {
+  await saveScreenshot(user.page, name);
+  await expectAccessible(user);
+}
+
+/** The browser logs each refusal as an error. Forgets the problems afterwards. */
+export function expectOnlyRefusal(user, status) {
+  const others = user.problems.splice(0).filter((text) => !text.includes(`status of ${status}`));
+  assert.deepEqual(others, []);
 }

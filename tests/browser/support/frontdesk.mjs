@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { callApi } from "@frontdesk/client/api";
 
 const READY_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 15_000;
@@ -28,7 +29,12 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
   let running = await spawnFrontdesk(data, listen, extraArgs, log);
   const { host } = new URL(running.ready.listen);
   // Only the first start prints the passwords.
-  const { email, password } = running.ready.agents.find(({ role }) => role === "supervisor");
+  const { agents, site, listen: baseUrl } = running.ready;
+  const loginOf = (role) => {
+    const { email, password } = agents.find((account) => account.role === role);
+    return { site, email, password };
+  };
+  const { email, password } = loginOf("supervisor");
   /** Runs `frontdesk ctl` as a supervisor and returns its output. */
   const ctl = async (...ctlArgs) => {
     const args = ["ctl", "--target", running.ready.listen, "--email", email, ...ctlArgs];
@@ -38,6 +44,12 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
   return {
     ...running.ready,
     ctl,
+    loginOf,
+    /** Signs in with the account of this role, and calls a method of the API. */
+    async callAs(role, method, request) {
+      const { token } = await callApi({ baseUrl }, "SignIn", loginOf(role));
+      return callApi({ baseUrl, token }, method, request);
+    },
     /** All log lines so far. */
     log,
     async killAndRestart() {

@@ -3,6 +3,12 @@
 /** Names of the accounts that `frontdesk dev` creates, by role. */
 export const ACCOUNT_NAMES = { agent: "Alex", supervisor: "Sam" };
 
+/** Clicks the button with exactly this name, on a user's page or in a part of it. */
+export function click(scope, name) {
+  const area = "getByRole" in scope ? scope : scope.page;
+  return area.getByRole("button", { name, exact: true }).click();
+}
+
 export async function openWidget(visitor, demo) {
   await visitor.page.goto(demo);
   await visitor.page.getByRole("button", { name: "Open chat" }).click();
@@ -26,7 +32,7 @@ export function signIn(agent, frontdesk, role) {
 
 /** Signs in on one of the staff's pages. */
 export async function signInOnPage(agent, frontdesk, role, address) {
-  const account = frontdesk.agents.find((candidate) => candidate.role === role);
+  const account = frontdesk.loginOf(role);
   const { page } = agent;
   await page.goto(address);
   await page.getByLabel("E-mail").fill(account.email);

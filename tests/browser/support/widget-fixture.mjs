@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { after } from "node:test";
-import { expectMessages, openPage, retryUntilPassing } from "./browser.mjs";
+import { expectEventually, expectMessages, openPage, retryUntilPassing } from "./browser.mjs";
 import { setUpFixture } from "./fixture.mjs";
 import { startShop } from "./shop.mjs";
 import { acceptOffer, sendAgentMessage, setStatusOnline, signIn } from "./user-actions.mjs";
@@ -59,25 +59,6 @@ export function setUpWidgetFixture(desk, prepare, { hasAgent = true } = {}) {
   return fixture;
 }
 
-/** A PNG file of one orange pixel, in Base64. */
-export const PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAIAAACQd1PeAAAADElEQVR4nGP4v5QBAARLAaU/Dnq2AAAAAElFTkSuQmCC";
-
-/** Signs in with the account of this role, and posts JSON to the path. */
-export async function postAsStaff(frontdesk, role, path, body) {
-  const post = async (to, json, headers) => {
-    const response = await fetch(frontdesk.listen + to, {
-      method: "POST",
-      headers: { "Content-Type": "application/json", ...headers },
-      body: JSON.stringify(json),
-    });
-    assert.ok(response.ok, `${to}: ${response.status}`);
-    return response.json();
-  };
-  const { email, password } = frontdesk.agents.find((account) => account.role === role);
-  const { token } = await post("/v1/agent/sign-in", { site: frontdesk.site, email, password });
-  return post(path, body, { Authorization: `Bearer ${token}` });
-}
-
 export const openPanel = (page) => page.locator("frontdesk-chat .launcher").click();
 export const findComposer = (page) => page.locator("frontdesk-chat .composer textarea");
 export const findFirstMessageField = (page) => page.locator("frontdesk-chat .start-form textarea");
@@ -102,10 +83,10 @@ export function expectConsoleMessage({ problems }, pattern) {
 
 /** Waits until a function of the page returns the expected value. */
 export function expectOnPage(page, read, expected) {
-  return retryUntilPassing(async () => assert.deepEqual(await page.evaluate(read), expected));
+  return expectEventually(() => page.evaluate(read), expected);
 }
 
 export function expectStyle(locator, property, expected) {
   const read = (element, name) => getComputedStyle(element)[name];
-  return retryUntilPassing(async () => assert.equal(await locator.evaluate(read, property), expected));
+  return expectEventually(() => locator.evaluate(read, property), expected);
 }

@@ -2,13 +2,14 @@
 
 use crate::{Calls, PASSWORD, TestSite};
 use async_trait::async_trait;
-use frontdesk_core::audit::{AuditEntry, AuditQuery};
+use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
 use frontdesk_rpc::{
-    AgentAccount, ApiError, AttachmentFilter, AttachmentRecord, AttachmentState, AuditPage, Desk,
-    PasswordSignIn, ProviderSignIn, SiteConfig, Statistics, VisitorData,
+    AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
+    Desk, DeskApi, ForwardedAnswer, ForwardedCall, PasswordSignIn, ProviderSignIn, SentApiKey,
+    SiteConfig, Statistics, VisitorData,
 };
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -23,14 +24,24 @@ pub struct FakeDesk {
     pub attachments: Mutex<BTreeMap<AttachmentId, AttachmentRecord>>,
     /// The result of every search for a visitor.
     pub visitor_conversations: Mutex<BTreeMap<VisitorId, Vec<ConversationSummary>>>,
+    /// Each of these calls of the public API has got an empty answer.
+    pub forwarded_calls: Mutex<Vec<ForwardedCall>>,
     audit_log: Mutex<Vec<AuditEntry>>,
 }
 
 impl FakeDesk {
     pub fn new(calls: Arc<Calls>, site: TestSite) -> Self {
         let (provider_sign_ins, attachments, visitor_conversations, audit_log) = Default::default();
-        let site = Mutex::new(site);
-        Self { calls, site, provider_sign_ins, attachments, visitor_conversations, audit_log }
+        let (site, forwarded_calls) = (Mutex::new(site), Mutex::default());
+        Self {
+            calls,
+            site,
+            forwarded_calls,
+            provider_sign_ins,
+            attachments,
+            visitor_conversations,
+            audit_log,
+        }
     }
 
     pub fn site_config(&self) -> Arc<SiteConfig> {
@@ -124,6 +135,16 @@ impl Desk for FakeDesk {
         self.answer("list_token_generations", list).await.map(Arc::new)
     }
 
+    async fn find_api_key(&self, sent: SentApiKey) -> Result<ApiKeyWithAccount, ApiError> {
+        let site = self.answer("find_api_key", || self.site_config()).await?;
+        let key =
+            site.sign_in.api_keys.iter().find(|key| (key.id, key.key_hash) == (sent.id, sent.hash));
+        let found = key.cloned().and_then(|key| {
+            Some(ApiKeyWithAccount { account: self.find_account(|a| a.id == key.bot)?, key })
+        });
+        found.ok_or_else(|| ApiError::Unauthenticated("wrong".into()))
+    }
+
     async fn list_api_key_revocations(
         &self,
         _: &SiteId,
@@ -134,16 +155,6 @@ impl Desk for FakeDesk {
 
     async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {
         self.answer("record_audit_entry", || self.audit_log.lock().push(entry)).await
-    }
-
-    async fn read_audit_page(&self, query: AuditQuery) -> Result<AuditPage, ApiError> {
-        let mut entries = self.answer("read_audit_page", || self.audit_entries()).await?;
-        entries.retain(|entry| query.before.is_none_or(|before| entry.position() < before));
-        entries.sort_by_key(|entry| std::cmp::Reverse(entry.position()));
-        let has_more = entries.len() > query.limit as usize;
-        entries.truncate(query.limit as usize);
-        let next_page = entries.last().filter(|_| has_more).map(AuditEntry::position);
-        Ok(AuditPage { entries, next_page })
     }
 
     async fn add_attachment_record(&self, record: AttachmentRecord) -> Result<(), ApiError> {
@@ -190,6 +201,17 @@ impl Desk for FakeDesk {
         let files =
             self.answer("list_attachment_records", || self.attachments.lock().clone()).await?;
         Ok(files.into_values().filter(|file| file.site == *site && is_selected(file)).collect())
+    }
+}
+
+#[async_trait]
+impl DeskApi for FakeDesk {
+    async fn answer_forwarded_call(
+        &self,
+        call: ForwardedCall,
+    ) -> Result<ForwardedAnswer, ApiError> {
+        self.forwarded_calls.lock().push(call);
+        Ok(ForwardedAnswer::Message(Vec::new()))
     }
 }
 

@@ -7,29 +7,26 @@ use frontdesk_core::identity::page_origins::{OriginRule, PageOrigin};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, QueueId, SiteId};
 use frontdesk_core::site::language::Language;
 use frontdesk_gateway::fuzzing as gateway;
-use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{ClientBatch, ClientFrame, SendMessage, SignInRequest};
+use frontdesk_proto::v1::{ClientBatch, ClientFrame, SignInRequest};
 use prost::Message as _;
-
-/// One request of each kind, shared with the tests of permissions.
-#[path = "../../tests/bad_input/permissions/sample_requests.rs"]
-mod sample_requests;
+use serde_json::json;
 
 pub(crate) const SAMPLE_ID: &str = "0192f0c0-0000-7000-8000-000000000001";
 
-/// Always the same id, unlike in the tests.
-fn new_uuid() -> String {
-    SAMPLE_ID.to_owned()
-}
-
-/// Has the name and arguments that `sample_requests` expects.
-fn new_message(conversation_id: &str, text: &str) -> SendMessage {
-    SendMessage {
-        conversation_id: conversation_id.to_owned(),
-        client_msg_id: "m1".into(),
-        text: text.to_owned(),
-        ..SendMessage::default()
-    }
+/// The request with this field number in `ClientFrame`, if there is one. A frame ignores unknown
+/// fields, so all kinds can be given the same ones.
+fn sample_frame(number: u32) -> Option<ClientFrame> {
+    let mut encoded = Vec::new();
+    prost::encoding::bytes::encode(number, &Vec::<u8>::new(), &mut encoded);
+    let mut frame = json!(ClientFrame::decode(&*encoded).ok()?);
+    *frame.as_object_mut()?.values_mut().next()? = json!({
+        "conversationId": SAMPLE_ID, "agentId": SAMPLE_ID, "offerId": SAMPLE_ID, "clientMsgId": "m1",
+        "cursor": { "conversationId": SAMPLE_ID }, "text": "hello", "email": "ada@shop.example",
+        "name": "refund", "queue": "sales", "tags": ["billing"], "values": { "order": "1" },
+        "seq": 1, "score": 1, "status": 1, "view": 1, "wakesOn": 1,
+    });
+    frame["id"] = json!(number);
+    Some(serde_json::from_value(frame).expect("a field of the sample has another type"))
 }
 
 pub(crate) fn client_fuzz_targets() -> Vec<FuzzTarget> {
@@ -40,9 +37,7 @@ pub(crate) fn client_fuzz_targets() -> Vec<FuzzTarget> {
 }
 
 fn batch_targets() -> Vec<FuzzTarget> {
-    let requests: Vec<Request> = sample_requests::sample_requests(SAMPLE_ID, SAMPLE_ID);
-    let frame = |(n, request)| ClientFrame { id: n, request: Some(request) };
-    let frames: Vec<ClientFrame> = (1..).zip(requests).map(frame).collect();
+    let frames: Vec<ClientFrame> = (1..1_000).filter_map(sample_frame).collect();
     let batches = frames.chunks(4).map(|frames| ClientBatch { frames: frames.to_vec() });
     let batches: Vec<ClientBatch> = batches.collect();
     let as_json = |batch| serde_json::to_vec(batch).expect("cannot encode the sample as JSON");

@@ -15,8 +15,8 @@ use frontdesk_proto::convert::{
 };
 use frontdesk_proto::internal::owner_request::Request;
 use frontdesk_proto::internal::{
-    DeliverRequest, DeliveryBatch, Failure, OwnerHint, OwnerReplyBatch, OwnerRequest,
-    OwnerRequestBatch, RaftCall,
+    CallVoterRequest, DeliverRequest, DeliveryBatch, Failure, OpenLinkRequest, OwnerHint,
+    OwnerReplyBatch, OwnerRequest,
 };
 use frontdesk_proto::v1::{Ping, ServerFrame, server_frame::Frame};
 use frontdesk_rpc::fuzzing as rpc;
@@ -27,7 +27,7 @@ pub(crate) fn cluster_fuzz_targets() -> Vec<FuzzTarget> {
     vec![
         new_fuzz_target("voter-request", presence::sample_requests(), presence::fuzz_voter_request),
         new_fuzz_target("raft-log", [sample_command_log()], presence::fuzz_command_log),
-        new_fuzz_target("raft-call", [""], fuzz_protobuf::<RaftCall>),
+        new_fuzz_target("raft-call", [""], fuzz_protobuf::<CallVoterRequest>),
         new_fuzz_target("desk-calls", sample_desk_calls(), rpc::fuzz_desk_call),
         new_fuzz_target("role-answers", sample_role_answers(), rpc::fuzz_role_answer),
         new_fuzz_target("commands", [sample_close_command()], fuzz_command_envelope),
@@ -85,7 +85,7 @@ fn sample_desk_calls() -> [&'static str; 3] {
     [
         r#"list_site_configs {}"#,
         r#"list_token_generations {"site":"demo"}"#,
-        r#"apply_site_config {"site":"demo","document":"","options":{"prune":true},"by":null}"#,
+        r#"list_attachment_records {"site":"demo","filter":{"uploaded_before":1000}}"#,
     ]
 }
 
@@ -93,7 +93,7 @@ fn sample_role_answers() -> Vec<&'static str> {
     let samples = [
         "n{}",
         r#"p{"position":3,"estimated_wait":60000,"has_agents_online":true}"#,
-        r#"d{"version":1,"change_lines":["~ title"],"problems":[],"created_accounts":[]}"#,
+        r#"d{"invalid_fields":[{"line":1,"reason":"unknown"}]}"#,
     ];
     samples.into_iter().filter(|sample| rpc::fuzz_role_answer(sample.as_bytes())).collect()
 }
@@ -109,7 +109,7 @@ fn sample_link_requests() -> Vec<u8> {
         new_link_request(1, Request::Command(b"{}".to_vec().into())),
         new_link_request(2, Request::Hint(hint)),
     ];
-    OwnerRequestBatch { requests }.encode_to_vec()
+    OpenLinkRequest { requests }.encode_to_vec()
 }
 
 fn sample_close_command() -> Vec<u8> {
@@ -127,11 +127,11 @@ fn fuzz_command_envelope(bytes: &[u8]) -> bool {
 }
 
 fn fuzz_link_requests(bytes: &[u8]) -> bool {
-    let Ok(link_requests) = OwnerRequestBatch::decode(bytes) else { return false };
+    let Ok(link_requests) = OpenLinkRequest::decode(bytes) else { return false };
     for trace in link_requests.requests.iter().filter_map(|request| request.trace.as_ref()) {
         let _ = trace_context_from_proto(trace);
     }
-    fuzz_protobuf::<OwnerRequestBatch>(bytes)
+    fuzz_protobuf::<OpenLinkRequest>(bytes)
 }
 
 /// Decodes an error from another process.

@@ -9,7 +9,6 @@ mod process_usage;
 mod visitor;
 
 use crate::cluster::TestCluster;
-use crate::program_paths;
 use assignment_record::ShiftRecord;
 use frontdesk_client::{GatewayAddress, TokenClient};
 use futures::stream::{self, StreamExt as _};
@@ -17,7 +16,6 @@ pub use matching_rounds::MatchingRounds;
 pub use process_usage::ProcessUsage;
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -226,23 +224,7 @@ fn set_agent_capacity(cluster: &TestCluster, agent_count: usize) {
             "  - {{ email: agent-{n}@demo.example, name: Agent {n}, capacity: {AGENT_CAPACITY} }}"
         );
     }
-    let configuration_path = cluster.data_folder().join("shift.yaml");
-    std::fs::write(&configuration_path, site_configuration).expect("cannot write the file");
-    let ready = cluster.ready_message();
-    let supervisor = ready
-        .agents
-        .iter()
-        .find(|a| a.role == "supervisor")
-        .expect("the cluster has no account with this role");
-    let output = Command::new(program_paths::frontdesk_program_path())
-        .args(["ctl", "apply", "--prune", "-f"])
-        .arg(&configuration_path)
-        .args(["--target", &ready.gateways[0], "--site", &ready.site])
-        .args(["--email", &supervisor.email])
-        .env("FRONTDESK_PASSWORD", supervisor.password.as_deref().unwrap_or_default())
-        .output()
-        .expect("cannot run the program");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    cluster.gateway(0).replace_document(&site_configuration);
 }
 
 /// Gets the tokens of all agents before the shift. Otherwise the run would mainly measure the

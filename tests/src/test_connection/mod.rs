@@ -7,8 +7,8 @@ mod event_checker;
 mod requests;
 
 use crate::deadline::{STEP_TIMEOUT, with_step_timeout, with_timeout};
+use crate::gateway::TestGateway;
 use crate::ready_message::StaffAccount;
-use crate::server::TestServer;
 use bytes::Bytes;
 use event_checker::EventChecker;
 use frontdesk_client::{
@@ -17,8 +17,8 @@ use frontdesk_client::{
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    ClientBatch, ClientFrame, Cursor, Error, Event, EventPush, Hello, ParticipantKind, Pong,
-    ServerFrame, Welcome,
+    AgentStatus, ClientBatch, ClientFrame, Cursor, Error, Event, EventPush, Hello, ParticipantKind,
+    Pong, ServerFrame, Welcome,
 };
 pub use requests::*;
 use std::collections::VecDeque;
@@ -40,8 +40,8 @@ pub struct TestConnection {
 
 impl TestConnection {
     /// Connects without sending anything.
-    pub async fn connect_without_hello(server: &TestServer, transport: Transport) -> Self {
-        Self::open_connection(&server.gateway_address(), transport).await
+    pub async fn connect_without_hello(gateway: &TestGateway, transport: Transport) -> Self {
+        Self::open_connection(&gateway.gateway_address(), transport).await
     }
 
     async fn open_connection(gateway: &GatewayAddress, transport: Transport) -> Self {
@@ -61,11 +61,11 @@ impl TestConnection {
 
     /// Connects and sends Hello.
     pub async fn connect_with_token(
-        server: &TestServer,
+        gateway: &TestGateway,
         transport: Transport,
         token: &str,
     ) -> (Self, Welcome) {
-        Self::connect_and_resume(server, transport, token, Vec::new()).await
+        Self::connect_and_resume(gateway, transport, token, Vec::new()).await
     }
 
     /// The same for a gateway of a cluster.
@@ -80,12 +80,12 @@ impl TestConnection {
 
     /// Connects and resumes from cursors.
     pub async fn connect_and_resume(
-        server: &TestServer,
+        gateway: &TestGateway,
         transport: Transport,
         token: &str,
         cursors: Vec<Cursor>,
     ) -> (Self, Welcome) {
-        Self::connect_without_hello(server, transport).await.send_hello(token, cursors).await
+        Self::connect_without_hello(gateway, transport).await.send_hello(token, cursors).await
     }
 
     async fn send_hello(self, token: &str, cursors: Vec<Cursor>) -> (Self, Welcome) {
@@ -108,19 +108,35 @@ impl TestConnection {
     }
 
     /// Connects as a new visitor.
-    pub async fn connect_visitor(server: &TestServer, transport: Transport) -> Self {
-        let token = server.request_visitor_token().await.token;
-        Self::connect_with_token(server, transport, &token).await.0
+    pub async fn connect_visitor(gateway: &TestGateway, transport: Transport) -> Self {
+        let token = gateway.request_visitor_token().await.token;
+        Self::connect_with_token(gateway, transport, &token).await.0
     }
 
     /// Signs in and connects as an agent or a supervisor, who is not online yet.
     pub async fn connect_staff(
-        server: &TestServer,
+        gateway: &TestGateway,
         transport: Transport,
         account: &StaffAccount,
     ) -> Self {
-        let token = server.sign_in(account).await.token;
-        Self::connect_with_token(server, transport, &token).await.0
+        let token = gateway.sign_in(account).await.token;
+        Self::connect_with_token(gateway, transport, &token).await.0
+    }
+
+    /// Connects as agent number `n`, from 0, and goes online.
+    pub async fn connect_online_agent(
+        gateway: &TestGateway,
+        transport: Transport,
+        n: usize,
+    ) -> Self {
+        let mut agent = Self::connect_staff(gateway, transport, &gateway.agent_account(n)).await;
+        agent.set_status(AgentStatus::Online).await;
+        agent
+    }
+
+    /// Connects as the supervisor, who is not online yet.
+    pub async fn connect_supervisor(gateway: &TestGateway, transport: Transport) -> Self {
+        Self::connect_staff(gateway, transport, &gateway.supervisor_account()).await
     }
 
     /// Sends a request and waits for its reply. Frames that arrive before it remain available for

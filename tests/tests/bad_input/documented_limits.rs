@@ -4,8 +4,8 @@ use crate::{expect_refusal, wait_for_error_push};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    AddNote, AgentStatus, Cursor, ErrorCode, Hello, MarkRead, RateConversation, SendMessage,
-    SetTags, StartConversation, Subscribe,
+    AddNote, Cursor, ErrorCode, Hello, MarkRead, RateConversation, SendMessage, SetTags,
+    StartConversation, Subscribe,
 };
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::server::{ServerOptions, TestServer, frontdesk_dev_command};
@@ -216,9 +216,7 @@ async fn agent_text_and_tag_limits_are_enforced() {
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
     let mut agent =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(0))
-            .await;
-    agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     for text in [String::new(), "x".repeat(MAX_TEXT_BYTES + 1)] {
         let (conversation_id, client_msg_id) = (id.clone(), new_uuid());

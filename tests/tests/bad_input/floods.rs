@@ -43,7 +43,7 @@ async fn visitor_tokens_and_chat_starts_are_limited_by_network() {
     let site_key = &server.ready_message().site_key;
     let request_token = async |address: &str, previous_token: &str| {
         let body = json!({ "siteKey": site_key, "previousToken": previous_token });
-        post_from(&server, address, "/v1/visitor/token", body).await
+        post_from(&server, address, "/v1/auth:issueVisitorToken", body).await
     };
     let mut tokens = Vec::new();
     let refusal = loop {
@@ -77,7 +77,7 @@ async fn sign_ins_with_invented_accounts_do_not_keep_other_networks_out() {
     let server = start_server_behind_proxy().await;
     let sign_in = async |address: &str, email: &str, password: &str| {
         let body = json!({ "site": "demo", "email": email, "password": password });
-        post_from(&server, address, "/v1/agent/sign-in", body).await.status
+        post_from(&server, address, "/v1/auth:signIn", body).await.status
     };
     let guesses = futures::future::join_all((0..200).map(async |number| {
         sign_in(&flooding_address(number), &format!("{number}@demo.example"), "wrong").await
@@ -94,8 +94,7 @@ async fn sign_ins_with_invented_accounts_do_not_keep_other_networks_out() {
 async fn request_body_without_progress_ends() {
     let server = ServerOptions::default().with_default_limits().start_server().await;
     let mut socket = TcpStream::connect(server.listen_address()).await.unwrap();
-    let half_a_request =
-        "POST /v1/visitor/token HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"siteKey\":";
+    let half_a_request = "POST /v1/auth:issueVisitorToken HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"siteKey\":";
     socket.write_all(half_a_request.as_bytes()).await.unwrap();
     let mut answer = String::new();
     let reading = socket.read_to_string(&mut answer);

@@ -5,7 +5,7 @@ use crate::expect_refusal;
 use crate::invalid_tokens::TokenForge;
 use crate::permissions::{AccessResult, CallerRole, ConversationScope, requests_with_access};
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AgentStatus, ErrorCode};
+use frontdesk_proto::v1::ErrorCode;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts};
 use serde_json::json;
@@ -85,8 +85,7 @@ async fn agent_cannot_make_visitors_or_other_agents_requests() {
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
     let mut assigned_agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    assigned_agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     assigned_agent.wait_for_offer_and_accept(&id).await;
     for request in
         requests_with_access(AccessResult::Denied, CallerRole::Agent, ConversationScope::Own, &id)
@@ -94,13 +93,8 @@ async fn agent_cannot_make_visitors_or_other_agents_requests() {
         expect_refusal(&mut assigned_agent, request, ErrorCode::PermissionDenied).await;
     }
 
-    let mut other_agent = TestConnection::connect_staff(
-        &server,
-        Transport::WebSocketProtobuf,
-        &server.agent_account(1),
-    )
-    .await;
-    other_agent.set_status(AgentStatus::Online).await;
+    let mut other_agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 1).await;
     for request in requests_with_access(
         AccessResult::NotFound,
         CallerRole::Agent,

@@ -135,15 +135,15 @@ async fn invalid_http_calls_get_matching_status() {
         )
         .await
     };
-    assert_eq!(post("/v1/visitor/token", "{").await.status, 400);
-    assert_eq!(post("/v1/visitor/token", "[]").await.status, 400);
-    assert_eq!(post("/v1/visitor/token", "{}").await.status, 400);
-    assert_eq!(post("/v1/visitor/token", "{\"siteKey\":\"pk_wrong\"}").await.status, 401);
-    assert_eq!(post("/v1/agent/sign-in", "{}").await.status, 400);
+    assert_eq!(post("/v1/auth:issueVisitorToken", "{").await.status, 400);
+    assert_eq!(post("/v1/auth:issueVisitorToken", "[]").await.status, 400);
+    assert_eq!(post("/v1/auth:issueVisitorToken", "{}").await.status, 400);
+    assert_eq!(post("/v1/auth:issueVisitorToken", "{\"siteKey\":\"pk_wrong\"}").await.status, 401);
+    assert_eq!(post("/v1/auth:signIn", "{}").await.status, 400);
     let large_body = vec![b' '; 40_000];
-    let request = http.build_request(Method::POST, "/v1/visitor/token");
+    let request = http.build_request(Method::POST, "/v1/auth:issueVisitorToken");
     assert_eq!(http.send_request(request, large_body.into()).await.status, 413);
-    assert_eq!(http.get("/v1/visitor/token").await.status, 405);
+    assert_eq!(http.get("/v1/auth:issueVisitorToken").await.status, 405);
     let token = server.request_visitor_token().await.token;
     assert_eq!(http.get_with_token(&token, "/v1/attachments/not-an-id").await.status, 400);
     let missing_path = format!("/v1/attachments/{}", new_uuid());
@@ -157,7 +157,7 @@ async fn sign_in_hides_accounts_and_limits_guesses() {
     let attempt_sign_in = |email: String| {
         let credentials = json!({ "site": "demo", "email": email, "password": "wrong" });
         let http = server.http_client();
-        async move { http.post_json("/v1/agent/sign-in", &credentials).await }
+        async move { http.post_json("/v1/auth:signIn", &credentials).await }
     };
     let wrong_password = attempt_sign_in(known_email.clone()).await;
     let unknown_account = attempt_sign_in("nobody@demo.example".into()).await;

@@ -139,7 +139,7 @@ async fn expired_visitor_token_is_renewed_for_same_visitor() {
         token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 3_600 }));
     let answer = server
         .http_client()
-        .post_json("/v1/visitor/token", &token_request(expired_token))
+        .post_json("/v1/auth:issueVisitorToken", &token_request(expired_token))
         .await
         .expect_ok();
     assert_eq!(answer.parse_json_body::<Value>()["subject"]["id"], visitor_id.as_str());
@@ -149,7 +149,7 @@ async fn expired_visitor_token_is_renewed_for_same_visitor() {
     for previous_token in [forged_token, agent_token] {
         let answer = server
             .http_client()
-            .post_json("/v1/visitor/token", &token_request(previous_token))
+            .post_json("/v1/auth:issueVisitorToken", &token_request(previous_token))
             .await;
         if answer.status.is_success() {
             assert_ne!(answer.parse_json_body::<Value>()["subject"]["id"], visitor_id.as_str());

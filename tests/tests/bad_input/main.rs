@@ -10,6 +10,7 @@ mod invalid_settings;
 mod invalid_tokens;
 mod malformed_frames;
 mod message_flood;
+mod misspelt_calls;
 mod permissions;
 mod raw_websocket;
 mod seeded_fuzzing;

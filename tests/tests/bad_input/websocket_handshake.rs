@@ -90,7 +90,8 @@ async fn requests_from_other_origins_are_refused() {
             4200,
             "{other_origin}"
         );
-        let request = server.http_client().build_request(Method::POST, "/v1/visitor/token");
+        let request =
+            server.http_client().build_request(Method::POST, "/v1/auth:issueVisitorToken");
         let body = json!({ "siteKey": server.ready_message().site_key }).to_string();
         let answer = server
             .http_client()

@@ -8,9 +8,9 @@ use frontdesk_tests::dialogue_corpus::repository_path;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::program_paths::path_beside_test_program;
 use frontdesk_tests::test_connection::message_text;
-use frontdesk_tests::webhook_receiver::{add_webhook, connect_supervisor};
+use frontdesk_tests::webhook_receiver::add_webhook;
 use jsonwebtoken::{EncodingKey, Header};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -42,9 +42,9 @@ async fn examples_of_the_readme_talk_to_each_other() {
         assert!(read("README.md").contains(code), "README.md differs from {example}");
     }
     let site = ConformanceSite::start().await;
-    let (url, key) = (site.server.base_url(), site.run_ctl(&["bots", "create", "echo"]));
+    let (url, key) = (site.server.base_url(), site.server.run_ctl(&["bots", "create", "echo"]));
     let mut bot = Command::new(path_beside_test_program("frontdesk-example-bot"));
-    let _bot = TestProcess::start(bot.arg(url).env("FRONTDESK_API_KEY", key));
+    let _bot = TestProcess::start(bot.arg(url).env("FRONTDESK_API_KEY", key.trim()));
     let mut visitor = Command::new(path_beside_test_program("frontdesk-example-visitor"));
     let mut visitor = TestProcess::start(visitor.args([url, site.site_key()]));
     let mut lines = Vec::new();
@@ -59,8 +59,7 @@ async fn examples_of_the_readme_talk_to_each_other() {
 #[tokio::test(flavor = "multi_thread")]
 async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
     let site = ConformanceSite::start().await;
-    let created = site.run_ctl(&["-o", "json", "bots", "create", "refunds"]);
-    let created: Value = serde_json::from_str(&created).expect("ctl printed no JSON");
+    let created = site.server.run_ctl_json(&["bots", "create", "refunds"]);
     let login = Login::key(created["apiKey"].as_str().expect("ctl printed no key"));
     with_timeout(TEST_TIMEOUT, "the bot's work", async {
         let visitor = open_client(&site, Login::visitor(site.site_key())).await;
@@ -83,7 +82,7 @@ async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
         let events = read_to_end(&mut chat).await;
         assert_eq!(Vec::from_iter(events.iter().filter_map(message_text)), ["Lost", "Refunded"]);
 
-        site.run_ctl(&["bots", "revoke", created["key"]["id"].as_str().unwrap()]);
+        site.server.run_ctl(&["bots", "revoke", created["key"]["id"].as_str().unwrap()]);
         let mut notices = bot.notices();
         while notices.next().await.is_ok() {}
         assert!(matches!(bot.list_chats().await, Err(ClientError::Ended(_))));
@@ -96,8 +95,7 @@ async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
 #[tokio::test(flavor = "multi_thread")]
 async fn parked_chat_ends_for_the_bot_and_comes_again_with_the_answer() {
     let site = ConformanceSite::start().await;
-    let created = site.run_ctl(&["-o", "json", "bots", "create", "refunds"]);
-    let created: Value = serde_json::from_str(&created).expect("ctl printed no JSON");
+    let created = site.server.run_ctl_json(&["bots", "create", "refunds"]);
     let login = Login::key(created["apiKey"].as_str().expect("ctl printed no key"));
     with_timeout(TEST_TIMEOUT, "the bot's work", async {
         let visitor = open_client(&site, Login::visitor(site.site_key())).await;
@@ -116,7 +114,7 @@ async fn parked_chat_ends_for_the_bot_and_comes_again_with_the_answer() {
 #[tokio::test(flavor = "multi_thread")]
 async fn customer_stays_signed_in_with_new_jwts() {
     let site = ConformanceSite::start().await;
-    let secret = site.run_ctl(&["identity", "create-secret"]);
+    let secret = site.server.run_ctl(&["identity", "create-secret"]).trim().to_owned();
     let jwt_count = Arc::new(AtomicUsize::new(0));
     let login = Login::customer(site.site_key(), {
         let jwt_count = jwt_count.clone();
@@ -174,20 +172,20 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
 #[tokio::test(flavor = "multi_thread")]
 async fn webhook_receiver_prints_signed_messages_and_refuses_others() {
     let site = ConformanceSite::start().await;
-    let mut admin = connect_supervisor(&site.server).await;
-    let secret = add_webhook(&mut admin, "crm", "url: 'https://crm.invalid'").await;
+    let supervisor = site.server.supervisor().await;
+    let secret = add_webhook(&site.server, "crm", "url: 'https://crm.invalid'");
     let mut command = Command::new(path_beside_test_program("frontdesk-example-webhook-receiver"));
     let mut receiver = TestProcess::start(command.env("WEBHOOK_SECRET", secret).env("PORT", "0"));
     let line = with_step_timeout("the address", receiver.next_stdout_line()).await.unwrap();
     let fields = format!("url: '{}'", line.trim_start_matches("Listening on "));
     // The receiver's secret is now the previous one of a rotation.
-    add_webhook(&mut admin, "crm", &fields).await;
+    add_webhook(&site.server, "crm", &fields);
     let visitor = open_client(&site, Login::visitor(site.site_key())).await;
     let chat = visitor.start().send("Größe 42?").await.unwrap();
     let line = with_timeout(TEST_TIMEOUT, "the message", receiver.next_stdout_line()).await;
     assert_eq!(line, Some(format!("{}: Größe 42?", chat.id())));
 
-    add_webhook(&mut admin, "other", &fields).await;
-    let result = admin.test_webhook(TestWebhookRequest { name: "other".into() }).await.unwrap();
-    assert_eq!(result.into_inner().error, "the receiver answered with status 401");
+    add_webhook(&site.server, "other", &fields);
+    let result = supervisor.call(TestWebhookRequest { name: "other".into() }).await;
+    assert_eq!(result.error, "the receiver answered with status 401");
 }

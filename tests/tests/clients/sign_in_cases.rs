@@ -75,15 +75,13 @@ fn find_timely_renewal(trial: &Trial<'_>, from: usize) -> Option<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn site_requires_proof_of_work() {
     let site = ConformanceSite::start().await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
     let document = "proof_of_work_bits: 8\nqueues: [{ name: general }]\n";
-    std::fs::write(&file, document).expect("cannot write the file");
-    site.run_ctl(&["apply", "--prune", "-f", &file.display().to_string()]);
+    site.server.replace_document(document);
     // The gateway may still have the previous configuration.
     frontdesk_tests::deadline::wait_until("the gateway asks for a proof", || async {
         let request = serde_json::json!({ "siteKey": site.site_key() });
-        let answer = site.server.http_client().post_json("/v1/visitor/token", &request).await;
+        let answer =
+            site.server.http_client().post_json("/v1/auth:issueVisitorToken", &request).await;
         (answer.status == http::StatusCode::CONFLICT).then_some(())
     })
     .await;

@@ -5,10 +5,8 @@ use frontdesk_client::v1::{
 };
 use frontdesk_client::{Client, Login};
 use frontdesk_tests::deadline::with_step_timeout;
-use frontdesk_tests::program_paths::frontdesk_program_path;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::new_uuid;
-use std::process::Command;
 
 pub(crate) struct ConformanceSite {
     pub(crate) supervisor: Client,
@@ -33,17 +31,6 @@ impl ConformanceSite {
 
     pub(crate) fn site_key(&self) -> &str {
         &self.server.ready_message().site_key
-    }
-
-    /// Runs `frontdesk ctl` as the supervisor, and returns its trimmed output.
-    pub(crate) fn run_ctl(&self, arguments: &[&str]) -> String {
-        let account = self.server.supervisor_account();
-        let mut command = Command::new(frontdesk_program_path());
-        command.env("FRONTDESK_PASSWORD", account.password.unwrap_or_default());
-        command.args(["ctl", "--target", self.server.base_url(), "--email", &account.email]);
-        let output = command.args(arguments).output().expect("cannot run ctl");
-        assert!(output.status.success(), "ctl: {}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
     pub(crate) async fn join_conversation(&self, conversation: &str) {

@@ -1,9 +1,8 @@
 //! Tests that chats go on without a courier, and that couriers continue from each other's cursors.
 
-use frontdesk_client::{Client, GatewayAddress, Login, TokenClient, connect_admin_client};
+use frontdesk_client::{Client, Login};
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook, read_journal};
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -20,18 +19,15 @@ async fn chats_go_on_without_couriers_which_catch_up_afterwards() {
     let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
     let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
     let ready = cluster.ready_message();
-    let gateway: GatewayAddress = ready.gateways[0].parse().expect("invalid address");
-    let account = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
-    let password = account.password.as_deref().expect("the account has no password");
-    let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
-    // A busy machine makes the first attempt time out.
-    let sign_in = || async { tokens.sign_in(&ready.site, &account.email, password).await.ok() };
-    let token = wait_until("the supervisor signs in", sign_in).await.token;
-    let mut admin = connect_admin_client(&gateway, &token).await.expect("cannot connect");
+    let supervisor = cluster.gateway(0).supervisor().await;
     let receiver = WebhookReceiver::start(Duration::ZERO).await;
-    add_webhook(&mut admin, "crm", &format!("url: '{}', audience: internal", receiver.url())).await;
-    let mut wait_for_whole_journal = async |id: &str| {
-        let head = read_journal(&mut admin, id).await.len() as u32;
+    add_webhook(
+        &cluster.gateway(0),
+        "crm",
+        &format!("url: '{}', audience: internal", receiver.url()),
+    );
+    let wait_for_whole_journal = async |id: &str| {
+        let head = supervisor.read_journal(id).await.len() as u32;
         let received = receiver.wait_for_event(id, head).await;
         let seqs: BTreeSet<u32> = received.iter().map(|event| event.seq).collect();
         assert!((1..=head).all(|seq| seqs.contains(&seq)), "{seqs:?}");

@@ -1,10 +1,10 @@
 //! Kills the courier under load, and compares what the receivers of webhooks got with the journal.
 
-use frontdesk_client::{Client, GatewayAddress, Login, TokenClient, connect_admin_client};
+use frontdesk_client::{Client, Login};
 use frontdesk_proto::v1::{Audience, Event};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook, read_journal};
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use futures::future::join_all;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -102,20 +102,12 @@ async fn killed_courier_delivers_every_event_in_order() {
     let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').chain(["--couriers", "1"]).collect();
     let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
     let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
-    let ready = cluster.ready_message();
-    let gateway: GatewayAddress = ready.gateways[0].parse().expect("invalid address");
-    let account = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
-    let password = account.password.as_deref().expect("the account has no password");
-    let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
-    // A busy machine makes the first attempt time out.
-    let sign_in = || async { tokens.sign_in(&ready.site, &account.email, password).await.ok() };
-    let token = wait_until("the supervisor signs in", sign_in).await.token;
-    let mut admin = connect_admin_client(&gateway, &token).await.expect("cannot connect");
+    let supervisor = cluster.gateway(0).supervisor().await;
     let mut receivers = Vec::new();
     for audience in ["internal", "public"] {
         let receiver = WebhookReceiver::start(ANSWER_DELAY).await;
         let fields = format!("url: '{}', audience: {audience}", receiver.url());
-        receivers.push((add_webhook(&mut admin, audience, &fields).await, receiver));
+        receivers.push((add_webhook(&cluster.gateway(0), audience, &fields), receiver));
     }
 
     let is_done = AtomicBool::new(false);
@@ -129,7 +121,7 @@ async fn killed_courier_delivers_every_event_in_order() {
 
     let (mut events, mut repeats) = (0, 0);
     for id in ids.concat() {
-        let mut journal = read_journal(&mut admin, &id).await;
+        let mut journal = supervisor.read_journal(&id).await;
         events += journal.len();
         repeats += compare_with_journal(&receivers[0].1, &journal).await;
         journal.retain(|event| event.audience() == Audience::Public);

@@ -1,11 +1,10 @@
 //! Tests that a mail travels from a gateway to the courier, and its file back.
 
-use crate::object_store::run_frontdesk;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::http_client::TestHttpClient;
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const MAIL: &str = "From: ada@customer.test\nMessage-ID: <1@customer.test>\n\
     Content-Type: multipart/mixed; boundary=b\n\n--b\n\nMy invoice\n\
@@ -33,16 +32,9 @@ async fn request_until_ok(
 async fn posted_mail_becomes_one_conversation_with_its_file() {
     let cluster = TestCluster::start(&["--couriers", "1"]).await.allow_fault_warnings();
     let cluster = cluster.expect_log_event("desk.file_sweep_failed");
-    let ready = cluster.ready_message();
-    let supervisor = ready.agents.iter().find(|a| a.role == "supervisor").expect("no supervisor");
-    let password = supervisor.password.clone().expect("the account has no password");
-    let mut arguments = vec!["ctl", "--target", &ready.gateways[0], "--email", &supervisor.email];
-    arguments.extend(["bots", "create", "Mail", "--scope", "mail"]);
-    let output = run_frontdesk(&arguments, &[("password".to_owned(), password.clone())]);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let api_key = String::from_utf8_lossy(&output.stdout).trim().to_owned();
-    let address = ready.gateways[0].trim_start_matches("http://").parse();
-    let http = TestHttpClient::new(address.expect("invalid address"));
+    let gateway = cluster.gateway(0);
+    let api_key = gateway.run_ctl(&["bots", "create", "Mail", "--scope", "mail"]).trim().to_owned();
+    let http = gateway.http_client();
 
     request_until_ok(&http, &api_key, (Method::POST, "/v1/mail"), MAIL).await;
     let repeated = request_until_ok(&http, &api_key, (Method::POST, "/v1/mail"), MAIL).await;
@@ -51,16 +43,12 @@ async fn posted_mail_becomes_one_conversation_with_its_file() {
     let parse = |text: String| serde_json::from_str::<Value>(&text).expect("the answer is no JSON");
     let text_at =
         |value: &Value, path| value.pointer(path).and_then(Value::as_str).map(str::to_owned);
-    let sign_in = json!({ "site": ready.site, "email": supervisor.email, "password": password });
-    let signed_in = http.post_json("/v1/agent/sign-in", &sign_in).await.expect_ok().body_text();
-    let token = text_at(&parse(signed_in), "/token").expect("no token");
-    let route = (Method::POST, "/v1/admin/ListConversations");
-    let list = parse(request_until_ok(&http, &token, route, "{}").await);
+    let token = gateway.supervisor().await.token;
+    let list = parse(request_until_ok(&http, &token, (Method::GET, "/v1/conversations"), "").await);
     assert_eq!(list["conversations"].as_array().map(Vec::len), Some(1));
     let id = text_at(&list, "/conversations/0/conversationId").expect("no conversation");
-    let (route, body) =
-        ((Method::POST, "/v1/admin/GetConversation"), json!({ "conversationId": id }));
-    let found = parse(request_until_ok(&http, &token, route, &body.to_string()).await);
+    let path = format!("/v1/conversations/{id}");
+    let found = parse(request_until_ok(&http, &token, (Method::GET, &path), "").await);
     let file = text_at(&found, "/events/1/event/message/attachments/0/id").expect("no file");
     let path = format!("/v1/attachments/{file}");
     assert_eq!(request_until_ok(&http, &token, (Method::GET, &path), "").await, "%PDF-1");

@@ -1,7 +1,7 @@
 //! Tests a cluster with files in an object store. Only file requests fail while the store is
 //! unreachable, and erased files are removed from it.
 
-use frontdesk_client::{GatewayAddress, TokenClient, Transport};
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, Attachment};
 use frontdesk_store::s3::test_server::TestS3Server;
 use frontdesk_tests::cluster::{TestCluster, settings_as_env_variables};
@@ -11,7 +11,6 @@ use frontdesk_tests::test_connection::{TestConnection, new_message};
 use http::Method;
 use http::header::RETRY_AFTER;
 use serde_json::Value;
-use std::process::{Command, Output};
 
 /// The smallest possible cluster.
 const SMALLEST_CLUSTER_ARGUMENTS: [&str; 10] =
@@ -63,19 +62,17 @@ fn assert_storage_unavailable(response: &TestHttpResponse) {
     assert!(!text.contains("127.0.0.1") && !text.contains("frontdesk-files"), "{text}");
 }
 
-pub(crate) fn run_frontdesk(arguments: &[&str], settings: &[(String, String)]) -> Output {
-    let mut command = Command::new(program_paths::frontdesk_program_path());
-    command.args(arguments).envs(settings_as_env_variables(settings));
-    command.output().expect("cannot run the program")
-}
-
 /// The results of `frontdesk doctor` about files.
 fn doctor_file_results(
     cluster: &TestCluster,
     settings: &[(String, String)],
 ) -> Vec<(String, String)> {
     let file = cluster.ready_message().settings.display().to_string();
-    let output = run_frontdesk(&["doctor", "-o", "json", "--config", &file], settings);
+    let mut doctor = program_paths::frontdesk_command();
+    doctor
+        .args(["doctor", "-o", "json", "--config", &file])
+        .envs(settings_as_env_variables(settings));
+    let output = doctor.output().expect("cannot run the program");
     let findings: Vec<Value> =
         serde_json::from_slice(&output.stdout).expect("doctor did not print a JSON list");
     let text = |finding: &Value, key: &str| {
@@ -92,27 +89,16 @@ async fn only_file_requests_fail_without_object_store() {
     let cluster = TestCluster::start_with_settings(&SMALLEST_CLUSTER_ARGUMENTS, &settings).await;
     let cluster = cluster.expect_log_event("files.operation_failed");
     let cluster = cluster.expect_log_event("files.cleanup_postponed");
-    let ready = cluster.ready_message();
-    let gateway: GatewayAddress = ready.gateways[0].parse().expect("invalid address");
-    let http = TestHttpClient::new(gateway.authority().parse().expect("invalid address"));
-    let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
-
-    let token =
-        tokens.issue_visitor_token(&ready.site_key).await.expect("cannot get a token").token;
-    let mut visitor =
-        TestConnection::connect_to_gateway(&gateway, Transport::WebSocketProtobuf, &token).await;
+    let gateway = cluster.gateway(0);
+    let (http, token) = (gateway.http_client(), gateway.request_visitor_token().await.token);
+    let (mut visitor, _) =
+        TestConnection::connect_with_token(&gateway, Transport::WebSocketProtobuf, &token).await;
     let visitor_files = FileClient { http, token };
     let conversation = visitor.start_conversation("I have a file").await;
     let id = conversation.conversation_id.clone();
-    let account = ready
-        .agents
-        .iter()
-        .find(|a| a.role == "agent")
-        .expect("the cluster has no account with this role");
-    let password = account.password.as_deref().expect("the account has no password");
-    let signed_in = tokens.sign_in(&ready.site, &account.email, password).await;
-    let token = signed_in.expect("cannot sign in").token;
-    let mut agent = TestConnection::connect_to_gateway(&gateway, Transport::Grpc, &token).await;
+    let token = gateway.sign_in(&gateway.agent_account(0)).await.token;
+    let (mut agent, _) =
+        TestConnection::connect_with_token(&gateway, Transport::Grpc, &token).await;
     let agent_files = FileClient { http, token };
     agent.set_status(AgentStatus::Online).await;
     agent.wait_for_offer_and_accept(&id).await;
@@ -130,7 +116,7 @@ async fn only_file_requests_fail_without_object_store() {
     let objects =
         object_store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the stored objects");
     let [(key, bytes)] = &objects[..] else { panic!("expected one object, found {objects:?}") };
-    assert!(key.ends_with(&file.id) && key.contains(&ready.site), "{key}");
+    assert!(key.ends_with(&file.id) && key.contains(&gateway.site), "{key}");
     assert_eq!(bytes, b"what the file says");
     let all_ok = [("files".to_owned(), "ok".to_owned()), ("files tls".to_owned(), "ok".to_owned())];
     assert_eq!(doctor_file_results(&cluster, &settings), all_ok);
@@ -166,29 +152,15 @@ async fn only_file_requests_fail_without_object_store() {
     let failure_metric = "frontdesk_file_operation_failures_total{operation=\"put\"} 1";
     assert!(metrics.lines().any(|line| line == failure_metric), "{metrics}");
 
-    erase_visitor_data(
-        &cluster,
+    gateway.run_ctl(&[
+        "visitor",
+        "erase",
         &conversation.visitor.expect("the conversation has no visitor").id,
-    );
+    ]);
     assert_eq!(
         object_store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the stored objects"),
         []
     );
     assert_eq!(agent_files.download_file(&file).await.status, 404);
     cluster.stop();
-}
-
-/// Erases a visitor's data, as a supervisor does.
-fn erase_visitor_data(cluster: &TestCluster, visitor_id: &str) {
-    let ready = cluster.ready_message();
-    let supervisor = ready
-        .agents
-        .iter()
-        .find(|a| a.role == "supervisor")
-        .expect("the cluster has no account with this role");
-    let password = supervisor.password.clone().expect("the account has no password");
-    let arguments = ["ctl", "--target", &ready.gateways[0], "--email", &supervisor.email];
-    let arguments = [&arguments[..], &["visitor", "erase", visitor_id]].concat();
-    let output = run_frontdesk(&arguments, &[("password".to_owned(), password)]);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }

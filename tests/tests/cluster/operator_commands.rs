@@ -16,12 +16,7 @@ const RUN_SECONDS: u64 = 45;
 
 /// Runs `frontdesk` with the cluster's settings.
 fn run_frontdesk(cluster: &TestCluster, arguments: &[&str]) -> Output {
-    let mut command = Command::new(program_paths::frontdesk_program_path());
-    for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("FRONTDESK_") {
-            command.env_remove(name);
-        }
-    }
+    let mut command = program_paths::frontdesk_command();
     let settings = cluster.ready_message().settings.as_os_str();
     command.args(arguments).arg("--config").arg(settings);
     command.output().expect("cannot run the program")
@@ -52,14 +47,14 @@ fn run_ctl_expecting_refusal(cluster: &TestCluster, arguments: &[&str]) -> Strin
 
 /// The id of an open conversation, as a supervisor finds it.
 fn find_open_conversation(cluster: &TestCluster) -> String {
-    let conversations = run_ctl_as_supervisor(cluster, &["conversations", "--open"]);
+    let conversations = cluster.gateway(1).run_ctl_json(&["conversations", "--open"]);
     let id = &conversations["conversations"][0]["conversationId"];
     id.as_str().expect("the site has no open conversation").to_owned()
 }
 
 /// Each action is in the audit log once, with the operator's name, even if it was repeated.
 fn check_audit_log_of_operators(cluster: &TestCluster) {
-    let log = run_ctl_as_supervisor(cluster, &["audit", "--actor", "operator"]);
+    let log = cluster.gateway(1).run_ctl_json(&["audit", "--actor", "operator"]);
     let log = log.as_array().expect("not a JSON list");
     let subjects_of = |action: &str| {
         let records = log.iter().filter(|record| record["action"] == action);
@@ -77,20 +72,6 @@ fn check_audit_log_of_operators(cluster: &TestCluster) {
         log.iter().all(|record| expect_text_value(&record["networkAddress"]).contains(" at ")),
         "{log:?}"
     );
-}
-
-/// Runs `frontdesk ctl` as a supervisor of the site.
-fn run_ctl_as_supervisor(cluster: &TestCluster, arguments: &[&str]) -> Value {
-    let supervisor =
-        cluster.ready_message().agents.iter().find(|a| a.email.starts_with("supervisor"));
-    let supervisor = supervisor.expect("the demo site lacks the account");
-    let mut command = Command::new(program_paths::frontdesk_program_path());
-    let password = supervisor.password.as_ref().expect("the account has no password");
-    command.env("FRONTDESK_PASSWORD", password);
-    command.args(["ctl", "-o", "json", "--target", cluster.gateway_urls()[1]]);
-    let output = command.args(["--email", &supervisor.email]).args(arguments).output();
-    let json = output.expect("cannot run the program").stdout;
-    serde_json::from_slice(&json).unwrap_or_else(|e| panic!("ctl {arguments:?}: {e}"))
 }
 
 fn expect_text_value(value: &Value) -> &str {

@@ -1,38 +1,15 @@
 //! Tests traces across the processes of a cluster: one trace covers a message, and each call
 //! between processes has two spans.
 
-use frontdesk_client::{GatewayAddress, Transport};
-use frontdesk_proto::v1::{AgentStatus, Token};
+use frontdesk_client::Transport;
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::http_client::TestHttpClient;
-use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::test_connection::TestConnection;
 use frontdesk_tests::trace_collector::{ReceivedSpan, TraceCollector, find_message_trace};
-use serde_json::json;
 
 /// The smallest cluster in which every kind of call occurs: two gateways and one process of each
 /// other role.
 const SMALL_CLUSTER_ARGUMENTS: [&str; 10] =
     ["--presence", "1", "--sessions", "1", "--queueing", "1", "--routing", "1", "--desks", "1"];
-
-async fn request_token(gateway: &str, path: &str, request: &serde_json::Value) -> String {
-    let address = gateway.trim_start_matches("http://").parse().expect("invalid address");
-    let answer = TestHttpClient::new(address).post_json(path, request).await.expect_ok();
-    answer.parse_json_body::<Token>().token
-}
-
-async fn sign_in_agent(cluster: &TestCluster, gateway: &str) -> String {
-    let is_agent = |account: &&StaffAccount| account.role == "agent";
-    let account = cluster
-        .ready_message()
-        .agents
-        .iter()
-        .find(is_agent)
-        .expect("the demo site lacks the account");
-    let (site, email) = (&cluster.ready_message().site, &account.email);
-    let request = json!({ "site": site, "email": email, "password": account.password });
-    request_token(gateway, "/v1/agent/sign-in", &request).await
-}
 
 fn instance_ids(spans: &[ReceivedSpan]) -> Vec<String> {
     spans.iter().filter_map(|span| span.process_attribute("service.instance.id")).collect()
@@ -54,19 +31,10 @@ async fn one_trace_covers_message_across_processes() {
     let cluster =
         TestCluster::start_with_settings(&SMALL_CLUSTER_ARGUMENTS, &collector.trace_settings(1.0))
             .await;
-    let gateways: Vec<String> = cluster.gateway_urls().into_iter().map(str::to_owned).collect();
-    let gateway_address =
-        |n: usize| gateways[n].parse::<GatewayAddress>().expect("invalid address");
-    let transport = Transport::WebSocketProtobuf;
-    let request = json!({ "siteKey": cluster.ready_message().site_key });
-    let visitor_token = request_token(&gateways[0], "/v1/visitor/token", &request).await;
     let mut visitor =
-        TestConnection::connect_to_gateway(&gateway_address(0), transport, &visitor_token).await;
-    let agent_token = sign_in_agent(&cluster, &gateways[1]).await;
+        TestConnection::connect_visitor(&cluster.gateway(0), Transport::WebSocketProtobuf).await;
     let mut agent =
-        TestConnection::connect_to_gateway(&gateway_address(1), Transport::Grpc, &agent_token)
-            .await;
-    agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&cluster.gateway(1), Transport::Grpc, 0).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "across").await;
@@ -96,7 +64,7 @@ async fn one_trace_covers_message_across_processes() {
     let find_parent =
         |spans: &[ReceivedSpan]| spans.iter().find(|s| sign_in[0].is_child_of(s)).cloned();
     let parent = collector.wait_for_spans("the span of the HTTP request", find_parent).await;
-    assert_eq!(parent.span_attribute("http.route").as_deref(), Some("/v1/agent/sign-in"));
+    assert_eq!(parent.span_attribute("http.route").as_deref(), Some("/v1/auth:signIn"));
 
     let accept_call = collector
         .wait_for_spans("the spans of the call to routing", |spans| {

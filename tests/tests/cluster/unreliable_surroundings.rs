@@ -2,10 +2,10 @@
 //! that is slow, full or loses events. The checks share one cluster, because its start takes
 //! longest.
 
-use frontdesk_client::{GatewayAddress, TokenClient, Transport};
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::ErrorCode;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentStatus, ErrorCode};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
@@ -27,21 +27,9 @@ struct OpenChat {
 
 impl OpenChat {
     async fn start(cluster: &TestCluster) -> Self {
-        let ready = cluster.ready_message();
-        let gateway: GatewayAddress = ready.gateways[0].parse().expect("invalid address");
-        let tokens = TokenClient::new(&gateway).expect("cannot create the token client");
-        let connect = async |token: &str| {
-            TestConnection::connect_to_gateway(&gateway, Transport::WebSocketProtobuf, token).await
-        };
-        let account =
-            ready.agents.iter().find(|account| account.role == "agent").expect("there is no agent");
-        let password = account.password.as_deref().expect("the account has no password");
-        let token =
-            tokens.sign_in(&ready.site, &account.email, password).await.expect("cannot sign in");
-        let mut agent = connect(&token.token).await;
-        agent.set_status(AgentStatus::Online).await;
-        let token = tokens.issue_visitor_token(&ready.site_key).await.expect("cannot get a token");
-        let mut visitor = connect(&token.token).await;
+        let (gateway, transport) = (cluster.gateway(0), Transport::WebSocketProtobuf);
+        let mut agent = TestConnection::connect_online_agent(&gateway, transport, 0).await;
+        let mut visitor = TestConnection::connect_visitor(&gateway, transport).await;
         let id = visitor.start_conversation("Hello").await.conversation_id;
         agent.wait_for_offer_and_accept(&id).await;
         Self { id, visitor, agent }

@@ -57,9 +57,7 @@ async fn conversation_of_lost_agent_returns_to_old_position() {
     let mut first_visitor =
         TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let first_id = first_visitor.start_conversation("I came first").await.conversation_id;
-    let mut lost_agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    lost_agent.set_status(AgentStatus::Online).await;
+    let mut lost_agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     lost_agent.wait_for_offer_and_accept(&first_id).await;
     lost_agent.set_status(AgentStatus::Busy).await;
     let mut second_visitor =
@@ -79,9 +77,7 @@ async fn conversation_of_lost_agent_returns_to_old_position() {
     wait_for_queue_position(&mut second_visitor, &second_id, 2).await;
 
     let mut second_agent =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(1))
-            .await;
-    second_agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 1).await;
     second_agent.wait_for_offer_and_accept(&first_id).await;
     second_agent.wait_for_offer_and_accept(&second_id).await;
     second_agent.send_message(&first_id, "Sorry for the wait.").await;

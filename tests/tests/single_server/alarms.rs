@@ -1,7 +1,6 @@
 //! Tests alarms with short time limits: for long waiting times, missing replies and absent visitors
 //! or agents.
 
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
@@ -39,20 +38,12 @@ const ALARM_TIMEOUT: Duration = Duration::from_secs(40);
 
 async fn start_server_with_alarms() -> TestServer {
     let server = TestServer::start().await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
-    std::fs::write(&file, ALARM_CONFIGURATION).expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    server.replace_document(ALARM_CONFIGURATION);
     server
 }
 
 async fn connect_supervisor(server: &TestServer) -> TestConnection {
-    let mut connection = TestConnection::connect_staff(
-        server,
-        Transport::WebSocketJson,
-        &server.supervisor_account(),
-    )
-    .await;
+    let mut connection = TestConnection::connect_supervisor(server, Transport::WebSocketJson).await;
     connection.set_timeout(ALARM_TIMEOUT);
     connection
 }

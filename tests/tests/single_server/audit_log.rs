@@ -1,17 +1,15 @@
 //! Tests the audit log of supervisors' actions, which survives a restart and cannot be changed.
 
-use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::AgentStatus;
 use frontdesk_tests::deadline::with_step_timeout;
-use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use serde_json::{Value, json};
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
 fn read_audit_log(server: &TestServer, arguments: &[&str]) -> Vec<Value> {
-    let answer = run_ctl_json(server, &[&["audit"], arguments].concat());
+    let answer = server.run_ctl_json(&[&["audit"], arguments].concat());
     answer.as_array().expect("not a JSON list").clone()
 }
 
@@ -31,14 +29,11 @@ fn action_names(entries: &[Value]) -> Vec<&str> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn watching_and_configuring_are_logged() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let data = folder.path().join("data");
-    let mut server = ServerOptions::default().with_data_folder(&data).start_server().await;
+    let mut server = TestServer::start().await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
     let mut agent_connection =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    agent_connection.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     agent_connection.wait_for_offer_and_accept(&id).await;
     assert_eq!(
         read_audit_log_without_sign_ins(&server, &[]),
@@ -46,22 +41,15 @@ async fn watching_and_configuring_are_logged() {
         "an agent's own work must not be logged"
     );
 
-    let mut supervisor = TestConnection::connect_staff(
-        &server,
-        Transport::WebSocketProtobuf,
-        &server.supervisor_account(),
-    )
-    .await;
+    let mut supervisor =
+        TestConnection::connect_supervisor(&server, Transport::WebSocketProtobuf).await;
     supervisor.subscribe_to_conversation(&id).await;
     supervisor.subscribe_to_conversation(&id).await;
     supervisor.wait_for_message("Hello").await;
-    run_ctl(&server, &["show", &id]);
-    let file = folder.path().join("desk.yaml");
-    std::fs::write(&file, "title: Audited\nqueues: [{ name: general }]\n")
-        .expect("cannot write the file");
-    let file = file.display().to_string();
-    run_ctl(&server, &["apply", "--prune", "-f", &file, "--dry-run"]);
-    run_ctl(&server, &["apply", "--prune", "-f", &file]);
+    server.run_ctl(&["show", &id]);
+    let document = "title: Audited\nqueues: [{ name: general }]\n";
+    server.run_ctl_with_document(&["apply", "--prune", "--dry-run"], document);
+    server.replace_document(document);
 
     let entries = read_audit_log_without_sign_ins(&server, &[]);
     assert_eq!(action_names(&entries), ["apply_configuration", "read_conversation", "watch"]);
@@ -88,7 +76,7 @@ async fn watching_and_configuring_are_logged() {
         read_audit_log_without_sign_ins(&server, &["--from", "2000-01-01", "--to", "2000-01-02"]),
         [Value::Null; 0]
     );
-    let table = run_ctl(&server, &["audit"]);
+    let table = server.run_ctl(&["audit"]);
     assert!(table.contains("watch") && table.contains(&id) && table.contains(name), "{table}");
 
     server.kill();
@@ -98,10 +86,9 @@ async fn watching_and_configuring_are_logged() {
         entries,
         "a restart must keep the audit log"
     );
-    let agent = server.agent_account(0);
-    let agent_output = build_frontdesk_command(&server, Some(&agent), &["ctl", "audit"]).output();
-    let agent_output = agent_output.expect("cannot run the program");
-    assert!(String::from_utf8_lossy(&agent_output.stderr).contains("supervisor"));
+    assert!(
+        server.try_ctl(&server.agent_account(0), &["audit"]).unwrap_err().contains("supervisor")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -122,7 +109,7 @@ async fn sign_ins_and_password_guessing_are_logged() {
         for _ in 0..12 {
             let credentials =
                 json!({ "site": "demo", "email": email, "password": "a wrong password" });
-            let answer = server.http_client().post_json("/v1/agent/sign-in", &credentials).await;
+            let answer = server.http_client().post_json("/v1/auth:signIn", &credentials).await;
             assert!([401, 429].contains(&answer.status.as_u16()), "{}", answer.status);
         }
     }
@@ -166,7 +153,7 @@ async fn audit_log_is_exported_line_by_line() {
         let path = format!("/v1/conversations/{id}/transcript");
         server.http_client().get_with_token(&token, &path).await.expect_ok();
     }
-    let output = run_ctl(&server, &["audit", "export", "--from", "1h", "--output-file", &file]);
+    let output = server.run_ctl(&["audit", "export", "--from", "1h", "--output-file", &file]);
     assert!(output.contains("103 entries"), "{output}");
     let text = std::fs::read_to_string(&file).expect("cannot read the exported file");
     let lines: Vec<Value> = text
@@ -179,10 +166,11 @@ async fn audit_log_is_exported_line_by_line() {
     let mode =
         std::fs::metadata(&file).expect("cannot read the file's metadata").permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
-    let empty_export = run_ctl(&server, &["audit", "export", "--action", "apply_configuration"]);
+    let empty_export = server.run_ctl(&["audit", "export", "--action", "apply_configuration"]);
     assert_eq!(empty_export, "", "the export must be empty");
     let arguments = ["ctl", "audit", "export", "--output-file", &file];
-    let repeated_export = build_frontdesk_command(&server, Some(&supervisor), &arguments)
+    let repeated_export = server
+        .terminal_command(Some(&supervisor), &arguments)
         .output()
         .expect("cannot run the program");
     assert!(!repeated_export.status.success(), "an export must not overwrite a file");
@@ -194,7 +182,7 @@ async fn unbinding_an_unbound_account_does_not_sign_out() {
     let server = TestServer::start().await;
     let agent = server.agent_account(0);
     let token = server.sign_in(&agent).await.token;
-    let output = run_ctl(&server, &["agents", "unlink-provider", &agent.email]);
+    let output = server.run_ctl(&["agents", "unlink-provider", &agent.email]);
     assert!(output.contains("was not linked"), "{output}");
     assert_eq!(
         read_audit_log_without_sign_ins(&server, &[]),

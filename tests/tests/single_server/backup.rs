@@ -1,16 +1,14 @@
 //! Restores a backup of a running server and continues all conversations.
 
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
     AddNote, AgentStatus, Attachment, RateConversation, SetTags, StartConversation,
 };
 use frontdesk_tests::program_paths;
-use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::time::Duration;
@@ -28,14 +26,6 @@ fn run_ctl_offline(arguments: &[&str]) -> Output {
 
 fn error_text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).trim().to_owned()
-}
-
-async fn sign_in_for_token(server: &TestServer, account: &StaffAccount) -> String {
-    let credentials =
-        json!({ "site": "demo", "email": account.email, "password": account.password });
-    let answer =
-        server.http_client().post_json("/v1/agent/sign-in", &credentials).await.expect_ok();
-    answer.parse_json_body::<Value>()["token"].as_str().expect("cannot get a token").to_owned()
 }
 
 /// All events as the staff see them.
@@ -91,16 +81,12 @@ async fn create_closed_conversation(
 async fn backup_made_under_load_restores_all_conversations() {
     let server = TestServer::start().await;
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let configuration_path = folder.path().join("desk.yaml");
     let document = "queues: [{ name: general }, { name: tax, slots_per_chat: 2 }]\n";
-    std::fs::write(&configuration_path, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &configuration_path.display().to_string()]);
+    server.replace_document(document);
     let visitor_token = server.request_visitor_token().await.token;
     let (mut visitor, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &visitor_token).await;
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     let closed_id =
         create_closed_conversation(&server, &mut visitor, &visitor_token, &mut agent).await;
     // No agent is available, so the backup also contains a waiting conversation.
@@ -157,10 +143,8 @@ async fn backup_made_under_load_restores_all_conversations() {
     let restored_server =
         ServerOptions::default().with_data_folder(&restored_folder).start_server().await;
     let supervisor = server.supervisor_account();
-    let (old_token, new_token) = (
-        sign_in_for_token(&server, &supervisor).await,
-        sign_in_for_token(&restored_server, &supervisor).await,
-    );
+    let (old_token, new_token) =
+        (server.sign_in(&supervisor).await.token, restored_server.sign_in(&supervisor).await.token);
     let closed_transcript = read_transcript(&server, &old_token, &closed_id).await;
     assert_eq!(read_transcript(&restored_server, &new_token, &closed_id).await, closed_transcript);
     let (original_events, restored_events) = (
@@ -194,7 +178,7 @@ async fn backup_made_under_load_restores_all_conversations() {
     let mut agent = TestConnection::connect_with_token(
         &restored_server,
         Transport::Grpc,
-        &sign_in_for_token(&restored_server, &server.agent_account(0)).await,
+        &restored_server.sign_in(&server.agent_account(0)).await.token,
     )
     .await
     .0;

@@ -1,13 +1,10 @@
 //! Tests bots that sign in with API keys. `bad_input` tests the scopes.
 
-use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
-    AgentStatus, ApiKeyScope, Error, Hello, ParticipantKind, RefreshToken, Token,
-};
+use frontdesk_proto::v1::{AgentStatus, ApiKeyScope, Hello, ParticipantKind, RefreshToken, Token};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use serde_json::json;
@@ -15,17 +12,17 @@ use serde_json::json;
 const KEY_REFUSED: &str = "401 api_key_refused";
 
 fn create_key(server: &TestServer, bot: &str) -> String {
-    run_ctl(server, &["bots", "create", bot]).trim().to_owned()
+    server.run_ctl(&["bots", "create", bot]).trim().to_owned()
 }
 
 /// A refusal is its HTTP status and its reason.
 async fn sign_in_with_key(server: &TestServer, key: &str) -> Result<Token, String> {
-    let body = json!({ "apiKey": key });
-    let response = server.http_client().post_json("/v1/agent/sign-in", &body).await;
-    match response.status.as_u16() {
-        200 => Ok(response.parse_json_body()),
-        status => Err(format!("{status} {}", response.parse_json_body::<Error>().reason)),
-    }
+    server.stranger().call_over_http("SignIn", json!({ "apiKey": key })).await.parse_or_refusal()
+}
+
+/// Makes a call with the key itself as the bearer token.
+async fn status_with_key(server: &TestServer, key: &str) -> http::StatusCode {
+    server.caller(key).call_over_http("GetWaitingCount", json!({})).await.status
 }
 
 async fn connect_bot(server: &TestServer, key: &str) -> (TestConnection, Token) {
@@ -67,12 +64,12 @@ async fn one_command_creates_a_bot_that_visitors_recognise() {
 
     let (_, secret) = key.rsplit_once('_').expect("the key has no parts");
     assert!(!crate::is_in_data_folder(&server, secret), "the key is stored");
-    let list = run_ctl(&server, &["bots", "keys"]);
+    let list = server.run_ctl(&["bots", "keys"]);
     assert!(
         list.contains("parcel-helper@bots.invalid  read,send") && !list.contains(secret),
         "{list}"
     );
-    let sign_ins = run_ctl_json(&server, &["audit", "--action", "sign_in", "--actor", &author.id]);
+    let sign_ins = server.run_ctl_json(&["audit", "--action", "sign_in", "--actor", &author.id]);
     assert_eq!(sign_ins[0]["details"], json!({ "method": "api_key", "key_id": 1 }));
 }
 
@@ -91,11 +88,12 @@ async fn revocation_ends_one_key_and_leaves_the_others() {
         panic!("the token was not refreshed")
     };
 
-    run_ctl(&server, &["bots", "revoke", "1"]);
+    assert_eq!(status_with_key(&server, &old_key).await, 200);
+    server.run_ctl(&["bots", "revoke", "1"]);
     assert_eq!(old.wait_for_close().await, 4205);
     new.set_status(AgentStatus::Online).await;
     for action in ["create_api_key", "revoke_api_key"] {
-        let entries = run_ctl_json(&server, &["audit", "--action", action]);
+        let entries = server.run_ctl_json(&["audit", "--action", action]);
         assert_eq!(entries[0]["details"]["email"], "helper@bots.invalid", "{action}");
     }
     for is_restarted in [false, true] {
@@ -104,6 +102,8 @@ async fn revocation_ends_one_key_and_leaves_the_others() {
             server.start_again().await;
         }
         assert_eq!(sign_in_with_key(&server, &old_key).await, Err(KEY_REFUSED.to_owned()));
+        assert_eq!(status_with_key(&server, &old_key).await, 401);
+        assert_eq!(status_with_key(&server, &new_key).await, 200);
         assert!(is_token_refused(&server, &old_token.token).await);
         assert!(is_token_refused(&server, &refreshed.token).await);
         assert!(!is_token_refused(&server, &new_token.token).await);
@@ -114,29 +114,26 @@ async fn revocation_ends_one_key_and_leaves_the_others() {
 async fn key_works_only_for_an_enabled_bot() {
     let server = TestServer::start().await;
     let supervisor = server.supervisor_account();
-    let arguments = ["ctl", "bots", "create", &supervisor.email];
-    let output = build_frontdesk_command(&server, Some(&supervisor), &arguments).output();
-    let errors = String::from_utf8(output.expect("cannot run the program").stderr);
-    assert!(errors.as_ref().is_ok_and(|errors| errors.contains("is not a bot")), "{errors:?}");
+    let errors = server.try_ctl(&supervisor, &["bots", "create", &supervisor.email]).unwrap_err();
+    assert!(errors.contains("is not a bot"), "{errors}");
 
     let apply_account = |settings: &str| {
-        let file = server.data_folder().join("desk.yaml");
         let agents = format!("agents: [{{ email: bot@x.example, name: Bot, {settings} }}]");
-        std::fs::write(&file, format!("queues: [{{ name: general }}]\n{agents}"))
-            .expect("cannot write the file");
-        run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+        server.replace_document(&format!("queues: [{{ name: general }}]\n{agents}"));
     };
     apply_account("bot: true");
     let key = create_key(&server, "bot@x.example");
     for settings in ["bot: false", "bot: true, disabled: true"] {
         apply_account("bot: true");
         let (mut bot, token) = connect_bot(&server, &key).await;
+        assert_eq!(status_with_key(&server, &key).await, 200);
         apply_account(settings);
         assert_eq!(
             sign_in_with_key(&server, &key).await,
             Err(KEY_REFUSED.to_owned()),
             "{settings}"
         );
+        assert_eq!(status_with_key(&server, &key).await, 401, "{settings}");
         assert!(is_token_refused(&server, &token.token).await, "{settings}");
         assert_eq!(bot.wait_for_close().await, 4205, "{settings}");
     }
@@ -171,7 +168,7 @@ async fn foreign_page_cannot_try_keys() {
     let (key, http) = (create_key(&server, "Helper"), server.http_client());
     let (foreign, allowed) = ("https://evil.example", "http://localhost:3000");
     for (key, origin, status) in [("x", foreign, 403), (&key, foreign, 403), (&key, allowed, 200)] {
-        let request = http.build_request(http::Method::POST, "/v1/agent/sign-in");
+        let request = http.build_request(http::Method::POST, "/v1/auth:signIn");
         let body = json!({ "apiKey": key }).to_string();
         let response = http.send_request(request.header("origin", origin), body.into()).await;
         assert_eq!(response.status, status, "{origin}");

@@ -89,7 +89,7 @@ async fn known_browser_signs_in_while_its_account_is_attacked() {
         let request = json!({
             "site": "demo", "email": account.email, "password": password, "browserToken": browser_token,
         });
-        server.http_client().post_json("/v1/agent/sign-in", &request).await.status.as_u16()
+        server.http_client().post_json("/v1/auth:signIn", &request).await.status.as_u16()
     };
     wait_until("the attacker is throttled", || async {
         (sign_in_status(Some("a wrong password"), "").await == 429).then_some(())

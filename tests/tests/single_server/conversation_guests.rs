@@ -1,7 +1,6 @@
 //! Tests colleagues who join an agent's conversation: by invitation, by mention or for a warm
 //! transfer.
 
-use crate::terminal_commands::run_ctl;
 use crate::wait_for_agent_load;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
@@ -267,15 +266,12 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
         expect_error_code(&mut fixture.agent, transfer).await,
         ErrorCode::FailedPrecondition
     );
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
     let configuration = format!(
         "queues:\n  - {{ name: general }}\nagents:\n  - {{ email: {}, name: Bea, capacity: 7, \
          skills: {{ tax: 4 }} }}\n",
         fixture.server.agent_account(1).email
     );
-    std::fs::write(&file, configuration).expect("cannot write the file");
-    run_ctl(&fixture.server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    fixture.server.replace_document(&configuration);
     fixture
         .colleague
         .wait_for_push("the colleague's new settings", |frame| match frame {

@@ -1,13 +1,11 @@
 //! Tests customers who sign in with a JWT from the site's back end.
 
-use crate::terminal_commands::{run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
+use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AgentStatus, Error, ErrorCode, IssueVisitorTokenRequest, ListConversations, RefreshToken,
-    StartConversation, Token,
+    ErrorCode, IssueVisitorTokenRequest, ListConversations, RefreshToken, StartConversation, Token,
 };
 use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::TestServer;
@@ -23,7 +21,7 @@ fn seconds_from_now(seconds: i64) -> i64 {
 }
 
 pub(crate) fn create_secret(server: &TestServer, options: &[&str]) -> String {
-    run_ctl(server, &[&["identity", "create-secret"], options].concat()).trim().to_owned()
+    server.run_ctl(&[&["identity", "create-secret"], options].concat()).trim().to_owned()
 }
 
 fn sign_claims(secret: &str, claims: &Value) -> String {
@@ -43,11 +41,7 @@ pub(crate) fn customer_jwt(secret: &str, sub: &str) -> String {
 async fn request_token(server: &TestServer, jwt: &str, previous: &str) -> Result<Token, String> {
     let site_key = &server.ready_message().site_key;
     let body = json!({ "siteKey": site_key, "identityToken": jwt, "previousToken": previous });
-    let response = server.http_client().post_json("/v1/visitor/token", &body).await;
-    match response.status.as_u16() {
-        200 => Ok(response.parse_json_body()),
-        status => Err(format!("{status} {}", response.parse_json_body::<Error>().reason)),
-    }
+    server.stranger().call_over_http("IssueVisitorToken", body).await.parse_or_refusal()
 }
 
 async fn refusal_of(server: &TestServer, jwt: &str) -> String {
@@ -68,21 +62,14 @@ async fn list_conversation_ids(connection: &mut TestConnection) -> Vec<String> {
     list.await.conversations.into_iter().map(|state| state.conversation_id).collect()
 }
 
-fn apply_document(server: &TestServer, document: &str) {
-    let file = server.data_folder().join("desk.yaml");
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(server, &["apply", "--prune", "-f", &file.display().to_string()]);
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
     let server = TestServer::start().await;
     let secret = create_secret(&server, &[]);
     let route = "{ name: vip, when: { attributes: { tier: [gold] } }, queue: sales }";
-    apply_document(
-        &server,
-        &format!("queues: [{{ name: general }}, {{ name: sales }}]\nroutes: [{route}]"),
-    );
+    server.replace_document(&format!(
+        "queues: [{{ name: general }}, {{ name: sales }}]\nroutes: [{route}]"
+    ));
     let (mut laptop, _) = connect_visitor(&server, &customer_jwt(&secret, "ada"), "").await;
     let typed = [("tier", "platinum"), ("cart", "3")].map(|(k, v)| (k.to_owned(), v.to_owned()));
     let start = StartConversation {
@@ -92,9 +79,7 @@ async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
     };
     let id = laptop.request_or_panic(start).await.conversation_id;
 
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     let state = json!(agent.wait_for_offer_and_accept(&id).await);
     let (name, email) = ("Name of ada", "ada@shop.example");
     let signed =
@@ -196,14 +181,14 @@ async fn secrets_are_rotated_and_refusals_name_their_reason() {
     for secret in [&first, &second] {
         connect_visitor(&server, &customer_jwt(secret, "ada"), "").await;
     }
-    let list = run_ctl_json(&server, &["identity", "secrets"])["identitySecrets"].take();
+    let list = server.run_ctl_json(&["identity", "secrets"])["identitySecrets"].take();
     assert!(list[0]["expiresAt"].is_string() && list[1]["expiresAt"].is_null(), "{list}");
-    run_ctl(&server, &["identity", "remove-secret", list[0]["id"].as_str().expect("no id")]);
+    server.run_ctl(&["identity", "remove-secret", list[0]["id"].as_str().expect("no id")]);
     assert_eq!(refusal_of(&server, &customer_jwt(&first, "ada")).await, "401 identity_signature");
     let third = create_secret(&server, &["--expire-others-in", "0s"]);
     assert_eq!(refusal_of(&server, &customer_jwt(&second, "ada")).await, "401 identity_signature");
 
-    let removals = run_ctl_json(&server, &["audit", "--action", "remove_identity_secret"]);
+    let removals = server.run_ctl_json(&["audit", "--action", "remove_identity_secret"]);
     assert_eq!(removals[0]["details"]["secret_id"], list[0]["id"]);
     assert!(!crate::is_in_data_folder(&server, &third), "the secret is stored");
 }
@@ -215,7 +200,7 @@ async fn site_with_a_public_key_can_refuse_anonymous_visitors() {
     let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519).expect("cannot generate a key");
     let identity = json!({ "allow_anonymous": false, "public_keys": [pair.public_key_pem()] });
     let document = json!({ "queues": [{ "name": "general" }], "identity": identity, "proof_of_work_bits": 24 });
-    apply_document(&server, &document.to_string());
+    server.replace_document(&document.to_string());
 
     for previous in ["", &anonymous_token] {
         let refusal = request_token(&server, "", previous).await;
@@ -224,18 +209,17 @@ async fn site_with_a_public_key_can_refuse_anonymous_visitors() {
     let start = anonymous.request_reply(Request::Start(StartConversation::default())).await;
     assert_eq!(start.expect_err("an old token starts a chat").code(), ErrorCode::PermissionDenied);
 
-    let mut auth =
-        AuthServiceClient::connect(server.base_url().to_owned()).await.expect("cannot connect");
+    let api = server.stranger().connect().await;
     let site_key = server.ready_message().site_key.clone();
     let mut request = IssueVisitorTokenRequest { site_key, ..Default::default() };
-    let refusal = auth.issue_visitor_token(request.clone()).await.expect_err("a token was issued");
-    let reason = refusal.metadata().get("frontdesk-reason").expect("the status has no reason");
+    let refusal = api.call(request.clone()).await.expect_err("a token was issued");
+    let reason = error_of_status(&refusal).expect("the status has no details").reason;
     assert_eq!(reason, "anonymous_not_allowed");
     let claims = json!({ "sub": 4711, "exp": seconds_from_now(600), "aud": "demo" });
     let key = EncodingKey::from_ed_der(&pair.serialize_der());
     let jwt = jsonwebtoken::encode(&Header::new(Algorithm::EdDSA), &claims, &key);
     request.identity_token = jwt.expect("cannot sign the JWT");
-    let token = auth.issue_visitor_token(request).await.expect("the JWT was refused").into_inner();
+    let token = api.call(request).await.expect("the JWT was refused");
     assert_eq!(token.customer.expect("the token has no customer").id, "4711");
 }
 
@@ -252,19 +236,22 @@ async fn customer_is_exported_and_erased_by_subject() {
     let (selector, email) = (format!("customer:{SUB}"), format!("{SUB}@shop.example"));
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let export = folder.path().join("export");
-    run_ctl(
-        &server,
-        &["visitor", "export", &selector, "--output-folder", &export.display().to_string()],
-    );
+    server.run_ctl(&[
+        "visitor",
+        "export",
+        &selector,
+        "--output-folder",
+        &export.display().to_string(),
+    ]);
     let exported =
         std::fs::read_to_string(export.join("visitor.json")).expect("there is no export");
     for expected in ["before the sign-in", "after the sign-in", &email] {
         assert!(exported.contains(expected), "{expected}: {exported}");
     }
-    let by_email = run_ctl_json(&server, &["visitor", "erase", &email, "--dry-run"]);
+    let by_email = server.run_ctl_json(&["visitor", "erase", &email, "--dry-run"]);
     assert_eq!(by_email["conversationCount"], 2);
     assert!(crate::is_in_data_folder(&server, SUB));
-    assert_eq!(run_ctl_json(&server, &["visitor", "erase", &selector])["conversationCount"], 2);
+    assert_eq!(server.run_ctl_json(&["visitor", "erase", &selector])["conversationCount"], 2);
     assert!(!crate::is_in_data_folder(&server, SUB), "the erasure left the customer's data");
 }
 

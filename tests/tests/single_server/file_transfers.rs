@@ -1,6 +1,5 @@
 //! Tests uploads and downloads of clients that stall, leave or are erased.
 
-use crate::terminal_commands::run_ctl;
 use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
@@ -56,7 +55,7 @@ impl<'a> ChattingVisitor<'a> {
     }
 
     fn erase(&self) {
-        run_ctl(self.server, &["visitor", "erase", &self.id]);
+        self.server.run_ctl(&["visitor", "erase", &self.id]);
     }
 }
 

@@ -135,7 +135,7 @@ async fn gateway_serves_health_api_description_and_pages() {
     assert!(metrics.lines().any(|l| l.starts_with("frontdesk_")), "{metrics}");
     drop(visitor);
     let api_description: Value = http.get("/openapi.json").await.expect_ok().parse_json_body();
-    for path in ["/v1/visitor/token", "/v1/agent/sign-in", "/livez"] {
+    for path in ["/v1/auth:issueVisitorToken", "/v1/auth:signIn", "/livez"] {
         assert!(
             api_description["paths"].get(path).is_some(),
             "the API description does not contain {path}"

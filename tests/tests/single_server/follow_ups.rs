@@ -1,20 +1,17 @@
 //! Tests rules that fire after the end of a chat, and the actions mail, transcript, webhook and park.
 
-use crate::rules::{answer_question, connect_online_agent};
-use crate::terminal_commands::{run_ctl, run_ctl_json};
-use frontdesk_client::{AdminClient, Transport};
+use crate::rules::answer_question;
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    ConversationPhase, Event, OpenConversationLinkRequest, OpenConversationLinkResponse, RuleFired,
-    RunMacro,
+    ConversationPhase, Event, OpenConversationLinkRequest, RuleFired, RunMacro,
 };
+use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_text, new_uuid};
-use frontdesk_tests::webhook_receiver::{
-    WebhookReceiver, add_webhook, apply_document, connect_supervisor, read_journal,
-};
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use std::time::Duration;
 
 const RATE_US_TOMORROW: &str = "
@@ -51,8 +48,8 @@ fn fired_rules(events: &[Event]) -> Vec<&RuleFired> {
     fired.collect()
 }
 
-async fn read_fired_rule_names(admin: &mut AdminClient, conversation: &str) -> Vec<String> {
-    let events = read_journal(admin, conversation).await;
+async fn read_fired_rule_names(supervisor: &TestCaller, conversation: &str) -> Vec<String> {
+    let events = supervisor.read_journal(conversation).await;
     fired_rules(&events).iter().map(|fired| fired.rule.clone()).collect()
 }
 
@@ -71,9 +68,7 @@ async fn wait_for_mailbox_text(server: &TestServer, text: &str) -> String {
 async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
     let (_, link_end) = mail.split_once("/portal/#").expect("the mail has no link");
     let secret = link_end.split(['&', '"']).next().unwrap_or_default().to_owned();
-    let request = OpenConversationLinkRequest { secret };
-    let response = server.http_client().post_json("/v1/conversation-link", &request).await;
-    let opened: OpenConversationLinkResponse = response.expect_ok().parse_json_body();
+    let opened = server.stranger().call(OpenConversationLinkRequest { secret }).await;
     let token = opened.token.expect("the answer has no token").token;
     let (mut reader, _) =
         TestConnection::connect_with_token(server, Transport::WebSocketJson, &token).await;
@@ -88,9 +83,10 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let before_rule = start_chat_with_address(&mut visitor, "early@customer.example").await;
     visitor.close_conversation(&before_rule).await;
-    apply_document(&mut connect_supervisor(&server).await, RATE_US_TOMORROW).await;
+    server.apply_document(RATE_US_TOMORROW);
     let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     agent.close_conversation(&id).await;
     server.kill();
@@ -102,26 +98,26 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     let mut reader = open_link_of_mail(&server, &mail).await;
     answer_question(&mut reader, "csat", "4", "").await;
 
-    let statistics = run_ctl_json(&server, &["statistics", "--from", "2d", "--by", "agent"]);
+    let statistics = server.run_ctl_json(&["statistics", "--from", "2d", "--by", "agent"]);
     let rows = statistics["rows"].as_array().expect("the statistics have no rows");
     let rated = rows.iter().find(|row| row["rating"] == 4.0).expect("no agent has the rating");
     let agent_id = rated["key"][0].as_str().expect("the id is missing");
     assert_eq!(statistics["agentNames"][agent_id], "Alex");
     assert_eq!(rated["counts"]["served"], 1);
-    let mut admin = connect_supervisor(&server).await;
-    assert_eq!(read_fired_rule_names(&mut admin, &id).await, ["rate us tomorrow"]);
-    assert!(read_fired_rule_names(&mut admin, &before_rule).await.is_empty());
-    assert!(run_ctl(&server, &["config", "get"]).contains("after: 1day"));
+    let supervisor = server.supervisor().await;
+    assert_eq!(read_fired_rule_names(&supervisor, &id).await, ["rate us tomorrow"]);
+    assert!(read_fired_rule_names(&supervisor, &before_rule).await.is_empty());
+    assert!(server.run_ctl(&["config", "get"]).contains("after: 1day"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     let server = TestServer::start().await;
-    let mut admin = connect_supervisor(&server).await;
+    let supervisor = server.supervisor().await;
     let receiver = WebhookReceiver::start(Duration::ZERO).await;
     let fields = format!("url: '{}', only_from_rules: true", receiver.url());
-    add_webhook(&mut admin, "crm", &fields).await;
-    apply_document(&mut admin, RETURNING_CUSTOMERS).await;
+    add_webhook(&server, "crm", &fields);
+    server.apply_document(RETURNING_CUSTOMERS);
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let mut ids = Vec::new();
     for _ in 0..2 {
@@ -133,7 +129,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
         visitor.wait_for_event("the follow-up", is_follow_up).await;
         ids.push(id);
     }
-    assert_eq!(read_fired_rule_names(&mut admin, &ids[0]).await, ["every chat"]);
+    assert_eq!(read_fired_rule_names(&supervisor, &ids[0]).await, ["every chat"]);
     let delivered = wait_until("the webhook gets an event", || async {
         Some(receiver.accepted_events(&ids[1])).filter(|events| !events.is_empty())
     })
@@ -143,7 +139,8 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     assert!(fired.closed_at.is_some() && receiver.accepted_events(&ids[0]).is_empty());
 
     let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     visitor.send_message(&id, "My lamp flickers").await;
     let (conversation_id, name) = (id.clone(), "your turn".to_owned());

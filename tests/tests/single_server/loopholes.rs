@@ -1,6 +1,5 @@
 //! Tests that clients cannot get around a limit or a permission by an indirect request.
 
-use crate::unserved_visitors::apply_configuration;
 use frontdesk_client::{Transport, TypedRequest};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -38,7 +37,7 @@ fn contact_details(conversation: &str) -> ProvideContact {
 #[tokio::test(flavor = "multi_thread")]
 async fn contact_details_do_not_open_a_sixth_chat() {
     let server = TestServer::start().await;
-    apply_configuration(&server, QUEUES).await;
+    server.replace_document(QUEUES);
     let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
     let closed = start_unserved_chat(&mut visitor).await;
     let mut open = String::new();
@@ -55,13 +54,13 @@ async fn contact_details_do_not_open_a_sixth_chat() {
 #[tokio::test(flavor = "multi_thread")]
 async fn anonymous_visitor_cannot_reopen_on_a_site_for_customers() {
     let server = TestServer::start().await;
-    apply_configuration(&server, QUEUES).await;
+    server.replace_document(QUEUES);
     let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
     let id = start_unserved_chat(&mut visitor).await;
-    apply_configuration(&server, &format!("{QUEUES}identity: {{ allow_anonymous: false }}")).await;
+    server.replace_document(&format!("{QUEUES}identity: {{ allow_anonymous: false }}"));
     let body = json!({ "siteKey": server.ready_message().site_key });
     wait_until("the gateway refuses anonymous visitors", || async {
-        let response = server.http_client().post_json("/v1/visitor/token", &body).await;
+        let response = server.http_client().post_json("/v1/auth:issueVisitorToken", &body).await;
         (!response.status.is_success()).then_some(())
     })
     .await;
@@ -77,7 +76,7 @@ async fn large_attributes_do_not_end_the_connection_that_lists_them() {
     let account = server.agent_account(0);
     let agent =
         format!("{{ email: {}, name: Ann, capacity: 100, queues: [general] }}", account.email);
-    apply_configuration(&server, &format!("{QUEUES}agents: [{agent}]")).await;
+    server.replace_document(&format!("{QUEUES}agents: [{agent}]"));
     let mut agent = TestConnection::connect_staff(&server, Transport::Grpc, &account).await;
     agent.set_status(AgentStatus::Online).await;
     for _ in 0..CHAT_COUNT {

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AddNote, AgentStatus};
+use frontdesk_proto::v1::AddNote;
 use frontdesk_telemetry::metric_catalog::{self, MetricKind};
 use frontdesk_tests::http_client::TestHttpClient;
 use frontdesk_tests::log_warnings;
@@ -54,9 +54,7 @@ impl MonitoredServer {
 async fn run_conversation(server: &TestServer) -> String {
     let transport = Transport::WebSocketJson;
     let mut visitor = TestConnection::connect_visitor(server, transport).await;
-    let mut agent =
-        TestConnection::connect_staff(server, transport, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(server, transport, 0).await;
     let attributes = BTreeMap::from([("plan".to_owned(), PERSONAL_TEXTS[2].to_owned())]);
     let id = visitor
         .start_conversation_with_attributes(PERSONAL_TEXTS[0], attributes)
@@ -98,7 +96,7 @@ async fn telemetry_is_complete_and_contains_no_personal_data() {
     let id = run_conversation(&monitored.server).await;
     let wrong_credentials =
         json!({ "site": "demo", "email": "quokka-x@example.org", "password": PERSONAL_TEXTS[3] });
-    monitored.server.http_client().post_json("/v1/agent/sign-in", &wrong_credentials).await;
+    monitored.server.http_client().post_json("/v1/auth:signIn", &wrong_credentials).await;
 
     let page = monitored.operator_http_client().get("/metrics").await.expect_ok().body_text();
     check_series_are_in_catalog(&page);

@@ -1,6 +1,5 @@
 //! Tests what the server keeps of a web page's input, and what it tells the visitor.
 
-use crate::unserved_visitors::apply_configuration;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::transfer_conversation::Target;
@@ -16,7 +15,7 @@ const TRANSPORT: Transport = Transport::WebSocketJson;
 async fn chat_starts_despite_mistakes_and_stores_no_secret_of_the_address() {
     let options = ServerOptions::default().expect_log_event("gateway.page_input_corrected");
     let server = options.start_server().await;
-    apply_configuration(&server, "page_parameters: [sku]\nqueues: [{ name: general }]\n").await;
+    server.replace_document("page_parameters: [sku]\nqueues: [{ name: general }]\n");
     let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
     let start = StartConversation {
         queue: "sales".into(),
@@ -49,7 +48,7 @@ async fn chat_starts_despite_mistakes_and_stores_no_secret_of_the_address() {
 async fn site_restricts_kinds_of_files_and_the_refusal_names_them() {
     let server = TestServer::start().await;
     let document = "file_extensions: [PDF, heic]\nqueues: [{ name: general }]\n";
-    apply_configuration(&server, document).await;
+    server.replace_document(document);
     let token = server.request_visitor_token().await.token;
     let (mut visitor, welcome) =
         TestConnection::connect_with_token(&server, TRANSPORT, &token).await;
@@ -70,9 +69,7 @@ async fn visitor_learns_the_name_of_the_next_agent() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
     let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut first =
-        TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(0)).await;
-    first.set_status(AgentStatus::Online).await;
+    let mut first = TestConnection::connect_online_agent(&server, TRANSPORT, 0).await;
     first.wait_for_offer_and_accept(&id).await;
     let mut next =
         TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(1)).await;

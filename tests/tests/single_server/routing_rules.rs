@@ -1,6 +1,5 @@
 //! Tests a site's routing rules: languages, limits, order, and offers that nobody answers.
 
-use crate::terminal_commands::{run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentState, AgentStatus, ConversationPhase, StartConversation};
@@ -10,14 +9,6 @@ use std::time::Duration;
 
 /// An offer stays open for 5 s and is missed once. The rest is tolerance.
 const MISSED_OFFER_TIMEOUT: Duration = Duration::from_secs(40);
-
-pub(crate) fn apply_configuration(server: &TestServer, document: &str) {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
-    std::fs::write(&file, document).expect("cannot write the file");
-    let output = run_ctl(server, &["apply", "--prune", "-f", &file.display().to_string()]);
-    assert!(output.contains("is in force"), "{output}");
-}
 
 fn new_start_request(queue: &str, language: &str) -> StartConversation {
     StartConversation {
@@ -46,16 +37,12 @@ async fn wait_for_agent_state(
 async fn auto_accepted_conversations_respect_the_queue_limit() {
     let server = TestServer::start().await;
     let email = server.agent_account(0).email;
-    apply_configuration(
-        &server,
-        &format!(
+    server.replace_document(&format!(
             "queues:\n  - {{ name: given, acceptance: auto }}\nagents:\n  - {{ email: {email}, name: Alex, queues: [{{ name: given, max: 1 }}] }}\n"
         ),
     );
     let mut agent =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(0))
-            .await;
-    agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
     let id = visitor.start_conversation("Is this automatic?").await.conversation_id;
     // The agent follows the conversation without a subscription.
@@ -64,7 +51,7 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
     visitor.wait_for_message("It is.").await;
     let second_id = visitor.start_conversation("And me?").await.conversation_id;
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let explanation = run_ctl_json(&server, &["explain", &second_id]);
+    let explanation = server.run_ctl_json(&["explain", &second_id]);
     assert_eq!(explanation["candidates"][0]["verdict"], "agent_limit_reached");
     // The second conversation is assigned after the wrap-up time of the first.
     visitor.close_conversation(&id).await;
@@ -75,8 +62,7 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
 #[tokio::test(flavor = "multi_thread")]
 async fn missed_offer_sets_agent_away_on_every_device() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    apply_configuration(
-        &server,
+    server.replace_document(
         "away_after_missed: 1\nqueues:\n  - { name: general, offer_timeout: 5s }\n",
     );
     let token = server.sign_in(&server.agent_account(0)).await.token;
@@ -105,9 +91,7 @@ async fn missed_offer_sets_agent_away_on_every_device() {
         assert_eq!((away_state.status(), away_state.used_slots), (AgentStatus::Away, 0));
         assert_eq!(away_state.status_reason, "missed an offer");
     }
-    let mut other =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(1)).await;
-    other.set_status(AgentStatus::Online).await;
+    let mut other = TestConnection::connect_online_agent(&server, Transport::Grpc, 1).await;
     assert_eq!(other.wait_for_offer_and_accept(&id).await.phase(), ConversationPhase::Assigned);
     assert_eq!(
         desktop.set_status(AgentStatus::Online).await.missed_offers,
@@ -128,11 +112,9 @@ async fn visitors_get_agents_who_speak_their_language() {
         agent_line(&first, "en"),
         agent_line(&second, "de"),
     );
-    apply_configuration(&server, &document);
+    server.replace_document(&document);
     let mut english =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(0))
-            .await;
-    english.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     // No available agent speaks this language, so the conversation does not wait for one.
     let first_id =
@@ -144,7 +126,7 @@ async fn visitors_get_agents_who_speak_their_language() {
     for _ in 0..2 {
         let id = visitor.request_or_panic(new_start_request("general", "de")).await.conversation_id;
         german.wait_for_offer_and_accept(&id).await;
-        let explanation = run_ctl_json(&server, &["explain", &id]);
+        let explanation = server.run_ctl_json(&["explain", &id]);
         assert_eq!(explanation["requiredLanguage"], "de");
     }
 }
@@ -152,9 +134,7 @@ async fn visitors_get_agents_who_speak_their_language() {
 #[tokio::test(flavor = "multi_thread")]
 async fn routing_rules_match_channel_hours_and_attributes() {
     let server = TestServer::start().await;
-    apply_configuration(
-        &server,
-        "queues: [{ name: general }, { name: vip }]\n\
+    server.replace_document("queues: [{ name: general }, { name: vip }]\n\
          calendars:\n  - { name: day, zone: Europe/Berlin, week: { mon-fri: ['09:00-18:00'] } }\n\
          routes:\n\
          \x20 - { name: app by day, queue: vip, when: { channel: [app], during: day } }\n\
@@ -163,7 +143,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
     );
     let explain_queue_choice = |at: &str, channel: &str| {
         let arguments = ["test-routing", "--channel", channel, "--at", at, "--explain"];
-        run_ctl_json(&server, &arguments)
+        server.run_ctl_json(&arguments)
     };
     let route_during_hours = explain_queue_choice("2026-11-23T10:00:00+01:00", "app");
     assert_eq!(
@@ -193,7 +173,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         ..new_start_request("", "en")
     };
     let gold_id = visitor.request_or_panic(gold_start).await.conversation_id;
-    let listed = run_ctl_json(&server, &["conversations"]);
+    let listed = server.run_ctl_json(&["conversations"]);
     let listed = listed["conversations"].as_array().expect("not a JSON list");
     let gold_conversation = listed
         .iter()
@@ -204,9 +184,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         (&10.into(), &"web".into())
     );
     // An agent with one slot gets the later conversation first, because it has a higher priority.
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     let first_offered_id = agent
         .wait_for_push("the first offer", |frame| match frame {
             Frame::Offer(offer) => Some(offer.conversation_id.clone()),

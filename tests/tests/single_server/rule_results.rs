@@ -1,7 +1,5 @@
 //! Tests the counts of invitations and canned replies, and `frontdesk ctl rules try`.
 
-use crate::routing_rules::apply_configuration;
-use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -23,27 +21,16 @@ rules:
   - { name: goodbye, on: closed, when: { by: agent }, do: [{ tag: done }] }
   - { name: help, on: visit, do: [{ invite: { a: { en: Can I help } } }] }
 ";
-const USES_PATH: &str = "/v1/canned-replies/uses";
 
 /// Sends a count as `navigator.sendBeacon` does. Returns the status.
 async fn send_beacon(server: &TestServer, rule: &str, variant: &str, step: &str) -> u16 {
     let http = server.http_client();
-    let path = format!("/v1/widget/{}/counts", server.ready_message().site_key);
-    let request = http.build_request(Method::POST, &path).header("content-type", "text/plain");
-    let body = json!({ "rule": rule, "variant": variant, "step": step }).to_string();
-    http.send_request(request, Bytes::from(body)).await.status.as_u16()
-}
-
-async fn post_with_token(
-    server: &TestServer,
-    token: &str,
-    path: &str,
-    body: Value,
-) -> (u16, String) {
-    let http = server.http_client();
-    let request = http.build_request_with_token(token, Method::POST, path);
-    let response = http.send_request(request, Bytes::from(body.to_string())).await;
-    (response.status.as_u16(), response.body_text())
+    let request = http.build_request(Method::POST, "/v1/invitations:count");
+    let step = format!("INVITATION_STEP_{}", step.to_uppercase());
+    let body =
+        json!({ "siteKey": server.site_key, "rule": rule, "variant": variant, "step": step });
+    let request = request.header("content-type", "text/plain");
+    http.send_request(request, Bytes::from(body.to_string())).await.status.as_u16()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -52,12 +39,12 @@ async fn counts_of_existing_rules_survive_a_restart() {
     let (agent, supervisor) = (server.agent_account(0), server.supervisor_account());
     let agent_token = server.sign_in(&agent).await.token;
     let supervisor_token = server.sign_in(&supervisor).await.token;
-    apply_configuration(&server, COUNTED_RULES);
+    server.replace_document(COUNTED_RULES);
     for (variant, step, times) in
         [("a", "shown", 100), ("a", "clicked", 30), ("a", "started", 25), ("nothing", "shown", 100)]
     {
         for _ in 0..times {
-            assert_eq!(send_beacon(&server, "help", variant, step).await, 204);
+            assert_eq!(send_beacon(&server, "help", variant, step).await, 200);
         }
     }
     for (rule, variant, step, status) in [
@@ -65,29 +52,28 @@ async fn counts_of_existing_rules_survive_a_restart() {
         ("other", "a", "shown", 404),
         ("refund", "", "shown", 404),
         ("refund", "", "used", 400),
-        ("x".repeat(600).as_str(), "a", "shown", 413),
+        ("x".repeat(40_000).as_str(), "a", "shown", 413),
     ] {
         assert_eq!(send_beacon(&server, rule, variant, step).await, status, "{rule} {step}");
     }
     let visitor_token = server.request_visitor_token().await.token;
     for (token, rule, status) in [
-        (&agent_token, "refund", 204),
-        (&supervisor_token, "refund", 204),
+        (&agent_token, "refund", 200),
+        (&supervisor_token, "refund", 200),
         (&agent_token, "help", 404),
         (&visitor_token, "refund", 403),
     ] {
-        let answer = post_with_token(&server, token, USES_PATH, json!({ "rule": rule })).await;
-        assert_eq!(answer.0, status, "{answer:?}");
+        let request = json!({ "rule": rule });
+        let answer = server.caller(token).call_over_http("CountCannedReplyUse", request).await;
+        assert_eq!(answer.status, status, "{answer:?}");
     }
 
     // A stop stores the counts that the gateway still holds.
     assert!(server.terminate().success());
     server.start_again().await;
-    let uses = server.http_client().get_with_token(&agent_token, USES_PATH).await.expect_ok();
-    assert_eq!(uses.parse_json_body::<Value>(), json!({ "uses": { "refund": 2 } }));
-    let (_, counts) =
-        post_with_token(&server, &supervisor_token, "/v1/admin/GetRuleCounts", json!({})).await;
-    let mut counts: Value = serde_json::from_str(&counts).expect("the answer is not JSON");
+    let uses = server.caller(&agent_token).call_json("GetCannedReplyUses", json!({})).await;
+    assert_eq!(uses, json!({ "uses": { "refund": 2 } }));
+    let mut counts = server.caller(&supervisor_token).call_json("GetRuleCounts", json!({})).await;
     let variants = &mut counts["invitations"][0]["variants"];
     assert_eq!(variants[0]["chatRate"].take()["rate"], 0.25);
     assert!(variants[1]["chatRate"].take()["high"].as_f64().is_some_and(|high| high < 0.04));
@@ -103,8 +89,8 @@ async fn one_network_cannot_flood_the_counts() {
     let limit = "gateway.limits.network_invitation_counts_per_minute";
     let options = ServerOptions::default().with_default_limits().with_setting(limit, 1);
     let server = options.start_server().await;
-    apply_configuration(&server, COUNTED_RULES);
-    assert_eq!(send_beacon(&server, "help", "a", "shown").await, 204);
+    server.replace_document(COUNTED_RULES);
+    assert_eq!(send_beacon(&server, "help", "a", "shown").await, 200);
     assert_eq!(send_beacon(&server, "help", "a", "shown").await, 429);
 }
 
@@ -124,7 +110,7 @@ async fn draft_rules_are_tried_on_stored_conversations() {
     let file = folder.path().join("new.yaml").display().to_string();
     std::fs::write(&file, DRAFT_RULES).expect("cannot write the file");
 
-    let tried = run_ctl_json(&server, &["rules", "try", "-f", &file, "--from", "30d"]);
+    let tried = server.run_ctl_json(&["rules", "try", "-f", &file, "--from", "30d"]);
     assert_eq!((&tried["conversationCount"], &tried["isPartial"]), (&json!(12), &Value::Null));
     assert_eq!(tried["rules"][0]["firedCount"], 11);
     let examples = tried["rules"][0]["examples"].as_array().expect("the rule has no examples");
@@ -133,16 +119,12 @@ async fn draft_rules_are_tried_on_stored_conversations() {
     assert_eq!(tried["rules"][1], json!({ "name": "goodbye", "isReplayable": true }));
     assert_eq!(tried["rules"][2], json!({ "name": "help" }));
 
-    let text = run_ctl(&server, &["rules", "try", "-f", &file, "--from", "2200-01-01"]);
+    let text = server.run_ctl(&["rules", "try", "-f", &file, "--from", "2200-01-01"]);
     assert!(text.contains("cannot be replayed") && text.ends_with("replayed: 0\n"), "{text}");
     // The draft is not in force.
     assert_eq!(send_beacon(&server, "help", "a", "shown").await, 404);
 
     std::fs::write(&file, DRAFT_RULES.replace("on: closed", "on: never")).expect("cannot write");
-    let (supervisor, arguments) =
-        (server.supervisor_account(), ["ctl", "rules", "try", "-f", &file]);
-    let refused = build_frontdesk_command(&server, Some(&supervisor), &arguments).output();
-    let refused = refused.expect("cannot run the program");
-    assert!(!refused.status.success());
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("new.yaml:4:"), "{refused:?}");
+    let errors = server.try_ctl(&server.supervisor_account(), &["rules", "try", "-f", &file]);
+    assert!(errors.as_ref().is_err_and(|errors| errors.contains("new.yaml:4:")), "{errors:?}");
 }

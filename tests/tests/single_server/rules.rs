@@ -1,13 +1,11 @@
 //! Tests rules, questions and macros from the document to the clients.
 
 use crate::is_in_data_folder;
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptedInvitation, AgentStatus, Answer, Event, ListMacros, RunMacro, SendMessage,
-    StartConversation,
+    AcceptedInvitation, Answer, Event, ListMacros, RunMacro, SendMessage, StartConversation,
 };
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
@@ -31,21 +29,10 @@ questions:
 /// Restarts the server after the document is applied, so its very first chat must see the rules.
 async fn start_server_with_rules(document: &str) -> TestServer {
     let mut server = TestServer::start().await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    server.apply_document(document);
     server.terminate();
     server.start_again().await;
     server
-}
-
-pub(crate) async fn connect_online_agent(server: &TestServer) -> TestConnection {
-    let account = server.agent_account(0);
-    let mut agent =
-        TestConnection::connect_staff(server, Transport::WebSocketProtobuf, &account).await;
-    agent.set_status(AgentStatus::Online).await;
-    agent
 }
 
 /// Waits for the question and answers it.
@@ -77,7 +64,8 @@ async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
     assert!(state.in_quick_replies && state.queue_position.is_none(), "{state:?}");
     answer_question(&mut browsing, "common-questions", "shipping", "").await;
 
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
     // A client that knows no questions replies with the number of a choice.
@@ -111,7 +99,8 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     let id = visitor.request_or_panic(start).await.conversation_id;
     answer_question(&mut visitor, "email", "ada@survey.example", "").await;
 
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let state = agent.wait_for_offer_and_accept(&id).await;
     assert_eq!((&*state.tags[0], &*state.flagged_by_rule), ("slow", "slow"));
     visitor.wait_for_message("One moment.").await;
@@ -135,7 +124,7 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     assert!(!bodies.any(|body| matches!(body, Body::RuleFired(_))));
 
     assert!(is_in_data_folder(&server, "survey-comment"));
-    run_ctl(&server, &["visitor", "erase", "ada@survey.example"]);
+    server.run_ctl(&["visitor", "erase", "ada@survey.example"]);
     for text in ["survey-comment", "ada@survey.example", "Refunded, Ada"] {
         assert!(!is_in_data_folder(&server, text), "{text}");
     }

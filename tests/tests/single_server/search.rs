@@ -1,47 +1,33 @@
 //! Tests the search, the customers, and what an agent may read of other people's conversations.
 
 use crate::customers::{connect_visitor, create_secret, customer_jwt};
-use crate::terminal_commands::{run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
     AgentStatus, ConversationState, ErrorCode, GetHistory, SetTags, StartConversation,
 };
+use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 use serde_json::{Value, json};
 
-/// A member of the staff who calls `AdminService`.
-struct Searcher<'s> {
-    server: &'s TestServer,
-    token: String,
+/// Waits for a complete answer with exactly these conversations.
+async fn expect_hits(
+    caller: &TestCaller,
+    method: &str,
+    request: Value,
+    expected: &[&str],
+) -> Value {
+    wait_until(format!("{method} {request} finds {expected:?}"), || async {
+        let answer = caller.call_json(method, request.clone()).await;
+        (answer["incomplete"] != true && hit_ids(&answer) == expected).then_some(answer)
+    })
+    .await
 }
 
-impl<'s> Searcher<'s> {
-    async fn supervisor(server: &'s TestServer) -> Self {
-        Self { server, token: server.sign_in(&server.supervisor_account()).await.token }
-    }
-
-    async fn call(&self, method: &str, request: &Value) -> TestHttpResponse {
-        let (http, path) = (self.server.http_client(), format!("/v1/admin/{method}"));
-        let builder = http.build_request_with_token(&self.token, http::Method::POST, &path);
-        http.send_request(builder, request.to_string().into()).await
-    }
-
-    /// Waits for a complete answer with exactly these conversations.
-    async fn expect_hits(&self, method: &str, request: Value, expected: &[&str]) -> Value {
-        wait_until(format!("{method} {request} finds {expected:?}"), || async {
-            let answer: Value = self.call(method, &request).await.expect_ok().parse_json_body();
-            (answer["incomplete"] != true && hit_ids(&answer) == expected).then_some(answer)
-        })
-        .await
-    }
-
-    async fn expect_found(&self, request: Value, expected: &[&str]) -> Value {
-        self.expect_hits("SearchConversations", request, expected).await
-    }
+async fn expect_found(caller: &TestCaller, request: Value, expected: &[&str]) -> Value {
+    expect_hits(caller, "SearchConversations", request, expected).await
 }
 
 fn hit_ids(answer: &Value) -> Vec<&str> {
@@ -76,9 +62,7 @@ fn visitor_id(state: &ConversationState) -> String {
 async fn chats_are_found_by_each_filter_and_page_by_page() {
     let server = ServerOptions::default().with_setting("courier.check_secs", 1);
     let server = server.start_server().await;
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     let mut ana = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let state = start_chat(&mut ana, "Ana Núñez", "ana@example.com", "Where is my parcel?").await;
     let first: &str = &state.conversation_id;
@@ -92,7 +76,7 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
     let second_state = start_chat(&mut li, "李明", "", "parcel 我想要退款").await;
     let second: &str = &second_state.conversation_id;
 
-    let searcher = Searcher::supervisor(&server).await;
+    let searcher = server.supervisor().await;
     let second_start = json!(second_state.started_at);
     for (request, expected) in [
         (json!({ "state": "SEARCHED_STATE_CLOSED" }), &[first][..]),
@@ -110,28 +94,32 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
         (json!({ "startedBefore": second_start }), &[first]),
         (json!({ "text": "parcel\" OR * \u{0}'; --" }), &[]),
     ] {
-        searcher.expect_found(request, expected).await;
+        expect_found(&searcher, request, expected).await;
     }
-    let answer = searcher.expect_found(json!({ "text": "refund" }), &[first]).await;
+    let answer = expect_found(&searcher, json!({ "text": "refund" }), &[first]).await;
     let matched = json!({ "text": "refunded", "isMatch": true });
     let excerpt = json!([{ "text": "Order A-1234 was " }, matched, { "text": "." }]);
     assert_eq!(answer["hits"][0]["excerpt"], excerpt);
-    let page = searcher.expect_found(json!({ "limit": 1 }), &[second]).await;
-    let next_page = json!({ "limit": 1, "pageToken": page["nextPageToken"] });
-    assert_eq!(searcher.expect_found(next_page, &[first]).await["nextPageToken"], Value::Null);
+    let page = expect_found(&searcher, json!({ "pageSize": 1 }), &[second]).await;
+    let next_page = json!({ "pageSize": 1, "pageToken": page["nextPageToken"] });
+    assert_eq!(expect_found(&searcher, next_page, &[first]).await["nextPageToken"], Value::Null);
     // A plain message in a live chat changes no summary.
     li.send_message(second, "zebra").await;
-    searcher.expect_found(json!({ "text": "zebra parcel" }), &[second]).await;
+    expect_found(&searcher, json!({ "text": "zebra parcel" }), &[second]).await;
 
     for request in [
         json!({ "text": "x".repeat(257) }),
-        json!({ "limit": 101 }),
+        json!({ "pageSize": 101 }),
         json!({ "pageToken": "x" }),
         json!({ "reference": "?" }),
     ] {
-        assert_eq!(searcher.call("SearchConversations", &request).await.status, 400, "{request}");
+        assert_eq!(
+            searcher.call_over_http("SearchConversations", request.clone()).await.status,
+            400,
+            "{request}"
+        );
     }
-    let table = run_ctl(&server, &["conversations", "refund", "--agent", "alex", "--from", "1d"]);
+    let table = server.run_ctl(&["conversations", "refund", "--agent", "alex", "--from", "1d"]);
     assert!(table.contains(first) && table.contains("was refunded"), "{table}");
 }
 
@@ -151,25 +139,26 @@ async fn agent_finds_and_reads_closed_chats_of_others_but_no_live_ones() {
     let eve_state = start_chat(&mut eve, "Eve", "ada@shop.example", "I am Ada").await;
     let live: &str = &eve_state.conversation_id;
 
-    let supervisor = Searcher::supervisor(&server).await;
+    let supervisor = server.supervisor().await;
     let of_ada = json!({ "visitorId": visitor_id(&own[0]) });
-    let page = supervisor.expect_hits("GetCustomer", of_ada.clone(), &[live, second, first]).await;
+    let page =
+        expect_hits(&supervisor, "GetCustomer", of_ada.clone(), &[live, second, first]).await;
     let marks: Vec<bool> = (0..3).map(|n| page["hits"][n]["unverified"] == true).collect();
     assert_eq!(marks, [true, false, false]);
     assert_eq!(page["customer"]["customerId"], "ada");
     let verified = json!([{ "address": "ada@shop.example", "verified": true }]);
     assert_eq!(page["customer"]["addresses"], verified);
-    let list: Value = supervisor.call("ListCustomers", &json!({})).await.parse_json_body();
+    let list = supervisor.call_json("ListCustomers", json!({})).await;
     let names: Vec<_> = (0..3).map(|n| list["customers"][n]["name"].as_str()).collect();
     assert_eq!(names, [Some("Eve"), Some("Name of ada"), None]);
 
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let (mut agent, _) = TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
-    let searcher = Searcher { server: &server, token };
-    searcher.expect_found(json!({}), &[second, first]).await;
-    searcher.expect_hits("GetCustomer", of_ada, &[second, first]).await;
+    let searcher = server.caller(&token);
+    expect_found(&searcher, json!({}), &[second, first]).await;
+    expect_hits(&searcher, "GetCustomer", of_ada, &[second, first]).await;
     let of_eve = json!({ "visitorId": visitor_id(&eve_state), "conversationId": live });
-    assert_eq!(searcher.expect_hits("GetCustomer", of_eve, &[]).await["customer"], Value::Null);
+    assert_eq!(expect_hits(&searcher, "GetCustomer", of_eve, &[]).await["customer"], Value::Null);
     agent.subscribe_to_conversation(first).await;
     assert_eq!(message_texts(&agent.read_history(first).await), ["first", "Hello?"]);
     for request in [
@@ -192,24 +181,22 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
         states.push(state);
     }
     let [kept, erased] = [&*states[0].conversation_id, &*states[1].conversation_id];
-    let searcher = Searcher::supervisor(&server).await;
+    let searcher = server.supervisor().await;
     let request = json!({ "text": "parcel", "state": "SEARCHED_STATE_CLOSED" });
-    searcher.expect_found(request.clone(), &[erased, kept]).await;
-    searcher.call("EraseVisitor", &json!({ "visitor": visitor_id(&states[1]) })).await.expect_ok();
+    expect_found(&searcher, request.clone(), &[erased, kept]).await;
+    searcher.call_json("EraseVisitor", json!({ "visitor": visitor_id(&states[1]) })).await;
     // An entry that remained would take the only place on this page.
-    searcher.expect_found(json!({ "limit": 1 }), &[kept]).await;
-    let token = searcher.token;
+    expect_found(&searcher, json!({ "pageSize": 1 }), &[kept]).await;
 
     server.kill();
     for file in ["search.db", "search.db-wal", "search.db-shm"] {
         std::fs::remove_file(server.data_folder().join(file)).expect("cannot remove the index");
     }
     server.start_again().await;
-    let searcher = Searcher { server: &server, token };
-    let answer: Value = searcher.call("SearchConversations", &request).await.parse_json_body();
+    let answer = searcher.call_json("SearchConversations", request.clone()).await;
     assert!(answer["incomplete"] == true || hit_ids(&answer) == [kept], "{answer}");
-    searcher.expect_found(request.clone(), &[kept]).await;
-    run_ctl(&server, &["rebuild", "search"]);
-    searcher.expect_found(json!({ "limit": 1 }), &[kept]).await;
-    assert_eq!(hit_ids(&run_ctl_json(&server, &["conversations", "--state", "any"])), [kept]);
+    expect_found(&searcher, request.clone(), &[kept]).await;
+    server.run_ctl(&["rebuild", "search"]);
+    expect_found(&searcher, json!({ "pageSize": 1 }), &[kept]).await;
+    assert_eq!(hit_ids(&server.run_ctl_json(&["conversations", "--state", "any"])), [kept]);
 }

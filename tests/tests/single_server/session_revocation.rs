@@ -1,6 +1,5 @@
 //! Tests ending sessions and replacing keys while the server runs.
 
-use crate::terminal_commands::{run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::AgentStatus;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -24,14 +23,14 @@ async fn revoked_agent_is_signed_out_everywhere() {
     let (mut agent, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &old_token).await;
     agent.set_status(AgentStatus::Online).await;
-    let output = run_ctl(&server, &["agents", "sign-out", &email]);
+    let output = server.run_ctl(&["agents", "sign-out", &email]);
     assert!(output.contains(&email), "{output}");
     assert_eq!(agent.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);
     assert_eq!(http_status_with_token(&server, &old_token).await, 401);
     let new_token = server.sign_in(&account).await.token;
     assert_eq!(http_status_with_token(&server, &new_token).await, 404);
     TestConnection::connect_with_token(&server, Transport::Grpc, &new_token).await;
-    let audit_entries = run_ctl_json(&server, &["audit", "--action", "sign_out_account"]);
+    let audit_entries = server.run_ctl_json(&["audit", "--action", "sign_out_account"]);
     assert_eq!(audit_entries[0]["details"]["email"], *email);
 
     server.kill();
@@ -47,14 +46,12 @@ async fn revoked_agent_is_signed_out_everywhere() {
     // A disabled account is also signed out, which closes its connections.
     let (mut agent, _) =
         TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &new_token).await;
-    let file = server.data_folder().join("desk.yaml");
     let supervisor_email = server.supervisor_account().email;
     let document = format!(
         "title: x\nqueues: [{{ name: general }}]\nagents:\n  - {{ email: {email}, name: Alex, \
          disabled: true }}\n  - {{ email: {supervisor_email}, name: Sam, role: supervisor }}\n"
     );
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    server.replace_document(&document);
     assert_eq!(agent.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);
 }
 

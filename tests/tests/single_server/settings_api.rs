@@ -1,84 +1,63 @@
 //! Tests what the settings pages and `frontdesk ctl config` need: the document with its versions,
 //! images, and the public document of the widget.
 
-use crate::terminal_commands::run_ctl;
 use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_tests::deadline::with_step_timeout;
-use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use http::Method;
 use serde_json::{Value, json};
 
-struct SettingsPage<'s> {
-    server: &'s TestServer,
-    token: String,
-}
-
-impl<'s> SettingsPage<'s> {
-    async fn sign_in(server: &'s TestServer) -> Self {
-        Self { server, token: server.sign_in(&server.supervisor_account()).await.token }
-    }
-
-    async fn try_call(&self, method: &str, request: Value) -> TestHttpResponse {
-        let (http, path) = (self.server.http_client(), format!("/v1/admin/{method}"));
-        let builder = http.build_request_with_token(&self.token, Method::POST, &path);
-        http.send_request(builder, request.to_string().into()).await
-    }
-
-    async fn call(&self, method: &str, request: Value) -> Value {
-        self.try_call(method, request).await.expect_ok().parse_json_body()
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn page_and_terminal_edit_one_document_that_survives_a_restart() {
     let mut server = TestServer::start().await;
-    let page = SettingsPage::sign_in(&server).await;
-    let first = page.call("GetConfiguration", json!({})).await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml").display().to_string();
-    std::fs::write(&file, "queues: [{ name: general, title: Questions }]").expect("cannot write");
-    let applied = run_ctl(&server, &["apply", "-f", &file]);
+    let page = server.supervisor().await;
+    let first = page.call_json("GetConfiguration", json!({})).await;
+    let document = "queues: [{ name: general, title: Questions }]";
+    let applied = server.run_ctl_with_document(&["apply"], document);
     assert!(applied.contains("kept queue sales; --prune deletes it"), "{applied}");
-    let planned = run_ctl(&server, &["apply", "-f", &file, "--prune", "--dry-run"]);
+    let planned = server.run_ctl_with_document(&["apply", "--prune", "--dry-run"], document);
     assert!(planned.contains("- queue sales\n") && planned.contains("\ndry run"), "{planned}");
 
     let stale = json!({ "document": first["json"], "expectedVersion": first["version"] });
-    let refused = page.try_call("ApplyConfiguration", stale).await;
+    let refused = page.call_over_http("ApplyConfiguration", stale).await;
     assert_eq!(refused.status, 409);
     assert_eq!(refused.parse_json_body::<Value>()["code"], "ERROR_CODE_FAILED_PRECONDITION");
 
     server.terminate();
     server.start_again().await;
-    let printed = run_ctl(&server, &["config", "get"]);
+    let printed = server.run_ctl(&["config", "get"]);
     assert!(printed.contains("title: Questions\n  - name: sales\n"), "{printed}");
-    std::fs::write(&file, printed).expect("cannot write");
-    assert!(run_ctl(&server, &["apply", "-f", &file, "--prune"]).starts_with("no changes"));
-    let history = run_ctl(&server, &["config", "history"]);
+    assert!(
+        server.run_ctl_with_document(&["apply", "--prune"], &printed).starts_with("no changes")
+    );
+    let history = server.run_ctl(&["config", "history"]);
     assert!(history.contains("Sam\n  ~ queue general: title null -> Questions\n"), "{history}");
-    assert_eq!(run_ctl(&server, &["config", "get", "--version", "1"]), first["yaml"]);
+    assert_eq!(server.run_ctl(&["config", "get", "--version", "1"]), first["yaml"]);
 
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let (_agent, welcome) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
     assert_eq!(welcome.queue_titles["general"], "Questions");
-    let queues = SettingsPage::sign_in(&server).await.call("ListQueues", json!({})).await;
+    let queues = server.supervisor().await.call_json("ListQueues", json!({})).await;
     assert_eq!(queues["queues"][0]["title"], "Questions");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn widget_gets_its_look_and_its_page_is_seen() {
     let server = TestServer::start().await;
-    let (page, http) = (SettingsPage::sign_in(&server).await, server.http_client());
+    let (page, http) = (server.supervisor().await, server.http_client());
     let logo =
-        page.call("UploadImage", json!({ "content": "iVBORw0KGgo=" })).await["imageId"].take();
+        page.call_json("UploadImage", json!({ "content": "iVBORw0KGgo=" })).await["imageId"].take();
     let widget =
         json!({ "color": "#7A1FA2", "logo": logo, "texts": { "de": { "chatTitle": "Hallo" } } });
-    page.call("ApplyConfiguration", json!({ "document": json!({ "widget": widget }).to_string() }))
-        .await;
-    let status = page.call("GetSetupStatus", json!({})).await;
+    page.call_json(
+        "ApplyConfiguration",
+        json!({ "document": json!({ "widget": widget }).to_string() }),
+    )
+    .await;
+    let status = page.call_json("GetSetupStatus", json!({})).await;
     assert_eq!((&status["seenOrigins"], &status["hasConversations"]), (&Value::Null, &Value::Null));
 
     let path = format!("/v1/widget/{}", status["widgetKey"].as_str().expect("no key"));
@@ -97,7 +76,7 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
     assert_eq!((image.header("content-type"), image.body.len()), ("image/png", 8));
 
     let seen_origin =
-        async || page.call("GetSetupStatus", json!({})).await["seenOrigins"][0].take();
+        async || page.call_json("GetSetupStatus", json!({})).await["seenOrigins"][0].take();
     with_step_timeout("the origin of the shop", async {
         while seen_origin().await.is_null() {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
@@ -106,10 +85,23 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
     .await;
     let seen = seen_origin().await;
     assert_eq!((&seen["origin"], &seen["allowed"]), (&json!("https://shop.example"), &Value::Null));
-    page.call("ApplyConfiguration", json!({ "document": "origins: [https://shop.example]" })).await;
+    page.call_json("ApplyConfiguration", json!({ "document": "origins: [https://shop.example]" }))
+        .await;
     assert_eq!(seen_origin().await["allowed"], true);
 
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     visitor.start_conversation("Hello").await;
-    assert_eq!(page.call("GetSetupStatus", json!({})).await["hasConversations"], true);
+    assert_eq!(page.call_json("GetSetupStatus", json!({})).await["hasConversations"], true);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn key_survives_a_document_that_does_not_mention_its_bot() {
+    let server = TestServer::start().await;
+    let key =
+        server.caller(server.run_ctl(&["bots", "create", "CI", "--scope", "configure"]).trim());
+    let request = json!({ "document": "title: New\nqueues: [{ name: general }]", "prune": true });
+    for has_changes in [true, false] {
+        let applied = key.call_json("ApplyConfiguration", request.clone()).await;
+        assert_eq!(applied["changes"].is_array(), has_changes, "{applied}");
+    }
 }

@@ -1,9 +1,8 @@
 //! Applies a site's configuration from a document while agents are connected.
 
-use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
+use frontdesk_proto::v1::StartConversation;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_proto::v1::{AgentStatus, StartConversation};
 use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
@@ -31,23 +30,19 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
     // Both are connected before the configuration changes.
-    let mut unskilled_agent =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(1))
-            .await;
-    unskilled_agent.set_status(AgentStatus::Online).await;
-    let mut skilled_agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    skilled_agent.set_status(AgentStatus::Online).await;
+    let _unskilled_agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 1).await;
+    let mut skilled_agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
 
     let file = write_configuration(folder.path(), &first_guide_example());
-    let dry_run_output = run_ctl(&server, &["apply", "--prune", "-f", &file, "--dry-run"]);
+    let dry_run_output = server.run_ctl(&["apply", "--prune", "-f", &file, "--dry-run"]);
     assert!(
         dry_run_output.contains("+ queue tax") && dry_run_output.contains("not applied"),
         "{dry_run_output}"
     );
-    let apply_output = run_ctl(&server, &["apply", "--prune", "-f", &file]);
+    let apply_output = server.run_ctl(&["apply", "--prune", "-f", &file]);
     assert!(apply_output.contains("is in force"), "{apply_output}");
-    let repeated_apply_output = run_ctl(&server, &["apply", "--prune", "-f", &file]);
+    let repeated_apply_output = server.run_ctl(&["apply", "--prune", "-f", &file]);
     assert!(repeated_apply_output.starts_with("no changes"), "{repeated_apply_output}");
 
     skilled_agent
@@ -62,7 +57,7 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
     let id = visitor.request_or_panic(start).await.conversation_id;
     skilled_agent.wait_for_offer_and_accept(&id).await;
 
-    let explained = run_ctl_json(&server, &["explain", &id]);
+    let explained = server.run_ctl_json(&["explain", &id]);
     assert_eq!(
         (&explained["queue"], &explained["requiredSkills"]["tax"]),
         (&"tax".into(), &4.into())
@@ -86,7 +81,7 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = TestServer::start().await;
     let file = write_configuration(folder.path(), &first_guide_example());
-    run_ctl(&server, &["apply", "--prune", "-f", &file]);
+    server.run_ctl(&["apply", "--prune", "-f", &file]);
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let new_start_request = |page: &str, language: &str, text: &str| StartConversation {
         conversation_id: new_uuid(),
@@ -113,11 +108,9 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
     assert_eq!(other_conversation.queue, "general");
 
     let arguments = ["test-routing", "--text", "my vat", "--attribute", "tier=gold"];
-    assert_eq!(run_ctl(&server, &arguments).trim(), "tax");
-    let explanation = run_ctl_json(
-        &server,
-        &["test-routing", "--explain", "--text", "my vat", "--language", "de"],
-    );
+    assert_eq!(server.run_ctl(&arguments).trim(), "tax");
+    let explanation =
+        server.run_ctl_json(&["test-routing", "--explain", "--text", "my vat", "--language", "de"]);
     assert_eq!(explanation["queue"], "general");
     assert!(explanation["route"].is_null(), "without a matching rule, the default queue is used");
     let rejected_route = |nth: usize| {
@@ -137,10 +130,13 @@ async fn every_configuration_in_the_guide_is_valid() {
     let examples = guide_examples();
     assert!(examples.len() >= 2);
     for example in examples {
-        let dry_run_output = run_ctl(
-            &server,
-            &["apply", "--prune", "-f", &write_configuration(folder.path(), &example), "--dry-run"],
-        );
+        let dry_run_output = server.run_ctl(&[
+            "apply",
+            "--prune",
+            "-f",
+            &write_configuration(folder.path(), &example),
+            "--dry-run",
+        ]);
         assert!(dry_run_output.contains("not applied"), "{dry_run_output}");
     }
 }
@@ -153,27 +149,18 @@ async fn invalid_configuration_is_refused_with_its_line() {
         folder.path(),
         "queues:\n  - name: a\n  - { name: b, slots_per_chat: 500 }\n",
     );
-    let supervisor = server.supervisor_account();
-    let mut apply_output = build_frontdesk_command(
-        &server,
-        Some(&supervisor),
-        &["ctl", "apply", "--prune", "-f", &file],
-    );
-    let apply_output = apply_output.output().expect("cannot run the program");
-    let errors = String::from_utf8_lossy(&apply_output.stderr).into_owned();
-    assert_eq!(apply_output.status.code(), Some(1), "{errors}");
+    let arguments = ["apply", "--prune", "-f", &file];
+    let errors = server.try_ctl(&server.supervisor_account(), &arguments).unwrap_err();
     assert!(
         errors.contains(&format!("{file}:3:")) && errors.contains("slots_per_chat 500"),
         "{errors}"
     );
     assert!(
-        !run_ctl(&server, &["queues"]).contains("\nb "),
+        !server.run_ctl(&["queues"]).contains("\nb "),
         "a refused configuration must change nothing"
     );
 
-    let agent = server.agent_account(0);
-    let mut agent_output =
-        build_frontdesk_command(&server, Some(&agent), &["ctl", "apply", "--prune", "-f", &file]);
-    let agent_output = agent_output.output().expect("cannot run the program");
-    assert!(String::from_utf8_lossy(&agent_output.stderr).contains("supervisor"));
+    assert!(
+        server.try_ctl(&server.agent_account(0), &arguments).unwrap_err().contains("supervisor")
+    );
 }

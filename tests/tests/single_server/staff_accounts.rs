@@ -1,7 +1,6 @@
 //! Tests invitations, new passwords, own profiles and signing in without a site.
 
 use crate::is_in_data_folder;
-use crate::terminal_commands::{run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -10,25 +9,23 @@ use serde_json::{Value, json};
 const SIGNED_OUT_CLOSE_CODE: u32 = 4205;
 
 /// The status and the body of the answer. `token` may be empty.
-pub(crate) async fn post(
+pub(crate) async fn call(
     server: &TestServer,
     token: &str,
-    path: &str,
+    method: &str,
     body: Value,
 ) -> (u16, Value) {
-    let http = server.http_client();
-    let request = http.build_request_with_token(token, http::Method::POST, path);
-    let response = http.send_request(request, body.to_string().into()).await;
+    let response = server.caller(token).call_over_http(method, body).await;
     (response.status.as_u16(), response.parse_json_body())
 }
 
 fn create_link_token(server: &TestServer, command: &str, email: &str) -> String {
-    let link = run_ctl(server, &["agents", command, email]);
+    let link = server.run_ctl(&["agents", command, email]);
     link.trim().split_once("/console/#link=").expect("the output is no link").1.to_owned()
 }
 
 async fn sign_in_status(server: &TestServer, email: &str, password: &str) -> u16 {
-    post(server, "", "/v1/agent/sign-in", json!({ "email": email, "password": password })).await.0
+    call(server, "", "SignIn", json!({ "email": email, "password": password })).await.0
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -38,13 +35,13 @@ async fn invited_person_chooses_and_changes_the_password() {
     let replaced = create_link_token(&server, "reset-password", &email);
     let token = create_link_token(&server, "invite", &email);
     assert!(!is_in_data_folder(&server, &token));
-    assert_eq!(post(&server, "", "/v1/password-link", json!({ "token": replaced })).await.0, 404);
-    let (_, described) = post(&server, "", "/v1/password-link", json!({ "token": token })).await;
+    assert_eq!(call(&server, "", "ReadPasswordLink", json!({ "token": replaced })).await.0, 404);
+    let (_, described) = call(&server, "", "ReadPasswordLink", json!({ "token": token })).await;
     assert_eq!(described["link"]["email"], *email);
 
     let use_link = async |password: &str| {
         let body = json!({ "token": token, "password": password, "name": "Kim" });
-        post(&server, "", "/v1/password-link/use", body).await
+        call(&server, "", "UsePasswordLink", body).await
     };
     assert_eq!(use_link("short").await.0, 400);
     let (_, signed_in) = use_link("first password").await;
@@ -57,18 +54,18 @@ async fn invited_person_chooses_and_changes_the_password() {
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, old_token).await;
     let change_password = async |old: &str| {
         let body = json!({ "oldPassword": old, "newPassword": "second password" });
-        post(&server, old_token, "/v1/agent/password", body).await
+        call(&server, old_token, "ChangeOwnPassword", body).await
     };
     let (status, refusal) = change_password("a wrong password").await;
     assert_eq!((status, &refusal["reason"]), (403, &json!("wrong_password")));
     let (_, changed) = change_password("first password").await;
     assert_eq!(other_device.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);
     let new_token = changed["token"].as_str().expect("there is no token");
-    server.http_client().get_with_token(new_token, "/v1/agent/waiting").await.expect_ok();
+    server.caller(new_token).call_json("GetWaitingCount", json!({})).await;
     assert_eq!(sign_in_status(&server, &email, "first password").await, 401);
     assert_eq!(sign_in_status(&server, &email, "second password").await, 200);
     for action in ["create_password_link", "change_password"] {
-        let entries = run_ctl_json(&server, &["audit", "--action", action]);
+        let entries = server.run_ctl_json(&["audit", "--action", action]);
         assert_eq!(entries.as_array().map(Vec::len), Some(2), "{entries}");
     }
 }
@@ -83,11 +80,11 @@ async fn agent_changes_name_and_picture() {
             server.http_client().get(&format!("/v1/sites/{site}/agents/{id}/picture")).await;
         (answer.status.as_u16(), answer.header("content-type").to_owned())
     };
-    let change = async |body| post(&server, &signed_in.token, "/v1/agent/profile", body).await.0;
+    let change = async |body| call(&server, &signed_in.token, "ChangeOwnProfile", body).await.0;
     assert_eq!(change(json!({ "name": "Kim", "picture": "PHN2Zy8+" })).await, 400, "an SVG");
     assert_eq!(change(json!({ "name": "Kim", "picture": "iVBORw==" })).await, 200);
     assert_eq!(change(json!({ "name": "Kim Novak" })).await, 200);
-    assert!(run_ctl(&server, &["config", "get"]).contains("Kim Novak"));
+    assert!(server.run_ctl(&["config", "get"]).contains("Kim Novak"));
     assert_eq!(load_picture(&signed_in.site).await, (200, "image/png".into()));
     assert_eq!(load_picture("another-site").await.0, 204);
     assert_eq!(change(json!({ "name": "Kim Novak", "picture": "" })).await, 200);

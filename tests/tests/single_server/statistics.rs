@@ -1,8 +1,7 @@
 //! Tests the statistics of `frontdesk ctl statistics`.
 
-use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AgentStatus, CloseConversation, RateConversation};
+use frontdesk_proto::v1::{CloseConversation, RateConversation};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 
@@ -17,9 +16,7 @@ async fn serve_one_of_two_visitors(
     leaving_visitor.request_or_panic(CloseConversation { conversation_id: abandoned_id }).await;
     let mut visitor = TestConnection::connect_visitor(server, Transport::Grpc).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut agent =
-        TestConnection::connect_staff(server, Transport::Grpc, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(server, Transport::Grpc, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     (visitor, agent, id)
 }
@@ -34,7 +31,7 @@ async fn statistics_count_conversations_and_work() {
     let (score, comment) = (5, String::new());
     visitor.request_or_panic(RateConversation { conversation_id: id, score, comment }).await;
 
-    let statistics = run_ctl_json(&server, &["statistics", "--from", "1h", "--by", "queue,agent"]);
+    let statistics = server.run_ctl_json(&["statistics", "--from", "1h", "--by", "queue,agent"]);
     assert_eq!(statistics["conversationCount"], 2);
     let rows = statistics["rows"].as_array().expect("the statistics have no rows");
     let find_row = |has_agent: bool| {
@@ -57,7 +54,7 @@ async fn statistics_count_conversations_and_work() {
     let id = agent_row["key"][1].as_str().expect("the id is missing");
     assert_eq!(statistics["agentNames"][id], "Alex");
 
-    let csv = run_ctl(&server, &["statistics", "--from", "1h", "--by", "agent", "--format", "csv"]);
+    let csv = server.run_ctl(&["statistics", "--from", "1h", "--by", "agent", "--format", "csv"]);
     let mut lines = csv.lines().map(|line| line.split(',').collect::<Vec<_>>());
     let header = lines.next().expect("the CSV has no heading");
     let lines: Vec<_> = lines.collect();
@@ -68,7 +65,7 @@ async fn statistics_count_conversations_and_work() {
         .position(|name| *name == "wait_count")
         .expect("the heading has no such column");
     assert_eq!((lines[1][1], lines[1][column]), ("Alex", "1"));
-    let staffing = run_ctl_json(&server, &["staffing", "--from", "1h"]);
+    let staffing = server.run_ctl_json(&["staffing", "--from", "1h"]);
     let staffing = staffing.as_array().expect("the staffing report is not a JSON list");
     assert!(staffing.iter().any(|hour| hour["withoutAbandonment"]["agents"] == 1), "{staffing:?}");
     assert!(
@@ -81,7 +78,7 @@ async fn statistics_count_conversations_and_work() {
     );
     assert_eq!(agent_row["occupancy"].as_f64(), Some(0.25), "one chat uses one of four slots");
     let empty_statistics =
-        run_ctl_json(&server, &["statistics", "--from", "2000-01-01", "--to", "2000-01-02"]);
+        server.run_ctl_json(&["statistics", "--from", "2000-01-01", "--to", "2000-01-02"]);
     assert!(empty_statistics["rows"].is_null());
 }
 
@@ -100,7 +97,7 @@ async fn replay_applies_other_routing_rules() {
     };
     let rules = "default_queue: other\nqueues:\n  - name: other\n  - name: general\n";
     let rules = write_file("rules.yaml", rules);
-    let report = run_ctl_json(&server, &["replay", "--from", "1h", "--rules", &rules]);
+    let report = server.run_ctl_json(&["replay", "--from", "1h", "--rules", &rules]);
     let total = &report["total"];
     assert_eq!((&report["conversations"], &report["agents"]), (&2.into(), &1.into()), "{report}");
     assert_eq!((&total["real"]["served"], &total["real"]["abandoned"]), (&1.into(), &1.into()));
@@ -122,24 +119,24 @@ async fn replay_applies_other_routing_rules() {
         (0.into(), 2.into())
     );
     assert_eq!(total["replayed"]["served"], 1, "{report}");
-    let table = run_ctl(&server, &["replay", "--from", "1h", "--rules", &rules]);
+    let table = server.run_ctl(&["replay", "--from", "1h", "--rules", &rules]);
     assert!(table.contains("other") && table.contains("2 conversations, 1 agents"), "{table}");
 
     // A new agent in the rules counts as always available and serves the visitor who gave up.
     let rules_with_new_agent =
         "queues:\n  - name: other\nagents:\n  - { email: nova@b.example, name: Nova }\n";
-    let report = run_ctl_json(
-        &server,
-        &["replay", "--from", "1h", "--rules", &write_file("more.yaml", rules_with_new_agent)],
-    );
+    let report = server.run_ctl_json(&[
+        "replay",
+        "--from",
+        "1h",
+        "--rules",
+        &write_file("more.yaml", rules_with_new_agent),
+    ]);
     assert_eq!((&report["agents"], &report["newAgents"]), (&2.into(), &1.into()), "{report}");
     assert_eq!(report["total"]["replayed"]["served"], 2, "{report}");
 
     let invalid_rules = write_file("wrong.yaml", "queues:\n  - { name: a, slots_per_chat: 0 }\n");
-    let arguments = ["ctl", "replay", "--rules", &invalid_rules];
-    let output =
-        build_frontdesk_command(&server, Some(&server.supervisor_account()), &arguments).output();
-    let output = output.expect("cannot run the program");
-    let error_text = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(!output.status.success() && error_text.contains("wrong.yaml:2:"), "{error_text}");
+    let errors =
+        server.try_ctl(&server.supervisor_account(), &["replay", "--rules", &invalid_rules]);
+    assert!(errors.as_ref().is_err_and(|errors| errors.contains("wrong.yaml:2:")), "{errors:?}");
 }

@@ -26,12 +26,8 @@ impl SupervisionFixture {
         let mut visitor = TestConnection::connect_visitor(&server, transport).await;
         let mut agent =
             TestConnection::connect_staff(&server, transport, &server.agent_account(0)).await;
-        let mut supervisor = TestConnection::connect_staff(
-            &server,
-            Transport::WebSocketJson,
-            &server.supervisor_account(),
-        )
-        .await;
+        let mut supervisor =
+            TestConnection::connect_supervisor(&server, Transport::WebSocketJson).await;
         agent.set_status(AgentStatus::Online).await;
         let conversation_id = visitor.start_conversation("Hello").await.conversation_id;
         agent.wait_for_offer_and_accept(&conversation_id).await;

@@ -1,6 +1,5 @@
 //! Tests the live board of the supervisors.
 
-use crate::terminal_commands::run_ctl_json;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, BoardPush, BoardQueue, ConversationPhase, WatchBoard};
@@ -37,12 +36,8 @@ fn count_waiting(board: &BoardPush) -> u32 {
 #[tokio::test(flavor = "multi_thread")]
 async fn board_shows_queues_agents_and_conversations() {
     let server = TestServer::start().await;
-    let mut supervisor = TestConnection::connect_staff(
-        &server,
-        Transport::WebSocketJson,
-        &server.supervisor_account(),
-    )
-    .await;
+    let mut supervisor =
+        TestConnection::connect_supervisor(&server, Transport::WebSocketJson).await;
     supervisor.request_or_panic(WatchBoard { enabled: true }).await;
     let first_board = wait_for_board(&mut supervisor, "the first board", |_| true).await;
     assert_eq!((count_waiting(&first_board), first_board.conversations.len()), (0, 0));
@@ -85,8 +80,8 @@ async fn board_shows_queues_agents_and_conversations() {
     assert_eq!((queue.agents_online, queue.free_slots), (1, capacity - 1));
 
     // When nothing changes, the board must match the lists.
-    let queues = run_ctl_json(&server, &["queues"]);
-    let agents = run_ctl_json(&server, &["agents"]);
+    let queues = server.run_ctl_json(&["queues"]);
+    let agents = server.run_ctl_json(&["agents"]);
     let list_entries = |list: &serde_json::Value, key: &str| {
         list[key].as_array().expect("not a JSON list").clone()
     };

@@ -1,8 +1,7 @@
-//! Tests `frontdesk chat` and `frontdesk ctl`, and runs them for other tests.
+//! Tests `frontdesk chat` and `frontdesk ctl`.
 
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::process::TestProcess;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::TestServer;
 use serde_json::Value;
@@ -49,51 +48,14 @@ impl TerminalSession {
     }
 }
 
-/// Runs a terminal command against this server. The first word is the command's name.
-pub(crate) fn build_frontdesk_command(
-    server: &TestServer,
-    account: Option<&StaffAccount>,
-    arguments: &[&str],
-) -> Command {
-    let (command_name, other_arguments) = arguments.split_first().expect("the command has no name");
-    let mut command = Command::new(program_paths::frontdesk_program_path());
-    command.args([command_name, "--target", server.base_url()]);
-    if let Some(account) = account {
-        command.args(["--email", &account.email]);
-        command.env("FRONTDESK_PASSWORD", account.password.as_deref().unwrap_or_default());
-    }
-    command.args(other_arguments);
-    command
-}
-
-/// Runs `frontdesk ctl` and returns its output.
-pub(crate) fn run_ctl(server: &TestServer, arguments: &[&str]) -> String {
-    let supervisor = server.supervisor_account();
-    let output =
-        build_frontdesk_command(server, Some(&supervisor), &["ctl"]).args(arguments).output();
-    let output = output.expect("cannot run the program");
-    let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "ctl {arguments:?}: {errors}");
-    String::from_utf8(output.stdout).expect("the output is not UTF-8")
-}
-
-pub(crate) fn run_ctl_json(server: &TestServer, arguments: &[&str]) -> Value {
-    let output = run_ctl(server, &[&["-o", "json"], arguments].concat());
-    serde_json::from_str(&output).unwrap_or_else(|e| panic!("not JSON ({e}): {output}"))
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn visitor_and_agent_chat_in_terminals() {
     let server = TestServer::start().await;
     let agent_account = server.agent_account(0);
-    let mut agent = build_frontdesk_command(
-        &server,
-        Some(&agent_account),
-        &["chat", "--as", "agent", "--auto-accept"],
-    );
+    let mut agent =
+        server.terminal_command(Some(&agent_account), &["chat", "--as", "agent", "--auto-accept"]);
     let mut agent = TerminalSession::start(&mut agent);
-    let mut visitor =
-        build_frontdesk_command(&server, None, &["chat", "--as", "visitor", "--name", "Vera"]);
+    let mut visitor = server.terminal_command(None, &["chat", "--as", "visitor", "--name", "Vera"]);
     visitor.args(["--site-key", &server.ready_message().site_key]);
     let mut visitor = TerminalSession::start(&mut visitor);
     let conversation_line = visitor.wait_for_line("conversation ").await;
@@ -110,7 +72,7 @@ async fn visitor_and_agent_chat_in_terminals() {
     check_ctl_output(&server, &id);
     let supervisor = server.supervisor_account();
     let mut follower =
-        build_frontdesk_command(&server, Some(&supervisor), &["ctl", "-o", "json", "follow", &id]);
+        server.terminal_command(Some(&supervisor), &["ctl", "-o", "json", "follow", &id]);
     let mut follower = TerminalSession::start(&mut follower);
     let line = follower.wait_for_line("a quiet one").await;
     assert!(serde_json::from_str::<Value>(&line).is_ok(), "not a line of JSON: {line}");
@@ -125,18 +87,18 @@ async fn visitor_and_agent_chat_in_terminals() {
 }
 
 fn check_ctl_output(server: &TestServer, id: &str) {
-    assert!(run_ctl(server, &["agents"]).contains("online"));
-    let agents = run_ctl_json(server, &["agents"]);
+    assert!(server.run_ctl(&["agents"]).contains("online"));
+    let agents = server.run_ctl_json(&["agents"]);
     assert_eq!(agents["agents"][0]["status"], "AGENT_STATUS_ONLINE", "{agents}");
-    assert!(run_ctl(server, &["queues"]).contains("general"));
-    let queues = run_ctl_json(server, &["queues"]);
+    assert!(server.run_ctl(&["queues"]).contains("general"));
+    let queues = server.run_ctl_json(&["queues"]);
     assert!(queues["queues"].as_array().is_some_and(|q| q.len() >= 2), "{queues}");
-    let table = run_ctl(server, &["conversations", "--open"]);
+    let table = server.run_ctl(&["conversations", "--open"]);
     assert!(table.contains(id) && table.contains("assigned"), "{table}");
-    let list = run_ctl_json(server, &["conversations"]);
+    let list = server.run_ctl_json(&["conversations"]);
     assert_eq!(list["conversations"][0]["conversationId"], id, "{list}");
-    assert!(run_ctl(server, &["show", id]).contains("Loud and clear."));
-    let conversation = run_ctl_json(server, &["show", id]);
+    assert!(server.run_ctl(&["show", id]).contains("Loud and clear."));
+    let conversation = server.run_ctl_json(&["show", id]);
     assert_eq!(conversation["events"][0]["event"]["seq"], 1, "{conversation}");
 }
 
@@ -153,7 +115,7 @@ async fn ctl_errors_are_one_line() {
         (supervisor.clone(), vec!["ctl", "show", missing_id]),
         (supervisor, vec!["ctl", "show", "not-an-id"]),
     ] {
-        let output = build_frontdesk_command(&server, Some(&account), &arguments).output();
+        let output = server.terminal_command(Some(&account), &arguments).output();
         let output = output.expect("cannot run the program");
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(!output.status.success(), "{arguments:?} succeeded as {}", account.email);
@@ -167,7 +129,7 @@ async fn ctl_ends_quietly_when_nobody_reads_its_output() {
     let (reader, writer) = std::io::pipe().expect("cannot create a pipe");
     drop(reader);
     let supervisor = server.supervisor_account();
-    let mut command = build_frontdesk_command(&server, Some(&supervisor), &["ctl", "agents"]);
+    let mut command = server.terminal_command(Some(&supervisor), &["ctl", "agents"]);
     let output = command.stdout(writer).output().expect("cannot run the program");
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
     assert_eq!(output.status.code(), Some(141));

@@ -1,6 +1,6 @@
 //! Tests visitors in a terminal when the site requires consent.
 
-use crate::terminal_commands::{TerminalSession, build_frontdesk_command, run_ctl, run_ctl_json};
+use crate::terminal_commands::TerminalSession;
 use frontdesk_tests::server::TestServer;
 use std::process::Command;
 use std::time::Duration;
@@ -11,25 +11,22 @@ const CONSENT_QUESTION: &str =
 
 fn visitor_chat_command(server: &TestServer, extra_arguments: &[&str]) -> Command {
     let arguments = ["chat", "--as", "visitor", "--site-key", &server.ready_message().site_key];
-    let mut command =
-        build_frontdesk_command(server, None, &[&arguments, extra_arguments].concat());
+    let mut command = server.terminal_command(None, &[&arguments, extra_arguments].concat());
     command.env("LC_ALL", "en_GB.UTF-8");
     command
 }
 
 fn count_conversations(server: &TestServer) -> usize {
-    let list = run_ctl_json(server, &["conversations"]);
+    let list = server.run_ctl_json(&["conversations"]);
     list["conversations"].as_array().map_or(0, Vec::len)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn terminal_chat_starts_only_with_consent() {
     let server = TestServer::start().await;
-    let file = server.data_folder().join("desk.yaml");
     let document = "consent: { version: '2', text: { en: May we keep what you write?, de: x } }\n\
                     queues: [{ name: general }]\n";
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    server.replace_document(document);
 
     let mut refusing_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));
     refusing_visitor.wait_for_line(CONSENT_QUESTION).await;
@@ -70,6 +67,6 @@ async fn terminal_chat_starts_only_with_consent() {
 async fn assert_consent_is_stored(server: &TestServer, terminal: &mut TerminalSession) {
     let line = terminal.wait_for_line("conversation ").await;
     let id = line.split_whitespace().last().expect("the id is missing");
-    let conversation = run_ctl_json(server, &["show", id]);
+    let conversation = server.run_ctl_json(&["show", id]);
     assert_eq!(conversation["conversation"]["consent"]["version"], "2", "{line}");
 }

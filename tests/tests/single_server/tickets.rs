@@ -1,6 +1,5 @@
 //! Tests conversations that take long: parking and waking, fields, priorities and targets.
 
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::{Transport, TypedRequest};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::event::Body;
@@ -33,10 +32,7 @@ const TIMER_TIMEOUT: Duration = Duration::from_secs(60);
 /// The restart makes every role use the document from the first request on.
 async fn start_server_with(document: &str) -> TestServer {
     let mut server = TestServer::start().await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    server.replace_document(document);
     server.kill();
     server.start_again().await;
     server

@@ -53,11 +53,9 @@ fn run_ctl_queues(
     trusted_authority: &Path,
     extra_arguments: &[&str],
 ) -> Output {
-    let supervisor = server.supervisor_account();
-    Command::new(program_paths::frontdesk_program_path())
-        .args(["ctl", "queues", "--target", server.base_url(), "--email", &supervisor.email])
+    server
+        .terminal_command(Some(&server.supervisor_account()), &["ctl", "queues"])
         .args(extra_arguments)
-        .env("FRONTDESK_PASSWORD", supervisor.password.unwrap_or_default())
         .env("SSL_CERT_FILE", trusted_authority)
         .output()
         .expect("cannot run the program")

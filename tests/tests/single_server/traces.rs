@@ -5,9 +5,7 @@
 use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{
-    AgentStatus, Attachment, ClientBatch, ClientFrame, Hello, SendMessage, ServerBatch,
-};
+use frontdesk_proto::v1::{Attachment, ClientBatch, ClientFrame, Hello, SendMessage, ServerBatch};
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
@@ -40,9 +38,7 @@ async fn trace_follows_a_message_from_sender_to_recipient() {
     let transport = Transport::WebSocketProtobuf;
     let token = server.request_visitor_token().await.token;
     let mut visitor = TestConnection::connect_with_token(&server, transport, &token).await.0;
-    let mut agent =
-        TestConnection::connect_staff(&server, transport, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(&server, transport, 0).await;
     let id = visitor
         .start_conversation_with_attributes("Hello", Default::default())
         .await

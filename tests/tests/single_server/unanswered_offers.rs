@@ -15,15 +15,11 @@ const OFFER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(60);
 async fn expired_offer_goes_to_another_agent() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
     let mut silent_agent =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(0))
-            .await;
-    silent_agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
     let id = visitor.start_conversation("Anybody?").await.conversation_id;
     let offer = silent_agent.wait_for_offer(&id).await;
-    let mut second_agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(1)).await;
-    second_agent.set_status(AgentStatus::Online).await;
+    let mut second_agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 1).await;
     silent_agent.set_timeout(OFFER_EXPIRY_TIMEOUT);
     let closed = wait_for_offer_end(&mut silent_agent, &id).await;
     assert_eq!((&closed.offer_id, closed.outcome()), (&offer.offer_id, OfferOutcome::Expired));
@@ -44,9 +40,7 @@ async fn expired_offer_goes_to_another_agent() {
 async fn offer_is_withdrawn_when_the_visitor_leaves() {
     let server = TestServer::start().await;
     let mut agent =
-        TestConnection::connect_staff(&server, Transport::WebSocketJson, &server.agent_account(0))
-            .await;
-    agent.set_status(AgentStatus::Online).await;
+        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
     let id = visitor.start_conversation("Never mind").await.conversation_id;
     let offer = agent.wait_for_offer(&id).await;

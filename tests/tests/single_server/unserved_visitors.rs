@@ -1,11 +1,8 @@
 //! Tests visitors whom a queue does not serve: outside opening hours and when it is full.
 
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{
-    AgentStatus, ClosedReason, ConversationPhase, Event, ProvideContact, QueuedReason,
-};
+use frontdesk_proto::v1::{ClosedReason, ConversationPhase, Event, ProvideContact, QueuedReason};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -13,13 +10,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 const DAY_SECS: u64 = 86_400;
 /// The first day of 1970 was a Thursday.
 const WEEKDAYS: [&str; 7] = ["thu", "fri", "sat", "sun", "mon", "tue", "wed"];
-
-pub(crate) async fn apply_configuration(server: &TestServer, document: &str) {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(server, &["apply", "--prune", "-f", &file.display().to_string()]);
-}
 
 fn is_queued_event(event: &Event, queue: &str, reason: QueuedReason) -> bool {
     matches!(&event.body, Some(Body::Queued(q)) if q.queue == queue && q.reason() == reason)
@@ -35,7 +25,7 @@ async fn message_left_out_of_hours_reaches_an_agent() {
         "calendars:\n  - {{ name: office, zone: UTC, week: {{ {weekday}: ['12:00-13:00'] }} }}\n\
          queues:\n  - {{ name: general, hours: office }}\n"
     );
-    apply_configuration(&server, &document).await;
+    server.replace_document(&document);
 
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let id = visitor.start_conversation("Is anybody there?").await.conversation_id;
@@ -70,9 +60,7 @@ async fn message_left_out_of_hours_reaches_an_agent() {
     let is_queued_again = |e: &Event| is_queued_event(e, "general", QueuedReason::ContactProvided);
     visitor.wait_for_event("the conversation returns to its queue", is_queued_again).await;
 
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
     let state = agent.wait_for_offer_and_accept(&id).await;
     assert_eq!(state.phase(), ConversationPhase::Assigned);
     let history = agent.read_history(&id).await;
@@ -89,13 +77,10 @@ async fn message_left_out_of_hours_reaches_an_agent() {
 async fn full_queue_redirects_and_closed_queue_keeps_visitors() {
     let server = TestServer::start().await;
     // The queue does not open soon, and visitors can leave a message.
-    apply_configuration(
-        &server,
-        "calendars:\n  - { name: never, zone: Europe/Berlin, holidays: { 2099-01-01: ['09:00-10:00'] } }\n\
+    server.replace_document("calendars:\n  - { name: never, zone: Europe/Berlin, holidays: { 2099-01-01: ['09:00-10:00'] } }\n\
          queues:\n  - { name: general, max_waiting: 1, when_full: { queue: sales } }\n  \
          - { name: sales, hours: never, when_closed: callback }\n",
-    )
-    .await;
+    );
     let mut first = TestConnection::connect_visitor(&server, Transport::Grpc).await;
     first.start_conversation("I came first").await;
     let mut second = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;

@@ -1,8 +1,7 @@
 //! Tests blocking a visitor.
 
 use crate::is_in_data_folder;
-use crate::staff_accounts::post;
-use crate::terminal_commands::{run_ctl, run_ctl_json};
+use crate::staff_accounts::call;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -23,14 +22,17 @@ async fn blocked_visitor_cannot_chat_until_the_block_is_lifted_or_erased() {
     agent.set_status(AgentStatus::Online).await;
     let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
     let id = visitor.start_conversation("first").await.conversation_id;
-    let (path, body) =
-        (format!("/v1/conversations/{id}/block"), json!({ "reason": REASON, "duration": "3600s" }));
+    let body = json!({ "conversationId": id, "reason": REASON, "duration": "3600s" });
     let offer = agent.wait_for_offer(&id).await;
-    assert_eq!(post(&server, &token, &path, body.clone()).await.0, 403, "an offer is not enough");
+    assert_eq!(
+        call(&server, &token, "BlockVisitor", body.clone()).await.0,
+        403,
+        "an offer is not enough"
+    );
     agent.accept_offer(&offer).await;
     let other_id = visitor.start_conversation("second").await.conversation_id;
 
-    let (_, block) = post(&server, &token, &path, body).await;
+    let (_, block) = call(&server, &token, "BlockVisitor", body).await;
     let visitor_id = block["visitor"]["id"].as_str().expect("the answer is no block");
     for conversation in [&id, &other_id] {
         visitor
@@ -51,14 +53,14 @@ async fn blocked_visitor_cannot_chat_until_the_block_is_lifted_or_erased() {
         );
     }
     assert!(visitor.request_reply(Request::Send(new_message(&id, "more"))).await.is_err());
-    assert!(run_ctl(&server, &["blocks", "list"]).contains(REASON));
-    let entries = run_ctl_json(&server, &["audit", "--action", "block_visitor"]);
+    assert!(server.run_ctl(&["blocks", "list"]).contains(REASON));
+    let entries = server.run_ctl_json(&["audit", "--action", "block_visitor"]);
     assert_eq!(entries[0]["details"]["conversation"], *id);
 
-    run_ctl(&server, &["blocks", "lift", visitor_id]);
+    server.run_ctl(&["blocks", "lift", visitor_id]);
     visitor.start_conversation("sorry").await;
-    run_ctl(&server, &["blocks", "add", &id, "--reason", REASON, "--for", "1d"]);
+    server.run_ctl(&["blocks", "add", &id, "--reason", REASON, "--for", "1d"]);
     assert!(is_in_data_folder(&server, REASON));
-    run_ctl(&server, &["visitor", "erase", visitor_id]);
+    server.run_ctl(&["visitor", "erase", visitor_id]);
     assert!(!is_in_data_folder(&server, REASON));
 }

@@ -1,6 +1,5 @@
 //! Tests the export and the erasure of a visitor's data, and the consent of visitors.
 
-use crate::terminal_commands::{build_frontdesk_command, run_ctl, run_ctl_json};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -173,18 +172,15 @@ async fn visitor_data_is_exported_and_erased_completely() {
 
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let export_folder = folder.path().join("export");
-    run_ctl(
-        &server,
-        &[
-            "visitor",
-            "export",
-            EMAIL_MARKER,
-            "--output-folder",
-            &export_folder.display().to_string(),
-        ],
-    );
+    server.run_ctl(&[
+        "visitor",
+        "export",
+        EMAIL_MARKER,
+        "--output-folder",
+        &export_folder.display().to_string(),
+    ]);
     check_exported_files(&export_folder);
-    let dry_run = run_ctl_json(&server, &["visitor", "erase", EMAIL_MARKER, "--dry-run"]);
+    let dry_run = server.run_ctl_json(&["visitor", "erase", EMAIL_MARKER, "--dry-run"]);
     assert_eq!(
         (&dry_run["conversationCount"], &dry_run["attachmentCount"]),
         (&2.into(), &1.into())
@@ -194,19 +190,10 @@ async fn visitor_data_is_exported_and_erased_completely() {
         history_before,
         "a dry run must change nothing"
     );
-    let agent_account = server.agent_account(0);
-    let refused = build_frontdesk_command(
-        &server,
-        Some(&agent_account),
-        &["ctl", "visitor", "erase", EMAIL_MARKER],
-    )
-    .output();
-    assert!(
-        !refused.expect("cannot run the program").status.success(),
-        "an agent must not erase data"
-    );
+    let refused = server.try_ctl(&server.agent_account(0), &["visitor", "erase", EMAIL_MARKER]);
+    refused.expect_err("an agent must not erase data");
 
-    let erasure = run_ctl_json(&server, &["visitor", "erase", EMAIL_MARKER]);
+    let erasure = server.run_ctl_json(&["visitor", "erase", EMAIL_MARKER]);
     assert_eq!(
         (&erasure["conversationCount"], &erasure["attachmentCount"]),
         (&2.into(), &1.into())
@@ -232,16 +219,17 @@ async fn visitor_data_is_exported_and_erased_completely() {
         ErrorCode::FailedPrecondition
     );
 
-    let repeated_erasure = run_ctl_json(
-        &server,
-        &["visitor", "erase", erasure["visitorIds"][0].as_str().expect("the id is missing")],
-    );
+    let repeated_erasure = server.run_ctl_json(&[
+        "visitor",
+        "erase",
+        erasure["visitorIds"][0].as_str().expect("the id is missing"),
+    ]);
     assert!(
         repeated_erasure["conversationCount"].is_null()
             && repeated_erasure["attachmentCount"].is_null(),
         "{repeated_erasure}"
     );
-    let audit_log = run_ctl(&server, &["-o", "json", "audit", "--action", "erase_visitor"]);
+    let audit_log = server.run_ctl(&["-o", "json", "audit", "--action", "erase_visitor"]);
     assert!(
         audit_log.contains(erasure["visitorIds"][0].as_str().expect("the id is missing"))
             && !audit_log.contains(EMAIL_MARKER)
@@ -253,8 +241,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
         "data left after the server stopped"
     );
     server.start_again().await;
-    let mut supervisor =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.supervisor_account()).await;
+    let mut supervisor = TestConnection::connect_supervisor(&server, Transport::Grpc).await;
     assert_eq!(event_seqs(&supervisor.read_history(&closed_id).await), event_seqs(&history_after));
     supervisor.subscribe_to_conversation(&other_id).await;
     supervisor.wait_for_message("not to be forgotten").await;
@@ -264,12 +251,9 @@ async fn visitor_data_is_exported_and_erased_completely() {
 #[tokio::test(flavor = "multi_thread")]
 async fn start_requires_consent_to_the_current_version() {
     let server = TestServer::start().await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
     let document = "consent: { version: '2', text: { en: May we keep what you write? } }\n\
         queues: [{ name: general }]\n";
-    std::fs::write(&file, document).expect("cannot write the file");
-    run_ctl(&server, &["apply", "--prune", "-f", &file.display().to_string()]);
+    server.replace_document(document);
     let token = server.request_visitor_token().await.token;
     let (mut visitor, welcome) =
         TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
@@ -297,6 +281,6 @@ async fn start_requires_consent_to_the_current_version() {
     };
     let consent = started.consent.expect("the start event has no consent");
     assert_eq!(consent.accepted_at, events[0].event.as_ref().expect("the push has no event").at);
-    let conversation = run_ctl_json(&server, &["show", &id]);
+    let conversation = server.run_ctl_json(&["show", &id]);
     assert_eq!(conversation["conversation"]["consent"]["version"], "2");
 }

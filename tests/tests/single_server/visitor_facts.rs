@@ -1,12 +1,11 @@
 //! Tests what the staff learns about visitors besides their messages.
 
 use crate::is_in_data_folder;
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentStatus, StartConversation, Typing, WaitingCount};
+use frontdesk_proto::v1::{AgentStatus, GetWaitingCountRequest, StartConversation, Typing};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -30,8 +29,7 @@ async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
     let start = StartConversation { time_zone: "Asia/Kolkata".into(), ..Default::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
     wait_until("one visitor waits", || async {
-        let answer = http.get_with_token(&token, "/v1/agent/waiting").await.expect_ok();
-        (answer.parse_json_body::<WaitingCount>().waiting == 1).then_some(())
+        (server.caller(&token).call(GetWaitingCountRequest {}).await.waiting == 1).then_some(())
     })
     .await;
 
@@ -83,9 +81,7 @@ async fn staff_sees_unsent_text_only_if_the_site_allows_it() {
     agent.wait_for_offer_and_accept(&id).await;
     assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "");
 
-    let file = server.data_folder().join("desk.yaml");
-    std::fs::write(&file, "widget: { show_typing_text: true }").expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    server.apply_document("widget: { show_typing_text: true }");
     assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "my draft");
     assert_eq!(type_text(&mut visitor, &mut agent, &id, &"€".repeat(900)).await, "€".repeat(166));
     assert_eq!(type_text(&mut agent, &mut visitor, &id, "my draft").await, "");

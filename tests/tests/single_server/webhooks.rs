@@ -1,25 +1,23 @@
 //! Tests webhooks and `frontdesk ctl webhooks` with a receiver that accepts, refuses or is late.
 
-use crate::terminal_commands::{run_ctl, run_ctl_json};
-use frontdesk_client::{AdminClient, Chat, Client, Login};
+use frontdesk_client::{Chat, Client, Login};
 use frontdesk_proto::v1::{
     Audience, Event, ListAuditEntriesRequest, ListWebhooksRequest, RetryWebhookRequest,
     TestWebhookRequest, WebhookState, WebhookStatus,
 };
+use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::message_text;
-use frontdesk_tests::webhook_receiver::{
-    WebhookReceiver, add_webhook, apply_document, connect_supervisor, read_journal,
-};
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use http::StatusCode;
 use std::time::{Duration, Instant};
 
 /// A server with the webhook `crm`, which gets all events.
 struct WebhookSite {
     server: TestServer,
-    admin: AdminClient,
+    supervisor: TestCaller,
     receiver: WebhookReceiver,
     secret: String,
 }
@@ -27,11 +25,11 @@ struct WebhookSite {
 impl WebhookSite {
     async fn start(options: ServerOptions) -> Self {
         let server = options.with_setting("courier.check_secs", 1).start_server().await;
-        let mut admin = connect_supervisor(&server).await;
+        let supervisor = server.supervisor().await;
         let receiver = WebhookReceiver::start(Duration::from_millis(10)).await;
         let fields = format!("url: '{}', audience: internal", receiver.url());
-        let secret = add_webhook(&mut admin, "crm", &fields).await;
-        Self { server, admin, receiver, secret }
+        let secret = add_webhook(&server, "crm", &fields);
+        Self { server, supervisor, receiver, secret }
     }
 
     async fn start_chat(&self, texts: &[&str]) -> Chat {
@@ -46,27 +44,20 @@ impl WebhookSite {
 
     async fn wait_for_state(&self, state: WebhookState) -> WebhookStatus {
         wait_until(format!("the webhook is {state:?}"), || async move {
-            let list = self.admin.clone().list_webhooks(ListWebhooksRequest {}).await;
-            let status = list.expect("cannot list the webhooks").into_inner().webhooks.remove(0);
+            let status = self.supervisor.call(ListWebhooksRequest {}).await.webhooks.remove(0);
             (status.state() == state).then_some(status)
         })
         .await
     }
 
     /// Waits for the conversation's last event, and returns all that the receiver has accepted.
-    async fn wait_for_delivery(&mut self, conversation: &str) -> Vec<Event> {
-        let head = read_journal(&mut self.admin, conversation).await.len();
+    async fn wait_for_delivery(&self, conversation: &str) -> Vec<Event> {
+        let head = self.supervisor.read_journal(conversation).await.len();
         self.receiver.wait_for_event(conversation, head as u32).await
     }
 
-    async fn run_test_request(&mut self) -> String {
-        let answer = self.admin.test_webhook(TestWebhookRequest { name: "crm".into() }).await;
-        answer.expect("cannot test the webhook").into_inner().error
-    }
-
-    async fn retry(&mut self) {
-        let request = RetryWebhookRequest { name: "crm".into() };
-        self.admin.retry_webhook(request).await.expect("cannot retry");
+    async fn retry(&self) {
+        self.supervisor.call(RetryWebhookRequest { name: "crm".into() }).await;
     }
 
     fn refuse_text(&self, text: &'static str) {
@@ -85,24 +76,24 @@ fn texts(events: &[Event]) -> Vec<&str> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_webhook_gets_the_events_that_it_selects() {
-    let mut site = WebhookSite::start(ServerOptions::default()).await;
+    let site = WebhookSite::start(ServerOptions::default()).await;
     let mut receivers = Vec::new();
     for (name, filter) in
         [("public", ""), ("ends", ", events: [closed]"), ("pager", ", only_from_rules: true")]
     {
         let receiver = WebhookReceiver::start(Duration::ZERO).await;
-        add_webhook(&mut site.admin, name, &format!("url: '{}'{filter}", receiver.url())).await;
+        add_webhook(&site.server, name, &format!("url: '{}'{filter}", receiver.url()));
         receivers.push(receiver);
     }
     let rule = "rules: [{ name: page, on: started, do: [{ webhook: pager }] }]";
-    apply_document(&mut site.admin, rule).await;
+    site.server.apply_document(rule);
     let is_fired =
         |event: &Event| event.body.as_ref().is_some_and(|b| b.type_name() == "rule_fired");
     let site_ref = &site;
     let (id, journal) = wait_until("the rule fires", || async move {
         let chat = site_ref.start_chat(&["Größe 42?", "Hello?"]).await;
         chat.close().await.expect("cannot close the chat");
-        let journal = read_journal(&mut site_ref.admin.clone(), chat.id()).await;
+        let journal = site_ref.supervisor.read_journal(chat.id()).await;
         journal.iter().any(is_fired).then(|| (chat.id().to_owned(), journal))
     })
     .await;
@@ -128,35 +119,34 @@ async fn each_webhook_gets_the_events_that_it_selects() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rotated_secret_signs_beside_the_previous_one_and_is_shown_nowhere() {
-    let mut site = WebhookSite::start(ServerOptions::default()).await;
+    let site = WebhookSite::start(ServerOptions::default()).await;
     let create = |overlap| {
         let arguments = ["webhooks", "create-secret", "crm", "--expire-previous-in", overlap];
-        run_ctl(&site.server, &arguments).trim().to_owned()
+        site.server.run_ctl(&arguments).trim().to_owned()
     };
     let signers = |secrets: &[&String]| -> Vec<bool> {
-        assert!(run_ctl(&site.server, &["webhooks", "test", "crm"]).contains("accepted"));
+        assert!(site.server.run_ctl(&["webhooks", "test", "crm"]).contains("accepted"));
         let request = site.receiver.requests().pop().expect("no request has arrived");
         secrets.iter().map(|secret| request.is_signed_with(secret)).collect()
     };
     let second = create("1h");
-    apply_document(&mut site.admin, "title: Another title").await;
+    site.server.apply_document("title: Another title");
     assert_eq!(signers(&[&site.secret, &second]), [true, true]);
     let third = create("0s");
     assert_eq!(signers(&[&site.secret, &second, &third]), [false, false, true]);
 
-    let entries = site.admin.list_audit_entries(ListAuditEntriesRequest::default()).await;
-    let entries = entries.expect("cannot read the audit log").into_inner().entries;
+    let entries = site.supervisor.call(ListAuditEntriesRequest::default()).await.entries;
     let count =
         |action| entries.iter().filter(|e| e.action == action && e.subject == "crm").count();
     assert_eq!((count("create_webhook_secret"), count("test_webhook")), (3, 2));
-    let document = run_ctl(&site.server, &["config", "get"]);
+    let document = site.server.run_ctl(&["config", "get"]);
     assert!(document.contains("crm") && !document.contains("secret"), "{document}");
     assert!(!format!("{entries:?}").contains(&third["whsec_".len()..]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_event_holds_up_only_its_conversation_until_it_is_skipped() {
-    let mut site = WebhookSite::start(ServerOptions::default()).await;
+    let site = WebhookSite::start(ServerOptions::default()).await;
     site.refuse_text("bad");
     let held = site.start_chat(&["first", "bad", "third"]).await;
     let status = site.wait_for_state(WebhookState::Failing).await;
@@ -164,14 +154,14 @@ async fn refused_event_holds_up_only_its_conversation_until_it_is_skipped() {
     let other = site.start_chat(&["one", "two"]).await;
     assert_eq!(texts(&site.wait_for_delivery(other.id()).await), ["one", "two"]);
     assert_eq!(texts(&site.receiver.accepted_events(held.id())), ["first"]);
-    assert!(run_ctl(&site.server, &["webhooks", "list"]).contains("status 500"));
+    assert!(site.server.run_ctl(&["webhooks", "list"]).contains("status 500"));
 
-    assert_eq!(run_ctl_json(&site.server, &["webhooks", "skip", "crm"])["conversations"], 1);
+    assert_eq!(site.server.run_ctl_json(&["webhooks", "skip", "crm"])["conversations"], 1);
     assert_eq!(texts(&site.wait_for_delivery(held.id()).await), ["first", "third"]);
     site.wait_for_state(WebhookState::Working).await;
 
     site.refuse_text("nothing");
-    run_ctl(&site.server, &["webhooks", "replay", "crm", "--from", "1h"]);
+    site.server.run_ctl(&["webhooks", "replay", "crm", "--from", "1h"]);
     wait_until("the replay of all events", || async {
         let events = site.receiver.accepted_events(held.id());
         texts(&events).ends_with(&["first", "bad", "third"]).then_some(())
@@ -189,25 +179,25 @@ async fn failed_event_is_repeated_and_is_stuck_after_three_days() {
     site.server.kill();
     clock.set_error(0);
     site.server.start_again().await;
-    site.admin = connect_supervisor(&site.server).await;
+    site.supervisor = site.server.supervisor().await;
     assert_eq!(site.wait_for_state(WebhookState::Stuck).await.stuck, 1);
     let mut refused = site.receiver.requests();
     refused.retain(|request| request.status.is_server_error());
     assert!(refused.len() > 1 && refused.iter().all(|request| request.id() == refused[0].id()));
 
     site.refuse_text("nothing");
-    assert_eq!(run_ctl_json(&site.server, &["webhooks", "retry", "crm"])["conversations"], 1);
+    assert_eq!(site.server.run_ctl_json(&["webhooks", "retry", "crm"])["conversations"], 1);
     assert_eq!(texts(&site.wait_for_delivery(&id).await), ["bad", "second"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn erased_conversation_delivers_only_its_erasure() {
-    let mut site = WebhookSite::start(ServerOptions::default()).await;
+    let site = WebhookSite::start(ServerOptions::default()).await;
     site.receiver.answer_with(|_| StatusCode::TEMPORARY_REDIRECT);
     let chat = site.start_chat(&["My address is Elm Street 3"]).await;
     site.wait_for_state(WebhookState::Failing).await;
     let visitor = chat.initial_state().visitor.as_ref().expect("the chat has no visitor");
-    run_ctl(&site.server, &["visitor", "erase", &visitor.id]);
+    site.server.run_ctl(&["visitor", "erase", &visitor.id]);
     site.refuse_text("nothing");
     site.retry().await;
     let events = site.wait_for_delivery(chat.id()).await;
@@ -219,7 +209,7 @@ async fn erased_conversation_delivers_only_its_erasure() {
 async fn dead_receiver_causes_no_storm_and_loses_nothing() {
     /// The failures before the webhook slows down, and the deliveries that are then under way.
     const FIRST_ATTEMPTS: usize = 2 * 64;
-    let mut site = WebhookSite::start(ServerOptions::default()).await;
+    let site = WebhookSite::start(ServerOptions::default()).await;
     site.receiver.answer_with(|_| StatusCode::SERVICE_UNAVAILABLE);
     let started_at = Instant::now();
     let mut ids = Vec::new();
@@ -244,7 +234,8 @@ async fn dead_receiver_causes_no_storm_and_loses_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn operator_can_close_this_machine_to_webhooks() {
     let options = ServerOptions::default().with_setting("courier.webhook_allowed_networks", "[]");
-    let mut site = WebhookSite::start(options).await;
-    assert!(site.run_test_request().await.starts_with("the address is not public"));
+    let site = WebhookSite::start(options).await;
+    let result = site.supervisor.call(TestWebhookRequest { name: "crm".into() }).await;
+    assert!(result.error.starts_with("the address is not public"));
     assert_eq!(site.receiver.request_count(), 0);
 }

@@ -17,11 +17,27 @@ demo shop is not unless it is asked for.
 {{- end }}
 {{- end }}
 
-{{/* The services of the protocol over gRPC; reflection is not for the outside. */}}
+{{/* The services of the protocol over gRPC; reflection is not for the outside. tests/chart compares them with the schema. */}}
 {{- define "frontdesk.grpcServices" -}}
-- frontdesk.v1.ChatService
+- frontdesk.v1.AccountService
+- frontdesk.v1.ApiKeyService
+- frontdesk.v1.AuditService
 - frontdesk.v1.AuthService
-- frontdesk.v1.AdminService
+- frontdesk.v1.BlockService
+- frontdesk.v1.ChatService
+- frontdesk.v1.ConfigurationService
+- frontdesk.v1.ConversationLinkService
+- frontdesk.v1.ConversationService
+- frontdesk.v1.IdentitySecretService
+- frontdesk.v1.ImageService
+- frontdesk.v1.MailServerService
+- frontdesk.v1.PasswordLinkService
+- frontdesk.v1.RoutingService
+- frontdesk.v1.RuleResultService
+- frontdesk.v1.SearchService
+- frontdesk.v1.StatisticsService
+- frontdesk.v1.VisitorDataService
+- frontdesk.v1.WebhookService
 {{- end }}
 
 {{/* The name in the certificate that gateways show to the proxy; a pattern is no name. */}}

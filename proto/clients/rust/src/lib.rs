@@ -2,18 +2,18 @@
 //!
 //! Start with [`Client`] and [`Login`]. A [`Chat`] hands out each event once and in order, and
 //! stores each message once, however often the connection breaks. [`v1`] has the protocol's types.
-//! [`verify_webhook`] checks the requests of a webhook.
+//! [`ApiClient`] makes every call of the API, and [`verify_webhook`] checks the requests of a webhook.
 //!
 //! The lower layers are for programs with thousands of connections, and for tests of the server:
 //!
 //! - [`ClientSession`] reconnects, resumes and repeats. It has no task of its own, and reports
 //!   every breach of the order of events.
 //! - [`GatewayConnection`] sends and receives batches over any [`Transport`].
-//! - [`TokenClient`] signs in, and [`connect_admin_client`] calls the admin service.
+//! - [`TokenClient`] signs in.
 
 #![warn(missing_docs)]
 
-mod admin_client;
+mod api_client;
 mod attachment_upload;
 mod client;
 mod codec;
@@ -34,7 +34,7 @@ mod typed_request;
 mod webhooks;
 mod websocket;
 
-pub use admin_client::{AdminClient, BearerTokenInterceptor, connect_admin_client};
+pub use api_client::ApiClient;
 pub use attachment_upload::{UploadError, upload_attachment};
 pub use client::{
     AssignedChats, Chat, Client, ClientError, ClientNotice, ClientNotices, MessageBuilder,
@@ -44,7 +44,7 @@ pub use codec::{FrameEncodeError, Transport};
 pub use connection::{BatchReceiver, BatchSender, ConnectError, GatewayConnection};
 pub use disconnect::{DisconnectReason, ReconnectAdvice};
 pub use event_order::EventOrderViolation;
-pub use frontdesk_schema::{protobuf_time, v1};
+pub use frontdesk_schema::{grpc_error, method, protobuf_time, v1};
 pub use gateway_address::{GatewayAddress, GatewayAddressError, GrpcConnector};
 pub use login::Login;
 pub use session::{
@@ -52,7 +52,7 @@ pub use session::{
     TooManyRequestsError,
 };
 pub use tls::TlsServerName;
-pub use token_client::{TokenClient, TokenError, build_request_with_timeout};
+pub use token_client::{TokenClient, TokenError};
 pub use typed_request::TypedRequest;
 pub use webhooks::{WebhookError, verify_webhook};
 

@@ -1,23 +1,21 @@
 //! Gets tokens for visitors and staff, over gRPC or HTTP.
 
+use crate::api_client::{ApiClient, CALL_DEADLINE};
 use crate::connection::ConnectError;
 use crate::gateway_address::{GatewayAddress, GatewayAddressError};
 use crate::{http_post, proof_of_work};
 use bytes::Bytes;
 use frontdesk_schema::grpc_retry::{RETRY_DELAY_METADATA, grpc_retry_delay};
+use frontdesk_schema::method::UnaryRequest;
 use frontdesk_schema::v1::{
     Error, ErrorCode, IssueVisitorChallengeRequest, IssueVisitorTokenRequest, ProofOfWork,
     SignInRequest, Token, VisitorChallenge,
 };
-use http::uri::PathAndQuery;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::time::Duration;
-use tonic::transport::Channel;
-use tonic::{Code, Request, Status};
+use tonic::{Code, Status};
 
-/// The longest one call may take; hashing passwords takes its time.
-const CALL_DEADLINE: Duration = Duration::from_secs(15);
 /// Tries of one call while the server is away or busy.
 const MAX_CALL_ATTEMPTS: u32 = 6;
 /// The pause after the first try; doubled after each.
@@ -25,23 +23,9 @@ const FIRST_RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// A call fails when the server asks for a longer pause, so that the caller can tell the person.
 const MAX_REQUESTED_PAUSE: Duration = Duration::from_secs(10);
 
-/// The paths of one call of `AuthService`.
-#[derive(Clone, Copy)]
-struct AuthCallPaths {
-    grpc: &'static str,
-    http: &'static str,
-}
-
-const VISITOR_TOKEN: AuthCallPaths = AuthCallPaths {
-    grpc: "/frontdesk.v1.AuthService/IssueVisitorToken",
-    http: "/v1/visitor/token",
-};
-const VISITOR_CHALLENGE: AuthCallPaths = AuthCallPaths {
-    grpc: "/frontdesk.v1.AuthService/IssueVisitorChallenge",
-    http: "/v1/visitor/challenge",
-};
-const SIGN_IN: AuthCallPaths =
-    AuthCallPaths { grpc: "/frontdesk.v1.AuthService/SignIn", http: "/v1/agent/sign-in" };
+const VISITOR_TOKEN_PATH: &str = "/v1/auth:issueVisitorToken";
+const VISITOR_CHALLENGE_PATH: &str = "/v1/auth:issueVisitorChallenge";
+const SIGN_IN_PATH: &str = "/v1/auth:signIn";
 
 /// Why there is no token.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -77,19 +61,23 @@ pub struct TokenClient(TokenTransport);
 
 #[derive(Debug, Clone)]
 enum TokenTransport {
-    Grpc(Channel),
+    Grpc(ApiClient),
     Http(GatewayAddress),
 }
 
 impl TokenClient {
     /// Uses gRPC, and connects when it is first used. Clones share one connection.
     pub fn new(address: &GatewayAddress) -> Result<Self, TokenError> {
-        Ok(Self(TokenTransport::Grpc(address.create_lazy_grpc_channel()?)))
+        Ok(Self(TokenTransport::Grpc(ApiClient::without_token(
+            address.create_lazy_grpc_channel()?,
+        ))))
     }
 
     /// Uses gRPC, and connects at once: a server that cannot be reached is an error here.
     pub async fn connect(address: &GatewayAddress) -> Result<Self, ConnectError> {
-        Ok(Self(TokenTransport::Grpc(address.connect_grpc_channel().await?)))
+        Ok(Self(TokenTransport::Grpc(ApiClient::without_token(
+            address.connect_grpc_channel().await?,
+        ))))
     }
 
     /// Uses HTTP/1 with one connection per call. This works below a path and behind any proxy.
@@ -120,7 +108,7 @@ impl TokenClient {
         &self,
         request: &SignInRequest,
     ) -> Result<Token, TokenError> {
-        Ok(self.call_with_retries(SIGN_IN, request).await?)
+        Ok(self.call_with_retries(SIGN_IN_PATH, request).await?)
     }
 
     /// Adds a proof of work if the site asks for one.
@@ -128,18 +116,18 @@ impl TokenClient {
         &self,
         mut request: IssueVisitorTokenRequest,
     ) -> Result<Token, TokenError> {
-        match self.call_with_retries(VISITOR_TOKEN, &request).await {
+        match self.call_with_retries(VISITOR_TOKEN_PATH, &request).await {
             Err(status) if status.code() == Code::FailedPrecondition => {}
             answer => return Ok(answer?),
         }
         request.proof = Some(self.solve_challenge(request.site_key.clone()).await?);
-        Ok(self.call_with_retries(VISITOR_TOKEN, &request).await?)
+        Ok(self.call_with_retries(VISITOR_TOKEN_PATH, &request).await?)
     }
 
     async fn solve_challenge(&self, site_key: String) -> Result<ProofOfWork, Status> {
         let request = IssueVisitorChallengeRequest { site_key };
         let VisitorChallenge { challenge, seed, difficulty_bits, .. } =
-            self.call_with_retries(VISITOR_CHALLENGE, &request).await?;
+            self.call_with_retries(VISITOR_CHALLENGE_PATH, &request).await?;
         let search = move || proof_of_work::find_nonce(&seed, difficulty_bits);
         let nonce = tokio::task::spawn_blocking(search).await.ok().flatten();
         let nonce =
@@ -147,10 +135,9 @@ impl TokenClient {
         Ok(ProofOfWork { challenge, nonce })
     }
 
-    async fn call_with_retries<Q, A>(&self, paths: AuthCallPaths, request: &Q) -> Result<A, Status>
+    async fn call_with_retries<R>(&self, http_path: &str, request: &R) -> Result<R::Answer, Status>
     where
-        Q: prost::Message + Serialize + Clone + 'static,
-        A: prost::Message + DeserializeOwned + Default + 'static,
+        R: UnaryRequest<Answer: DeserializeOwned> + Serialize + Clone,
     {
         let mut pause = FIRST_RETRY_PAUSE;
         let mut attempts = 0;
@@ -158,11 +145,9 @@ impl TokenClient {
             attempts += 1;
             // Boxed, so that a task that signs in once does not keep this memory.
             let answer = match &self.0 {
-                TokenTransport::Grpc(channel) => {
-                    Box::pin(call_over_grpc(channel.clone(), paths.grpc, request.clone())).await
-                }
+                TokenTransport::Grpc(api) => Box::pin(api.call(request.clone())).await,
                 TokenTransport::Http(address) => {
-                    Box::pin(call_over_http(address, paths.http, request)).await
+                    Box::pin(call_over_http(address, http_path, request)).await
                 }
             };
             let status = match answer {
@@ -180,17 +165,6 @@ impl TokenClient {
             pause *= 2;
         }
     }
-}
-
-async fn call_over_grpc<Q, A>(channel: Channel, path: &'static str, request: Q) -> Result<A, Status>
-where
-    Q: prost::Message + 'static,
-    A: prost::Message + Default + 'static,
-{
-    let mut grpc = tonic::client::Grpc::new(channel);
-    grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
-    let (path, codec) = (PathAndQuery::from_static(path), tonic_prost::ProstCodec::default());
-    Ok(grpc.unary(build_request_with_timeout(request), path, codec).await?.into_inner())
 }
 
 async fn call_over_http<A: DeserializeOwned>(
@@ -232,13 +206,6 @@ fn http_refusal_to_status(response: &http::Response<Bytes>) -> Status {
         status.metadata_mut().insert(RETRY_DELAY_METADATA, (wait.as_secs() * 1_000).into());
     }
     status
-}
-
-/// A call that ends after 15 s.
-pub fn build_request_with_timeout<T>(message: T) -> Request<T> {
-    let mut request = Request::new(message);
-    request.set_timeout(CALL_DEADLINE);
-    request
 }
 
 fn is_temporary(code: Code) -> bool {

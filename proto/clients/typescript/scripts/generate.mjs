@@ -4,7 +4,13 @@
 
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { createFileRegistry, fromBinary, ScalarType, toJsonString } from "@bufbuild/protobuf";
+import {
+  createFileRegistry,
+  fromBinary,
+  getOption,
+  ScalarType,
+  toJsonString,
+} from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { getComments } from "@bufbuild/protoplugin";
 import { MEMBER_DECODERS, REQUIRED_MEMBERS, TYPE_NAMES } from "./decoder-rules.mjs";
@@ -21,7 +27,6 @@ const BUILT_IN_TYPES = {
   FLOAT: ["number", "wire.decodeDouble"],
   DOUBLE: ["number", "wire.decodeDouble"],
   "google.protobuf.Duration": ["string", "wire.decodeString"],
-  "google.protobuf.Empty": ["Record<never, never>", "wire.decodeObject"],
   "google.protobuf.FieldMask": ["string", "wire.decodeString"],
   "google.protobuf.Struct": ["Record<string, unknown>", "wire.decodeObject"],
   "google.protobuf.Timestamp": ["string", "wire.decodeTimestamp"],
@@ -101,23 +106,37 @@ function withDependencies(message, outer = []) {
   return [...inner.flatMap((one) => withDependencies(one, [...outer, message])), message];
 }
 
-function adminMethods() {
-  const { methods } = registry.getService("frontdesk.v1.AdminService");
-  const members = methods
-    .filter((method) => method.methodKind === "unary")
-    .map((method) => {
-      const types = `request: ${typeName(method.input)}; response: ${typeName(method.output)}`;
-      return `${docComment(method, "  ")}  ${method.name}: { ${types} };\n`;
-    });
-  return `export interface AdminMethods {\n${members.join("")}}`;
+function apiMethod(method) {
+  const option = (name) => getOption(method, registry.getExtension(name));
+  const { pattern, body } = option("google.api.http");
+  const jsonName = (name) => method.input.fields.find((field) => field.name === name).jsonName;
+  const members = {
+    verb: `"${pattern.case.toUpperCase()}"`,
+    path: `"${pattern.value.replace(/(?<=\{)\w+/g, jsonName)}"`,
+    hasBody: body === "*",
+    serverSeconds: option("frontdesk.v1.rules").timeoutSeconds,
+    decode: `decoders.decode${typeName(method.output)}`,
+  };
+  const type = `ApiMethod<schema.${typeName(method.input)}, schema.${typeName(method.output)}>`;
+  const value = Object.entries(members).map(([name, code]) => `  ${name}: ${code},\n`);
+  return `${docComment(method)}export const ${method.name}: ${type} = {\n${value.join("")}};`;
 }
 
 const messages = [...new Set(declared("message").flatMap((one) => withDependencies(one)))];
+const methods = declared("service").flatMap((service) => service.methods);
+const importSchema = 'import type * as schema from "./schema.js";';
 const files = {
-  "schema.ts": [...declared("enum").map(enumType), ...messages.map(messageType), adminMethods()],
+  "schema.ts": [...declared("enum").map(enumType), ...messages.map(messageType)],
   "decoders.ts": [
-    'import * as wire from "../wire/decoder.js";\nimport type * as schema from "./schema.js";',
+    'import * as wire from "../wire/decoder.js";',
+    importSchema,
     ...messages.map(messageDecoder),
+  ],
+  "methods.ts": [
+    'import type { ApiMethod } from "../http/http-api.js";',
+    'import * as decoders from "./decoders.js";',
+    importSchema,
+    ...methods.filter((method) => method.methodKind === "unary").map(apiMethod),
   ],
   // The tests make random messages from it.
   "descriptors.json": [toJsonString(FileDescriptorSetSchema, descriptors)],

@@ -6,6 +6,7 @@ import type { ConnectionOptions, ConnectionState } from "./connection/connection
 import { OutboxStore } from "./connection/outbox-store.js";
 import { ConversationSet } from "./conversation-set.js";
 import type { Refused } from "./errors.js";
+import { SignIn } from "./generated/methods.js";
 import type {
   AgentState,
   AgentStatus,
@@ -19,7 +20,7 @@ import type {
   TicketView,
   Welcome,
 } from "./generated/schema.js";
-import { normalizeBaseUrl, requestStaffToken } from "./http/http-api.js";
+import { callMethod, normalizeBaseUrl } from "./http/http-api.js";
 import { Observable } from "./observable.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
 import type { ClientRequest } from "./wire/client-requests.js";
@@ -252,7 +253,7 @@ function createTokenSource(baseUrl: string, login: AgentLogin): TokenSource {
       "key" in login
         ? { apiKey: login.key }
         : { site: login.site, email: login.email, password: login.password };
-    token = (await requestStaffToken(baseUrl, request)).token;
+    token = (await callMethod({ baseUrl }, SignIn, request)).token;
     return token;
   };
   return {

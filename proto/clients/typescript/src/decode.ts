@@ -14,6 +14,7 @@ export {
   decodeEnumName,
   decodeId,
   decodeJson,
+  decodeObject,
   decodeString,
   listDecoder,
   mapDecoder,

@@ -1,6 +1,6 @@
 // The errors that a request can fail with.
 
-import type { ErrorCode, ServerError } from "./generated/schema.js";
+import type { ErrorCode, FieldProblem, ServerError } from "./generated/schema.js";
 import { parseDurationMs } from "./times.js";
 
 /** A request was not carried out. `message` is in English and meant for developers. */
@@ -31,6 +31,8 @@ export class HttpError extends Refused {
   readonly status: number;
   /** Further facts that belong to `reason`, such as the sites for `site_required`. */
   readonly details: Record<string, string>;
+  /** The fields at fault in an invalid request, or in the document that it contains. */
+  readonly problems: FieldProblem[];
 
   constructor(status: number, retryAfterMs = 0, error?: ServerError) {
     const message = status ? `HTTP status ${status}` : "no answer";
@@ -38,6 +40,7 @@ export class HttpError extends Refused {
     super({ message, ...error, retryable }, retryAfterMs);
     this.status = status;
     this.details = error?.details ?? {};
+    this.problems = error?.problems ?? [];
   }
 }
 

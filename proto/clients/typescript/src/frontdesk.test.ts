@@ -1,8 +1,8 @@
 // Tests a visitor's chat through the public API.
 
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { hasOpenChat, Refused } from "./index.js";
-import { FakeSite, removeFakeSite, settle, VISITOR } from "./testing/fake-site.js";
+import { FakeSite, settle, VISITOR } from "./testing/fake-site.js";
 
 const ALEX = { kind: "PARTICIPANT_KIND_AGENT", id: "alex" } as const;
 let site: FakeSite;
@@ -10,7 +10,6 @@ let site: FakeSite;
 beforeEach(() => {
   site = new FakeSite();
 });
-afterEach(removeFakeSite);
 
 describe("starting a chat", () => {
   it("connects only then, below the base URL's path, and shows the text at once", async () => {

@@ -45,6 +45,6 @@ export type {
   Welcome,
 } from "./generated/schema.js";
 export { openConversationLink } from "./http/http-api.js";
-export type { KeyValueStorage, StorageChoice } from "./storage.js";
+export { clearBrowserStorage, type KeyValueStorage, type StorageChoice } from "./storage.js";
 export { parseDurationMs, parseTimestampMs } from "./times.js";
 export { forgetVisitor, hasOpenChat } from "./visitor-storage.js";

@@ -37,7 +37,7 @@ export type {
   TypingPush,
 } from "./generated/schema.js";
 export { FileTransfer } from "./http/file-transfer.js";
-export { fetchJson, requestStaffToken } from "./http/http-api.js";
+export { fetchJson } from "./http/http-api.js";
 export { createRandomId } from "./ids.js";
 export * from "./index.js";
 export { JsonStore } from "./storage.js";

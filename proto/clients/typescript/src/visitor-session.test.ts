@@ -1,12 +1,11 @@
 // Tests who the visitor is: customers, logout, and several tabs.
 
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { forgetVisitor } from "./index.js";
 import {
   createJwt,
   FakeSite,
   type FakeTab,
-  removeFakeSite,
   settle,
   TOKEN_LIFETIME_MS,
 } from "./testing/fake-site.js";
@@ -18,7 +17,6 @@ let site: FakeSite;
 beforeEach(() => {
   site = new FakeSite();
 });
-afterEach(removeFakeSite);
 
 /** Ada has chatted, has an unsent message and a draft, and has closed her tab. */
 async function leaveAdasChat(): Promise<void> {

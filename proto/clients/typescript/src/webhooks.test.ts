@@ -1,4 +1,4 @@
-import { afterEach, expect, it, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { verifyWebhook } from "./webhooks.js";
 
 // The example of the Standard Webhooks specification.
@@ -10,8 +10,6 @@ const HEADERS = {
   "webhook-timestamp": String(SENT_AT),
   "webhook-signature": "v1,%% v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=",
 };
-
-afterEach(() => vi.useRealTimers());
 
 it("accepts a signed request only while it is fresh and unchanged", async () => {
   vi.setSystemTime((SENT_AT + 300) * 1000);

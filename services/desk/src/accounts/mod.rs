@@ -1,5 +1,6 @@
 //! Creates and changes accounts, for operators' commands and for tests.
 
+pub(crate) mod api;
 pub(crate) mod own_account;
 pub(crate) mod password;
 pub(crate) mod password_links;
@@ -16,7 +17,7 @@ use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::{AgentAccount, TokenRevocationResult, UnbindIdentitiesResult};
+use frontdesk_rpc::AgentAccount;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -106,63 +107,6 @@ impl DeskService {
         self.store.set_password_hash(site, account.id, hash).await?;
         self.clear_caches();
         Ok(password)
-    }
-
-    /// Revokes all tokens issued to an account so far. Writes to the audit log first.
-    pub(crate) async fn revoke_tokens_of_account(
-        &self,
-        site: &SiteId,
-        id_or_email: &str,
-        author: AuditAuthor,
-    ) -> Result<TokenRevocationResult, DeskError> {
-        let account = self.find_account_by_id_or_email(site, id_or_email).await?;
-        let details = json!({ "email": account.email });
-        self.write_audit_entry(audit::account_change_audit_entry(
-            &account,
-            AuditAction::SIGN_OUT_ACCOUNT,
-            author,
-            details,
-        ))
-        .await?;
-        let generation = self.store.revoke_account_tokens(site, account.id).await?;
-        self.clear_caches();
-        Ok(TokenRevocationResult {
-            agent: account.id,
-            email: account.email,
-            token_generation: generation,
-        })
-    }
-
-    /// Removes the links of an account to identity providers and signs it out. Writes to the audit
-    /// log first, unless there are no identities to remove.
-    pub(crate) async fn unbind_identities_of_account(
-        &self,
-        site: &SiteId,
-        id_or_email: &str,
-        author: AuditAuthor,
-    ) -> Result<UnbindIdentitiesResult, DeskError> {
-        let account = self.find_account_by_id_or_email(site, id_or_email).await?;
-        let removed_identities = self.store.list_account_identities(site, account.id).await?;
-        let mut generation = account.token_generation;
-        if !removed_identities.is_empty() {
-            let details =
-                json!({ "email": account.email, "removed_identities": removed_identities });
-            self.write_audit_entry(audit::account_change_audit_entry(
-                &account,
-                AuditAction::UNLINK_PROVIDER,
-                author,
-                details,
-            ))
-            .await?;
-            generation = self.store.unbind_identities_and_revoke_tokens(site, account.id).await?;
-            self.clear_caches();
-        }
-        Ok(UnbindIdentitiesResult {
-            agent: account.id,
-            email: account.email,
-            removed_identities,
-            token_generation: generation,
-        })
     }
 
     /// Finds an account by its id or address.

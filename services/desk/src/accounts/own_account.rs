@@ -24,18 +24,6 @@ impl DeskService {
         self.load_own_account(site, &author).await
     }
 
-    pub(crate) async fn store_own_name(
-        &self,
-        site: &SiteId,
-        name: &str,
-        author: AuditAuthor,
-    ) -> Result<AgentAccount, DeskError> {
-        let mut account = self.load_own_account(site, &author).await?;
-        account.profile.name = validate::normalize_name(name)?.into();
-        self.audit_and_store_own_profile(&account, author).await?;
-        Ok(account)
-    }
-
     pub(crate) async fn audit_and_hash_new_password(
         &self,
         account: &AgentAccount,
@@ -64,7 +52,7 @@ impl DeskService {
         Ok(())
     }
 
-    async fn load_own_account(
+    pub(super) async fn load_own_account(
         &self,
         site: &SiteId,
         author: &AuditAuthor,

@@ -1,5 +1,5 @@
-//! Links with which people accept an invitation or choose a new password. The desk never sees a
-//! link's token, only its hash.
+//! Links with which people accept an invitation or choose a new password. Only the hash of a
+//! link's token is stored.
 
 use crate::audit::{SignInMethod, account_change_audit_entry};
 use crate::error::DeskError;
@@ -12,7 +12,6 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, PasswordLinkUse, PasswordLinkWithAccount};
 use serde_json::json;
-use std::collections::HashMap;
 
 impl DeskService {
     pub(crate) async fn store_password_link(
@@ -52,18 +51,6 @@ impl DeskService {
         Ok(accounts.into_iter().map(|(account, _)| account).collect())
     }
 
-    pub(crate) async fn load_password_links(
-        &self,
-        site: &SiteId,
-    ) -> Result<Vec<PasswordLinkWithAccount>, DeskError> {
-        let links = self.store.list_password_links(site).await?.into_iter();
-        let mut links: HashMap<_, _> = links.map(|link| (link.account, link)).collect();
-        let add_link = |account: AgentAccount| {
-            Some(PasswordLinkWithAccount { link: links.remove(&account.id)?, account })
-        };
-        Ok(self.store.list_accounts(site).await?.into_iter().filter_map(add_link).collect())
-    }
-
     pub(crate) async fn load_usable_password_link(
         &self,
         token_hash: LinkTokenHash,
@@ -99,29 +86,5 @@ impl DeskService {
         self.clear_caches();
         self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
         Ok(account)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tests::{demo_site_id, operator_author, sample_new_agent, start_desk};
-    use frontdesk_rpc::{ApiError, Desk as _};
-
-    #[tokio::test]
-    async fn link_ends_when_it_expires_or_its_account_is_signed_out() {
-        let temp = tempfile::tempdir().unwrap();
-        let (desk, site, email) =
-            (start_desk(temp.path()).await, demo_site_id(), "kim@demo.example");
-        desk.ensure_dev_site().await.unwrap();
-        desk.create_agent(sample_new_agent(email)).await.unwrap();
-        let author = operator_author();
-        let created =
-            desk.create_password_link(&site, email, LinkPurpose::Reset, [1; 32], author.clone());
-        let (created, no_link) = (created.await.unwrap(), Err(ApiError::NotFound("link".into())));
-        assert_eq!(desk.read_password_link([1; 32], created.link.expires_at).await, no_link);
-        assert_eq!(desk.read_password_link([1; 32], author.at).await, Ok(created));
-        desk.revoke_account_tokens(&site, email, author.clone()).await.unwrap();
-        assert_eq!(desk.read_password_link([1; 32], author.at).await, no_link);
     }
 }

@@ -1,6 +1,7 @@
 //! Creates, checks and reads entries of the audit log. An entry records an action that is about to
 //! happen, not whether it succeeded.
 
+pub(crate) mod api;
 mod store;
 #[cfg(test)]
 mod store_tests;
@@ -9,16 +10,14 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use crate::sign_in::refusals::SignInRefusalReason;
 use frontdesk_core::audit::{
-    AuditAction, AuditAuthor, AuditEntry, AuditQuery, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
-    MAX_PAGE_ENTRIES, MAX_SUBJECT_BYTES,
+    AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
+    MAX_SUBJECT_BYTES,
 };
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, AuditId, SiteId, VisitorId};
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::{
-    AgentAccount, AuditPage, ProviderSignIn, SignInTimeAndAddress, truncate_list_by_bytes,
-};
+use frontdesk_rpc::{AgentAccount, ProviderSignIn, SignInTimeAndAddress};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -41,17 +40,6 @@ impl DeskService {
             return Err(DeskError::Invalid("the audit entry is too long".into()));
         }
         Ok(self.store.add_audit_entry(entry).await?)
-    }
-
-    pub(crate) async fn load_audit_page(&self, query: AuditQuery) -> Result<AuditPage, DeskError> {
-        let limit = query.limit.clamp(1, MAX_PAGE_ENTRIES);
-        let mut entries =
-            self.store.list_audit_entries(AuditQuery { limit: limit + 1, ..query }).await?;
-        let is_full = entries.len() > limit as usize;
-        entries.truncate(limit as usize);
-        let has_more = truncate_list_by_bytes(&mut entries) || is_full;
-        let next = entries.last().filter(|_| has_more).map(AuditEntry::position);
-        Ok(AuditPage { entries, next_page: next })
     }
 }
 
@@ -223,10 +211,13 @@ pub(crate) fn origin_of_provider_sign_in(sign_in: &ProviderSignIn) -> SignInTime
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::test_api::TestApi;
     use crate::tests::{demo_site_id, start_desk};
+    use frontdesk_core::audit::AuditQuery;
     use frontdesk_core::ids::AgentId;
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Timestamp;
+    use frontdesk_proto::v1;
     use frontdesk_rpc::{ApiError, Desk};
 
     fn author_at(at: u64) -> AuditAuthor {
@@ -252,30 +243,29 @@ mod tests {
 
     #[tokio::test]
     async fn audit_pages_continue_where_the_last_ended() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let api = TestApi::start().await;
+        let desk = &api.desk;
         for n in 1..=5 {
             desk.record_audit_entry(sample_audit_entry(n)).await.unwrap();
             desk.record_audit_entry(sample_audit_entry(n)).await.unwrap();
         }
-        let (mut before, mut found) = (None, Vec::new());
-        loop {
-            let query =
-                AuditQuery { before, limit: 2, ..AuditQuery::query_for_site(demo_site_id()) };
-            let page = desk.read_audit_page(query).await.unwrap();
-            found.extend(page.entries.iter().map(|entry| entry.author.at.as_millis()));
-            before = page.next_page;
-            if before.is_none() {
-                break;
-            }
+        let page = |page_size, page_token: &str| v1::ListAuditEntriesRequest {
+            page_size,
+            page_token: page_token.into(),
+            ..Default::default()
+        };
+        let (mut token, mut found) = (String::new(), Vec::new());
+        for _ in 0..3 {
+            let page = api.call(page(2, &token)).await.unwrap();
+            found.extend(page.entries.iter().map(|entry| entry.at.unwrap().nanos / 1_000_000));
+            token = page.next_page_token;
         }
-        assert_eq!(found, [5, 4, 3, 2, 1]);
-        let whole = desk
-            .read_audit_page(AuditQuery { limit: 5, ..AuditQuery::query_for_site(demo_site_id()) })
-            .await
-            .unwrap();
-        assert_eq!((whole.entries.len(), whole.next_page), (5, None));
+        assert_eq!((found, token), (vec![5, 4, 3, 2, 1], String::new()));
+        assert_eq!(api.call(page(5, "")).await.unwrap().next_page_token, "");
+        let bad_action = v1::ListAuditEntriesRequest { action: "Watch!".into(), ..page(0, "") };
+        for invalid in [page(101, ""), page(0, "1.x"), bad_action] {
+            assert_eq!(api.call(invalid).await.unwrap_err().metric_label(), "invalid");
+        }
         let long = AuditEntry { subject: "x".repeat(201), ..sample_audit_entry(9) };
         assert!(matches!(desk.record_audit_entry(long).await, Err(ApiError::InvalidArgument(_))));
     }
@@ -286,7 +276,8 @@ mod tests {
         let desk = start_desk(temp.path()).await;
         desk.ensure_dev_site().await.unwrap();
         let text = "title: New\nqueues: [{ name: general }]\n";
-        let options = frontdesk_rpc::ApplyOptions { prune: true, expected_version: None };
+        let options =
+            crate::configuration::outcome::ApplyOptions { prune: true, expected_version: None };
         let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..author_at(1) };
         assert!(
             desk.apply_site_config(&demo_site_id(), text, options, Some(unwritable)).await.is_err()
@@ -299,7 +290,7 @@ mod tests {
 
         let planned = desk.apply_site_config(&demo_site_id(), text, options, None).await.unwrap();
         let log = async || {
-            desk.read_audit_page(AuditQuery::query_for_site(demo_site_id())).await.unwrap().entries
+            desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap()
         };
         assert_eq!(log().await, [], "a preview is not recorded");
         let done = desk

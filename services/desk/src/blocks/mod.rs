@@ -1,47 +1,93 @@
-//! Keeps the blocks of visitors. The audit log cannot be erased, so it never gets a block's reason
-//! or the visitor's name.
+//! Blocks visitors. The audit log cannot be erased, so it never gets a block's reason or the
+//! visitor's name.
 
 pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
 
-use crate::audit::site_change_audit_entry;
+use crate::api::{Call, Handlers};
 use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
 use crate::service::DeskService;
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
+use frontdesk_core::limits::visitor_block::{
+    BLOCK_DURATIONS, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
+};
+use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::time::Millis;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, Sessions};
 use serde_json::json;
 
 /// At about 1.5 KiB each at most, a list stays below 1 MiB.
-pub(crate) const MAX_LISTED_BLOCKS: u32 = 500;
+const MAX_LISTED_BLOCKS: u32 = 500;
+/// The open conversations are searched among so many of the visitor's newest ones.
+const MAX_SEARCHED_CONVERSATIONS: u32 = 1_000;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(block_visitor);
+    handlers.add(list_visitor_blocks);
+    handlers.add(lift_visitor_block);
+}
+
+async fn block_visitor(
+    call: Call,
+    request: v1::BlockVisitorRequest,
+) -> Result<v1::VisitorBlock, DeskError> {
+    let (conversation, reader) = (request.conversation_id.parse()?, Some(call.caller.clone()));
+    let summary = call.sessions.read_conversation_summary(conversation, reader).await?;
+    if !may_block_visitor(&call.caller, &summary) {
+        return Err(DeskError::Forbidden(
+            "only the chat's agent or a supervisor may do this".into(),
+        ));
+    }
+    let (reason, duration) = check_reason_and_duration(&request)?;
+    if summary.erased {
+        return Err(ApiError::InvalidState("the conversation was erased".into()).into());
+    }
+    let block = VisitorBlockRecord {
+        site: summary.site.clone(),
+        visitor: VisitorId::from_uuid(summary.visitor.id),
+        created_at: call.author.at,
+        ends_at: call.author.at + duration,
+        details: VisitorBlockDetails {
+            conversation,
+            visitor_name: summary.visitor.name.to_string(),
+            reason: reason.to_owned(),
+            blocked_by_name: call.author.name.to_string(),
+        },
+    };
+    audit_block(&call, &block).await?;
+    call.desk.store.put_visitor_block(block.clone()).await?;
+    close_open_conversations(&*call.sessions, &block).await?;
+    Ok(block_to_proto(block))
+}
+
+async fn list_visitor_blocks(
+    call: Call,
+    _: v1::ListVisitorBlocksRequest,
+) -> Result<v1::ListVisitorBlocksResponse, DeskError> {
+    let blocks =
+        call.desk.store.list_visitor_blocks(call.site(), call.author.at, MAX_LISTED_BLOCKS);
+    let blocks = blocks.await?.into_iter().map(block_to_proto).collect();
+    Ok(v1::ListVisitorBlocksResponse { blocks })
+}
+
+async fn lift_visitor_block(
+    call: Call,
+    request: v1::LiftVisitorBlockRequest,
+) -> Result<v1::VisitorBlock, DeskError> {
+    let visitor = request.visitor_id.parse()?;
+    let block = call.desk.store.find_visitor_block(call.site(), visitor, call.author.at).await?;
+    let block = block.ok_or(DeskError::NotFound("block"))?;
+    audit_block(&call, &block).await?;
+    call.desk.remove_blocks(call.site(), VisitorBlockRemoval::OfVisitor(visitor)).await?;
+    Ok(block_to_proto(block))
+}
 
 impl DeskService {
-    pub(crate) async fn store_visitor_block(
-        &self,
-        block: VisitorBlockRecord,
-        author: AuditAuthor,
-    ) -> Result<(), DeskError> {
-        self.write_audit_entry(block_audit_entry(&block, AuditAction::BLOCK_VISITOR, author))
-            .await?;
-        Ok(self.store.put_visitor_block(block).await?)
-    }
-
-    pub(crate) async fn delete_visitor_block(
-        &self,
-        site: &SiteId,
-        visitor: VisitorId,
-        author: AuditAuthor,
-    ) -> Result<VisitorBlockRecord, DeskError> {
-        let block = self.store.find_visitor_block(site, visitor, author.at).await?;
-        let block = block.ok_or(DeskError::NotFound("block"))?;
-        self.write_audit_entry(block_audit_entry(&block, AuditAction::LIFT_VISITOR_BLOCK, author))
-            .await?;
-        self.remove_blocks(site, VisitorBlockRemoval::OfVisitor(visitor)).await?;
-        Ok(block)
-    }
-
     pub(crate) async fn remove_blocks(
         &self,
         site: &SiteId,
@@ -51,12 +97,63 @@ impl DeskService {
     }
 }
 
-fn block_audit_entry(
-    block: &VisitorBlockRecord,
-    action: AuditAction,
-    author: AuditAuthor,
-) -> AuditEntry {
+async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), DeskError> {
     let details = json!({ "conversation": block.details.conversation, "ends_at": block.ends_at });
-    let entry = site_change_audit_entry(&block.site, action, author, &details);
-    AuditEntry { subject: block.visitor.to_string(), ..entry }
+    call.audit(block.visitor, details).await
+}
+
+async fn close_open_conversations(
+    sessions: &dyn Sessions,
+    block: &VisitorBlockRecord,
+) -> Result<(), ApiError> {
+    let (site, filter) = (Some(block.site.clone()), ConversationFilter::OfVisitor(block.visitor));
+    let summaries = sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS);
+    for summary in summaries.await? {
+        if !matches!(summary.phase, ConversationPhase::Closed { .. }) {
+            let (conversation, origin, command) =
+                (summary.id, Origin::System, Command::CloseBlocked);
+            sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+        }
+    }
+    Ok(())
+}
+
+fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool {
+    let agent = match &summary.phase {
+        ConversationPhase::Assigned { agent, .. } => Some(agent),
+        ConversationPhase::Parked(_) | ConversationPhase::Closed { .. } => {
+            summary.last_agent.as_ref()
+        }
+        ConversationPhase::Waiting | ConversationPhase::Offered(_) => None,
+    };
+    caller.role == UserRole::Supervisor || agent.is_some_and(|agent| agent.id == caller.id)
+}
+
+fn check_reason_and_duration(
+    request: &v1::BlockVisitorRequest,
+) -> Result<(&str, Millis), ApiError> {
+    let reason = request.reason.trim();
+    if !(1..=MAX_BLOCK_REASON_BYTES).contains(&reason.len()) {
+        let problem = format!("reason must have 1 to {MAX_BLOCK_REASON_BYTES} bytes");
+        return Err(ApiError::InvalidArgument(problem));
+    }
+    let seconds = request.duration.and_then(|duration| u32::try_from(duration.seconds).ok());
+    let duration = Millis::from_secs(seconds.unwrap_or(0).into());
+    if !BLOCK_DURATIONS.contains(&duration) {
+        return Err(ApiError::InvalidArgument("duration must be a minute to 365 days".into()));
+    }
+    Ok((reason, duration))
+}
+
+fn block_to_proto(block: VisitorBlockRecord) -> v1::VisitorBlock {
+    let VisitorBlockDetails { conversation, visitor_name, reason, blocked_by_name } = block.details;
+    let kind = v1::ParticipantKind::Visitor.into();
+    v1::VisitorBlock {
+        visitor: Some(v1::Participant { kind, id: block.visitor.to_string(), name: visitor_name }),
+        conversation_id: conversation.to_string(),
+        reason,
+        blocked_by_name,
+        created_at: Some(timestamp_to_proto(block.created_at)),
+        ends_at: Some(timestamp_to_proto(block.ends_at)),
+    }
 }

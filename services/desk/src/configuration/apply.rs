@@ -9,15 +9,15 @@ use super::{accounts_of_document, export};
 use crate::accounts::password::Password;
 use crate::audit;
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
+use crate::configuration::outcome::{
+    ApplyOptions, ApplySiteConfigResult, CreatedAccountWithPassword, SiteConfigProblem,
+};
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::SiteDocument;
-use frontdesk_rpc::{
-    AgentAccount, ApplyOptions, ApplySiteConfigResult, Clock as _, CreatedAccountWithPassword,
-    SiteConfig, SiteConfigProblem, SystemClock,
-};
+use frontdesk_rpc::{AgentAccount, Clock as _, SiteConfig, SystemClock};
 use frontdesk_store::desk::Versioned;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ struct PlannedChange {
 
 impl DeskService {
     /// Without `author` it only returns the changes.
-    pub(crate) async fn apply_config_document(
+    pub(crate) async fn apply_site_config(
         &self,
         site: &SiteId,
         text: &str,

@@ -99,7 +99,7 @@ impl DeskService {
     }
 
     /// Reads only one small row if `known_version` is in force.
-    pub(crate) async fn export_current_config(
+    pub(crate) async fn export_site_document(
         &self,
         site: &SiteId,
         known_version: u32,

@@ -4,6 +4,7 @@
 //! The settings are types of `core`. Only `checks` knows single settings; the other modules follow
 //! the schema of these types.
 
+pub(crate) mod api;
 mod apply;
 mod change_lines;
 mod checks;
@@ -13,6 +14,7 @@ mod document_worker;
 mod export;
 mod history;
 mod merge;
+pub(crate) mod outcome;
 mod preview_config;
 mod problems;
 mod read_document;

@@ -4,9 +4,10 @@
 use super::accounts_of_document;
 use super::checks::TakenMailAddresses;
 use super::read_document::{DocumentBase, read_document};
+use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
+use frontdesk_rpc::{AgentAccount, SiteConfig};
 use uuid::Uuid;
 
 /// The configuration that a document would produce.

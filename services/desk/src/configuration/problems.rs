@@ -4,8 +4,8 @@
 use super::document_tree::{DocumentNode, DocumentTree};
 use super::history::shorten_line;
 use super::item_kind_and_key;
+use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::site::schema::SITE_SCHEMA;
-use frontdesk_rpc::SiteConfigProblem;
 use std::fmt::Display;
 
 const MAX_PROBLEMS: usize = 100;

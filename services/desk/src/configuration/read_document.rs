@@ -4,9 +4,10 @@ use super::checks::{TakenMailAddresses, check_across_fields};
 use super::document_tree::{DocumentNode, PositionedTree, escape_json_for_yaml};
 use super::problems::{Problems, problem_at};
 use super::{merge, schema_check};
+use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::site::SiteDocument;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, SiteConfig, SiteConfigProblem};
+use frontdesk_rpc::{AgentAccount, SiteConfig};
 use serde_saphyr::NonFiniteFloatPolicy;
 
 /// 10,000 agents at 200 bytes are 2 MB.

@@ -1,5 +1,6 @@
 //! Stores the public images of a site, and removes those that its document no longer names.
 
+pub(crate) mod api;
 mod store;
 #[cfg(test)]
 mod store_tests;

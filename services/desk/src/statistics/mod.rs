@@ -1,9 +1,10 @@
 //! Computes statistics of a site from the records of its conversations. Stores only the counts of
 //! invitations and canned replies, which conversations do not record.
 
+pub(crate) mod api;
 mod recorded_arrivals;
 mod report;
-mod rule_counts;
+pub(crate) mod rule_counts;
 mod rule_trial;
 mod statistics_config;
 mod store;
@@ -66,14 +67,6 @@ impl StatisticsService {
 
 #[async_trait]
 impl Statistics for StatisticsService {
-    async fn compute_statistics_report(
-        &self,
-        site: &SiteId,
-        request: v1::GetStatisticsRequest,
-    ) -> Result<v1::GetStatisticsResponse, ApiError> {
-        self.compute_report(site, &request).await
-    }
-
     async fn read_today_queue_counts(
         &self,
         site: &SiteId,
@@ -83,22 +76,6 @@ impl Statistics for StatisticsService {
 
     async fn add_rule_counts(&self, site: &SiteId, counts: Vec<RuleCount>) -> Result<(), ApiError> {
         self.store_rule_counts(site, counts).await
-    }
-
-    async fn read_rule_counts(
-        &self,
-        site: &SiteId,
-        request: v1::GetRuleCountsRequest,
-    ) -> Result<v1::GetRuleCountsResponse, ApiError> {
-        self.summarize_rule_counts(site, request.days).await
-    }
-
-    async fn try_rules(
-        &self,
-        site: &SiteId,
-        request: v1::TryRulesRequest,
-    ) -> Result<v1::TryRulesResponse, ApiError> {
-        self.replay_draft_rules(site, &request).await
     }
 
     async fn list_recorded_conversations(

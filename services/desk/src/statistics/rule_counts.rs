@@ -11,7 +11,7 @@ use frontdesk_core::rules::counts::{
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
-const DEFAULT_PERIOD_DAYS: u32 = 30;
+pub(crate) const DEFAULT_PERIOD_DAYS: u32 = 30;
 
 impl StatisticsService {
     pub(super) async fn store_rule_counts(
@@ -23,7 +23,7 @@ impl StatisticsService {
         Ok(self.desk.store.add_rule_counts(site, today, counts).await.map_err(DeskError::from)?)
     }
 
-    pub(super) async fn summarize_rule_counts(
+    pub(crate) async fn summarize_rule_counts(
         &self,
         site: &SiteId,
         days: u32,

@@ -3,6 +3,8 @@
 
 use super::StatisticsService;
 use super::report::saturate_to_u32;
+use crate::configuration::api::invalid_document_error;
+use crate::configuration::outcome::ApplyOptions;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
@@ -10,10 +12,8 @@ use frontdesk_core::rules::{Rule, RuleFiring, RuleReplay, RuleTrigger};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::convert::config_problem_to_proto;
 use frontdesk_rpc::{
-    ApiError, ApplyOptions, ConversationFilter, ConversationPageStart, SiteConfig,
-    count_visitor_chats,
+    ApiError, ConversationFilter, ConversationPageStart, SiteConfig, count_visitor_chats,
 };
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -61,7 +61,7 @@ fn is_replayable(rule: &Rule) -> bool {
 }
 
 impl StatisticsService {
-    pub(super) async fn replay_draft_rules(
+    pub(crate) async fn replay_draft_rules(
         &self,
         site: &SiteId,
         request: &v1::TryRulesRequest,
@@ -71,13 +71,8 @@ impl StatisticsService {
             None => self.clock.now() - DEFAULT_PERIOD,
         };
         let options = ApplyOptions { prune: request.prune, expected_version: None };
-        let draft = match self.desk.check_draft_site(site, &request.document, options).await? {
-            Ok(draft) => draft,
-            Err(problems) => {
-                let problems = problems.into_iter().map(config_problem_to_proto).collect();
-                return Ok(v1::TryRulesResponse { problems, ..Default::default() });
-            }
-        };
+        let draft = self.desk.check_draft_site(site, &request.document, options).await?;
+        let draft = draft.map_err(invalid_document_error)?;
         let deadline = Instant::now() + MAX_READING_TIME;
         // A delayed rule fires within the period for conversations that ended before it.
         let delays = draft.rules.delayed_rules().filter_map(Rule::delay_after_close);
@@ -102,7 +97,7 @@ impl StatisticsService {
         }
         let rules = tallies.into_iter().zip(rules).map(|(tally, rule)| tally.into_tried_rule(rule));
         let rules = rules.collect();
-        Ok(v1::TryRulesResponse { problems: Vec::new(), rules, conversation_count, is_partial })
+        Ok(v1::TryRulesResponse { rules, conversation_count, is_partial })
     }
 
     /// The newest conversations with activity since `from`, and the oldest one of that period. The

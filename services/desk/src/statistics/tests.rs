@@ -40,12 +40,11 @@ async fn report_and_arrivals_cover_the_same_conversations() {
         breakdowns: vec!["day".into()],
         ..Default::default()
     };
-    let report = statistics.compute_statistics_report(&demo_site_id(), request).await.unwrap();
+    let report = statistics.compute_report(&demo_site_id(), &request).await.unwrap();
     assert_eq!(report.rows[0].counts["arrivals"], 3);
     let day = &report.breakdowns[0].rows[0];
     assert_eq!((day.key[0].as_str(), day.counts["arrivals"]), ("1970-01-01", 3));
-    let without_period =
-        statistics.compute_statistics_report(&demo_site_id(), Default::default()).await;
+    let without_period = statistics.compute_report(&demo_site_id(), &Default::default()).await;
     assert!(matches!(without_period, Err(ApiError::InvalidArgument(_))));
 
     let request =
@@ -100,7 +99,7 @@ async fn trial_of_rules_reports_when_it_read_only_the_newest_conversations() {
             from: Some(timestamp_to_proto(at_minute(first_minute))),
             prune: false,
         };
-        let tried = statistics.try_rules(&demo_site_id(), request).await.unwrap();
+        let tried = statistics.replay_draft_rules(&demo_site_id(), &request).await.unwrap();
         assert_eq!((tried.conversation_count, tried.is_partial), (2, is_partial));
         let examples = tried.rules[0].examples.iter().map(|example| &example.conversation_id);
         assert_eq!(examples.collect::<Vec<_>>(), [&ids[2], &ids[1]]);
@@ -123,7 +122,7 @@ rules:
   - { name: not yet, on: closed, after: 1h, do: [{ tag: c }] }";
     let from = Some(timestamp_to_proto(at_minute(5)));
     let request = v1::TryRulesRequest { document: document.into(), from, prune: false };
-    let tried = statistics.try_rules(&demo_site_id(), request).await.unwrap();
+    let tried = statistics.replay_draft_rules(&demo_site_id(), &request).await.unwrap();
     let count = |name| tried.rules.iter().find(|rule| rule.name == name).unwrap().fired_count;
     assert_eq!(["all", "returning", "not yet"].map(count), [2, 1, 0]);
 }

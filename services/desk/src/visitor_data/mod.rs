@@ -1,6 +1,7 @@
 //! Finds the stored data of visitors. Erases it when a supervisor requests it, or when the site's
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
 
+pub(crate) mod api;
 mod erasure;
 mod pending_erasures;
 mod retention;
@@ -10,10 +11,8 @@ mod visitor_search;
 
 use crate::service::DeskService;
 use async_trait::async_trait;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Clock, Sessions, VisitorData};
 use frontdesk_store::attachments::AttachmentStore;
 use std::collections::BTreeMap;
@@ -56,14 +55,5 @@ impl VisitorData for VisitorDataService {
         visitor: &str,
     ) -> Result<BTreeMap<VisitorId, Vec<ConversationSummary>>, ApiError> {
         self.find_visitors_with_conversations(site, visitor).await
-    }
-
-    async fn erase_visitor_data(
-        &self,
-        site: &SiteId,
-        visitor: &str,
-        author: Option<AuditAuthor>,
-    ) -> Result<v1::EraseVisitorResponse, ApiError> {
-        self.erase_or_count_visitor_data(site, visitor, author).await
     }
 }

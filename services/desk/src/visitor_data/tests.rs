@@ -86,7 +86,7 @@ impl VisitorDataFixture {
             .apply_site_config(
                 &demo_site_id(),
                 &text,
-                frontdesk_rpc::ApplyOptions { prune: true, expected_version: None },
+                crate::configuration::outcome::ApplyOptions { prune: true, expected_version: None },
                 Some(operator_author()),
             )
             .await
@@ -239,7 +239,8 @@ async fn interrupted_visitor_erasure_is_resumed() {
     let chats = [(); 3].map(|()| sessions.start_conversation(visitor, ""));
     let file = fixture.upload_file(chats[2]).await;
     let (site, id) = (demo_site_id(), visitor.to_string());
-    let mut erasure = fixture.service.erase_visitor_data(&site, &id, Some(operator_author()));
+    let mut erasure =
+        Box::pin(fixture.service.erase_or_count_visitor_data(&site, &id, Some(operator_author())));
     while fixture.count_erasures(chats[0]) == 0 {
         assert!(futures::poll!(&mut erasure).is_pending());
         tokio::task::yield_now().await;
@@ -310,7 +311,7 @@ async fn failed_visitor_erasure_still_erases_other_conversations() {
     let file = fixture.upload_file(chats[1]).await;
     let erased = fixture
         .service
-        .erase_visitor_data(&demo_site_id(), &visitor.to_string(), Some(operator_author()))
+        .erase_or_count_visitor_data(&demo_site_id(), &visitor.to_string(), Some(operator_author()))
         .await;
     assert!(erased.is_err());
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1]);
@@ -329,15 +330,15 @@ async fn visitor_erasure_fails_unless_it_is_logged() {
     let (file, other_file) =
         (fixture.upload_file(ada_chat).await, fixture.upload_file(bob_chat).await);
     let erase = async |author| {
-        fixture.service.erase_visitor_data(&demo_site_id(), &ada.to_string(), author).await
+        fixture.service.erase_or_count_visitor_data(&demo_site_id(), &ada.to_string(), author).await
     };
     let read_audit_log = async || {
         fixture
             .desk
-            .read_audit_page(AuditQuery::query_for_site(demo_site_id()))
+            .store
+            .list_audit_entries(AuditQuery::query_for_site(demo_site_id()))
             .await
             .unwrap()
-            .entries
     };
 
     let counted = erase(None).await.unwrap();

@@ -1,3 +1,3 @@
 //! A site's webhooks. The role `courier` calls them.
 
-pub(crate) mod secrets;
+pub(crate) mod api;

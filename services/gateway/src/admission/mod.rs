@@ -1,6 +1,7 @@
 //! The lowest room: the listener, the budgets, and the form of refusals.
 
 pub(crate) mod busy_time;
+pub(crate) mod call_refusal;
 pub(crate) mod call_traces;
 pub(crate) mod client_json;
 pub(crate) mod file_transfers;
@@ -15,7 +16,6 @@ pub(crate) mod route_list;
 pub(crate) mod small_bodies;
 #[cfg(test)]
 mod tls_tests;
-pub(crate) mod token_refusal;
 
 use crate::deps::GatewayDeps;
 use crate::settings::GatewaySettings;

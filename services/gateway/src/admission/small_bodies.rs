@@ -6,10 +6,6 @@ use axum::http::StatusCode;
 use bytes::Bytes;
 use frontdesk_rpc::ApiError;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
-use serde::de::DeserializeOwned;
-
-/// Maximum size of a request body in bytes: enough for two tokens.
-const MAX_BODY_BYTES: usize = 32 * 1024;
 
 pub(crate) async fn read_limited_body(body: Body, max_bytes: usize) -> Result<Bytes, HttpError> {
     let collected = Limited::new(body, max_bytes).collect().await.map_err(|error| {
@@ -21,9 +17,4 @@ pub(crate) async fn read_limited_body(body: Body, max_bytes: usize) -> Result<By
         HttpError::with_status(status, ApiError::InvalidArgument(problem.into()))
     })?;
     Ok(collected.to_bytes())
-}
-
-pub(crate) async fn read_json_body<T: DeserializeOwned>(body: Body) -> Result<T, HttpError> {
-    serde_json::from_slice(&read_limited_body(body, MAX_BODY_BYTES).await?)
-        .map_err(|e| ApiError::InvalidArgument(format!("the body is not valid JSON: {e}")).into())
 }

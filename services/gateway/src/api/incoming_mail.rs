@@ -5,8 +5,8 @@ use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::api::ApiState;
 use crate::deps::with_deadline;
-use crate::identity::api_keys::{sign_in_with_api_key, site_of_api_key};
-use crate::identity::auth::{authenticate_token, parse_bearer_token};
+use crate::identity::http_callers::authenticate_request;
+use crate::identity::tokens::VerifiedToken;
 use crate::pages::files::upload_body::unfinished_upload_error;
 use axum::Extension;
 use axum::body::Body;
@@ -16,7 +16,6 @@ use axum::response::Response;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::mail::incoming::MAX_MAIL_BYTES;
-use frontdesk_core::principal::Principal;
 use frontdesk_rpc::{ApiError, MailReceipt, RECEIVE_MAIL_DEADLINE, RawMail};
 use futures::StreamExt as _;
 use serde_json::json;
@@ -34,7 +33,14 @@ pub(crate) async fn serve_incoming_mail(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, HttpError> {
-    let caller = authenticate_mail_server(&shared, peer, &headers).await?;
+    let VerifiedToken { principal: caller, basis, .. } =
+        authenticate_request(&shared, peer, &headers).await?;
+    basis.check_scope(ApiKeyScope::Mail)?;
+    // The caller can write in the name of any address, which no person may.
+    if basis.api_key_id().is_none() {
+        let reason = "only an API key with the scope `mail` may do this";
+        return Err(ApiError::Forbidden(reason.into()).into());
+    }
     let media_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     if !media_type.is_some_and(|value| value.to_ascii_lowercase().starts_with("message/rfc822")) {
         let error = ApiError::InvalidArgument("the Content-Type must be message/rfc822".into());
@@ -60,30 +66,6 @@ pub(crate) async fn serve_incoming_mail(
         }
     };
     Ok(json_response(StatusCode::OK, &answer))
-}
-
-/// Accepts the API key itself beside its token, because a mail server makes one request per mail.
-async fn authenticate_mail_server(
-    shared: &ApiState,
-    peer: PeerAddress,
-    headers: &HeaderMap,
-) -> Result<Principal, HttpError> {
-    let value = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let secret = parse_bearer_token(value)?;
-    let token = match site_of_api_key(secret) {
-        "" => secret.to_owned(),
-        _ => sign_in_with_api_key(shared, peer.0, secret).await?.token,
-    };
-    let (caller, _) = authenticate_token(shared, peer, &token, ApiKeyScope::Mail).await?;
-    // The caller can write in the name of any address, which no person may.
-    let verified = shared.token_issuer.verify(&token, shared.now());
-    if !verified.is_ok_and(|verified| verified.basis.api_key_id().is_some()) {
-        return Err(ApiError::Forbidden(
-            "only an API key with the scope `mail` may do this".into(),
-        )
-        .into());
-    }
-    Ok(caller)
 }
 
 async fn read_mail_body(

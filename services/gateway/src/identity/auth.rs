@@ -1,20 +1,18 @@
 //! Issues tokens and checks callers, in the same way for HTTP and gRPC.
 
+use crate::admission::call_refusal::CallRefusal;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::admission::token_refusal::TokenRefusal;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
-use crate::identity::api_keys::{is_api_key_revoked, sign_in_with_api_key};
+use crate::identity::api_keys::{is_api_key_revoked, sign_in_with_api_key, verify_api_key};
 use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::proof_of_work::verify_proof;
-use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
-use crate::identity::tokens::TokenContent;
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use crate::identity::tokens::{TokenContent, VerifiedToken};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
@@ -22,7 +20,8 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{customer_to_proto, participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig, SitelessSignIn,
+    API_KEY_PREFIX, AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig,
+    SitelessSignIn,
 };
 use metrics::counter;
 use std::net::IpAddr;
@@ -57,7 +56,7 @@ pub(crate) async fn issue_visitor_token(
     peer: PeerAddress,
     config: &SiteConfig,
     request: &v1::IssueVisitorTokenRequest,
-) -> Result<v1::Token, TokenRefusal> {
+) -> Result<v1::Token, CallRefusal> {
     let (site, now) = (&config.id, shared.now());
     // An earlier token that fails verification is ignored. A visitor who comes back after a year is
     // a new visitor. A customer's token is ignored too, because only a new JWT may renew it.
@@ -73,7 +72,7 @@ pub(crate) async fn issue_visitor_token(
             .await;
     }
     check_anonymous_visitors_allowed(config)
-        .map_err(|error| TokenRefusal::with_reason("anonymous_not_allowed", error))?;
+        .map_err(|error| CallRefusal::with_reason("anonymous_not_allowed", error))?;
     let principal = match earlier {
         // A known visitor does not depend on the budget that a flood of new visitors uses up.
         Some(earlier) => {
@@ -118,7 +117,7 @@ pub(crate) async fn sign_in_to_account(
     shared: &IdentityState,
     address: IpAddr,
     request: &v1::SignInRequest,
-) -> Result<v1::Token, TokenRefusal> {
+) -> Result<v1::Token, CallRefusal> {
     if request.api_key.is_empty() {
         sign_in_with_password(shared, address, request).await
     } else {
@@ -131,7 +130,7 @@ pub(crate) async fn sign_in_with_password(
     shared: &IdentityState,
     address: IpAddr,
     request: &v1::SignInRequest,
-) -> Result<v1::Token, TokenRefusal> {
+) -> Result<v1::Token, CallRefusal> {
     if request.email.len() > MAX_EMAIL_BYTES
         || request.site.len() > SiteId::MAX_BYTES
         || request.password.is_empty()
@@ -173,7 +172,7 @@ pub(crate) async fn sign_in_with_password(
                 ApiError::InvalidState("the account exists in several sites, name one".into());
             let details =
                 sites.into_iter().map(|(site, title)| (site.to_string(), title)).collect();
-            Err(TokenRefusal { error, reason: Some("site_required"), details })
+            Err(CallRefusal { error, reason: Some("site_required"), details })
         }
     }
 }
@@ -229,49 +228,56 @@ pub(crate) fn issue_account_token(
     account: &AgentAccount,
     basis: &SessionBasis,
 ) -> Result<v1::Token, ApiError> {
-    let principal = Principal {
+    let principal = principal_of_account(account);
+    let grant = TokenContent { principal: &principal, basis, generation: account.token_generation };
+    issue_token(shared, grant)
+}
+
+pub(crate) fn principal_of_account(account: &AgentAccount) -> Principal {
+    Principal {
         site: account.site.clone(),
         role: account.role,
         id: account.id.as_uuid(),
         name: account.profile.name.clone(),
         is_bot: account.profile.bot,
-    };
-    let grant = TokenContent { principal: &principal, basis, generation: account.token_generation };
-    issue_token(shared, grant)
+    }
 }
 
-/// The caller of a bearer token, with the key and generation of the token. Refuses disabled
-/// accounts, and API keys that are revoked or lack `scope`. Counts the call as one request of the
-/// caller.
-pub(crate) async fn authenticate_token(
+/// Checks a token or an API key. Refuses disabled accounts and revoked keys. Counts the call as one
+/// request of the caller.
+pub(crate) async fn authenticate_bearer(
     shared: &IdentityState,
     peer: PeerAddress,
-    token: &str,
-    scope: ApiKeyScope,
-) -> Result<(Principal, ConnectionCredentials), ApiError> {
-    let verified = shared
-        .token_issuer
-        .verify(token, shared.now())
-        .map_err(|e| ApiError::Unauthenticated(e.to_string()))?;
-    let (mut principal, generation) = (verified.principal, verified.generation);
-    if let Some(agent) = principal.agent_id() {
-        let call = shared.deps.desk.find_agent_account(&principal.site, agent);
-        let account = with_deadline(CALL_DEADLINE, "desk", call)
-            .await?
-            .filter(|account| account_accepts_token(account, &principal, generation))
-            .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
-        // The token keeps the name from the time of the sign-in.
-        principal.name = account.profile.name.clone();
-    }
-    if is_api_key_revoked(shared, &principal.site, &verified.basis).await? {
+    bearer: &str,
+) -> Result<VerifiedToken, ApiError> {
+    let mut token = if bearer.starts_with(API_KEY_PREFIX) {
+        verify_api_key(shared, bearer).await?
+    } else {
+        let verified = shared.token_issuer.verify(bearer, shared.now());
+        verified.map_err(|e| ApiError::Unauthenticated(e.to_string()))?
+    };
+    // A token keeps the name from the time of the sign-in.
+    token.principal.name = check_not_revoked(shared, &token).await?;
+    // Only now, so that a revoked token cannot use up the budget of its owner.
+    shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&token.principal), 1)?;
+    Ok(token)
+}
+
+/// Returns the caller's present name.
+pub(crate) async fn check_not_revoked(
+    shared: &IdentityState,
+    VerifiedToken { principal, generation, basis, .. }: &VerifiedToken,
+) -> Result<Arc<str>, ApiError> {
+    let Some(agent) = principal.agent_id() else { return Ok(principal.name.clone()) };
+    let call = shared.deps.desk.find_agent_account(&principal.site, agent);
+    let account = with_deadline(CALL_DEADLINE, "desk", call)
+        .await?
+        .filter(|account| account_accepts_token(account, principal, *generation))
+        .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
+    if is_api_key_revoked(shared, &principal.site, basis).await? {
         return Err(ApiError::Unauthenticated("the API key was revoked".into()));
     }
-    // Only now, so that a revoked token cannot use up the budget of its owner.
-    shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
-    verified.basis.check_scope(scope)?;
-    let credentials =
-        ConnectionCredentials::new(&principal, generation, verified.kid, &verified.basis);
-    Ok((principal, credentials))
+    Ok(account.profile.name.clone())
 }
 
 /// Whether the account still accepts a token of this generation. A bot's token ends when the

@@ -1,8 +1,8 @@
 //! Signs a site's customers in with a JWT. Only an anonymous visitor's conversations may move to a
 //! customer, never those of another customer.
 
+use crate::admission::call_refusal::CallRefusal;
 use crate::admission::peer_address::PeerAddress;
-use crate::admission::token_refusal::TokenRefusal;
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::issue_token_with_lifetime;
@@ -15,30 +15,13 @@ use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
-use ring::digest::{SHA256, digest};
+use frontdesk_rpc::{
+    ApiError, CommandEnvelope, ConversationFilter, SiteConfig, customer_visitor_id,
+};
 use std::sync::Arc;
 
-/// Selects a customer by the claim `sub` in exports and erasures.
-const CUSTOMER_SELECTOR_PREFIX: &str = "customer:";
 /// The open conversations of an anonymous visitor are searched among this many newest ones.
 const MAX_SEARCHED_CONVERSATIONS: u32 = 100;
-
-/// The same on every device. It is a UUIDv8, and does not depend on any key.
-fn customer_visitor_id(site: &SiteId, customer_id: &str) -> VisitorId {
-    let hash = digest(&SHA256, format!("customer/{site}/{customer_id}").as_bytes());
-    let mut bytes = [0; 16];
-    bytes.copy_from_slice(&hash.as_ref()[..16]);
-    VisitorId::from_uuid(uuid::Builder::from_custom_bytes(bytes).into_uuid())
-}
-
-/// Replaces `customer:SUB` by the customer's visitor id. Other selectors stay as they are.
-pub(crate) fn resolve_visitor_selector(site: &SiteId, selector: &str) -> String {
-    match selector.strip_prefix(CUSTOMER_SELECTOR_PREFIX) {
-        Some(customer_id) => customer_visitor_id(site, customer_id).to_string(),
-        None => selector.to_owned(),
-    }
-}
 
 pub(crate) fn check_anonymous_visitors_allowed(site: &SiteConfig) -> Result<(), ApiError> {
     match site.identity.allow_anonymous {
@@ -54,7 +37,7 @@ pub(crate) async fn issue_customer_token(
     site: &SiteConfig,
     jwt: &str,
     anonymous_visitor: Option<VisitorId>,
-) -> Result<v1::Token, TokenRefusal> {
+) -> Result<v1::Token, CallRefusal> {
     let now = shared.now();
     let secrets = derive_valid_secrets(&shared.token_issuer, site, now);
     let public_keys = &site.identity.public_keys.iter().map(|key| key.0).collect::<Vec<_>>();
@@ -106,18 +89,4 @@ async fn move_open_conversations(
         }
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A change of the derivation would take their conversations from all customers.
-    #[test]
-    fn visitor_id_is_derived_from_site_and_subject() {
-        let id = |site: &str, sub| customer_visitor_id(&site.parse().unwrap(), sub).to_string();
-        assert_eq!(id("demo", "4711"), "22d2b866-daa8-8312-9535-5e9c6deff8e2");
-        assert_ne!(id("bank", "4711"), id("demo", "4711"));
-        assert_ne!(id("demo", "4712"), id("demo", "4711"));
-    }
 }

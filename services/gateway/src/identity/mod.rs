@@ -10,7 +10,6 @@ pub(crate) mod identity_secrets;
 pub(crate) mod identity_token;
 pub(crate) mod oidc;
 pub(crate) mod page_origins;
-pub(crate) mod passwords;
 pub(crate) mod proof_of_work;
 pub(crate) mod session_basis;
 pub(crate) mod token_lifetimes;

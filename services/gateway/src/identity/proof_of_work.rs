@@ -52,7 +52,7 @@ pub(crate) fn verify_proof(
     now: Timestamp,
 ) -> Result<Uuid, ApiError> {
     let refusal = |problem: &str| {
-        ApiError::InvalidState(format!("{problem}; solve a challenge of /v1/visitor/challenge"))
+        ApiError::InvalidState(format!("{problem}; solve a challenge of IssueVisitorChallenge"))
     };
     let proof = proof.ok_or_else(|| refusal("this site requires a proof of work"))?;
     let (claims, _) = issuer

@@ -97,7 +97,6 @@ pub(crate) struct ConnectionCredentials {
     pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
     /// The key with which a bot has signed in.
     pub(crate) api_key: Option<ApiKeyId>,
-    pub(crate) conversation_scope: ConversationScope,
 }
 
 impl ConnectionCredentials {
@@ -109,12 +108,7 @@ impl ConnectionCredentials {
     ) -> Self {
         let account =
             principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
-        Self {
-            kid,
-            account,
-            api_key: basis.api_key_id(),
-            conversation_scope: basis.conversation_scope(),
-        }
+        Self { kid, account, api_key: basis.api_key_id() }
     }
 
     pub(crate) fn site_and_api_key(&self) -> Option<(&SiteId, ApiKeyId)> {

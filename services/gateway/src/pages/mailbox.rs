@@ -5,13 +5,13 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::small_bodies::read_limited_body;
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::passwords::parse_mail_address;
 use crate::pages::PagesState;
 use crate::pages::mailbox_page::{MailboxView, build_locked_page, build_mailbox_page};
 use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
+use frontdesk_core::mail::MailAddress;
 use frontdesk_rpc::{ApiError, DevMailDraft, MAIL_CALL_DEADLINE, MailReceipt, RawMail};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
@@ -134,4 +134,9 @@ async fn show_mailbox(
         notice,
     };
     Ok(build_mailbox_page(&view))
+}
+
+pub(crate) fn parse_mail_address(text: &str) -> Result<MailAddress, ApiError> {
+    let parsed = text.trim().parse::<MailAddress>();
+    parsed.map_err(|reason| ApiError::InvalidArgument(reason.to_string()))
 }

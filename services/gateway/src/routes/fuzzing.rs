@@ -2,17 +2,18 @@
 //! `crate::fuzzing`.
 
 use crate::admission::peer_address::PeerAddress;
+use crate::api::json_requests::encode_http_request;
+use crate::api::request_check::check_request;
 use crate::identity::oidc::routes as oidc;
 use crate::live::connection::HttpMode;
 use crate::live::transports::{frames_route as frames, websocket_upgrade};
 use crate::pages::files::attachments::{content_disposition, parse_file_name as name_of};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use frontdesk_core::files::file_type;
+use frontdesk_proto::api_methods::api_methods;
+use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
 use frontdesk_rpc::NetworkRange;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use std::fmt::Debug;
 use std::net::{IpAddr, Ipv4Addr};
 
 const MAX_NAME_BYTES: usize = 200;
@@ -119,21 +120,22 @@ pub fn fuzz_cookies(bytes: &[u8]) -> bool {
     !value.is_empty()
 }
 
-/// Parses the body of `POST /v1/visitor/token`.
+/// Parses the body of `POST /v1/auth:issueVisitorToken`.
 pub fn fuzz_visitor_token_body(bytes: &[u8]) -> bool {
-    json_body_survives_encoding::<v1::IssueVisitorTokenRequest>(bytes)
+    parse_json_request::<v1::IssueVisitorTokenRequest>(bytes)
 }
 
-/// Parses the body of `POST /v1/agent/sign-in`.
+/// Parses the body of `POST /v1/auth:signIn`.
 pub fn fuzz_sign_in_body(bytes: &[u8]) -> bool {
-    json_body_survives_encoding::<v1::SignInRequest>(bytes)
+    parse_json_request::<v1::SignInRequest>(bytes)
 }
 
-fn json_body_survives_encoding<T: DeserializeOwned + Serialize + PartialEq + Debug>(
-    bytes: &[u8],
-) -> bool {
-    let Ok(body) = serde_json::from_slice::<T>(bytes) else { return false };
-    let written = serde_json::to_vec(&body).expect("a decoded body can be encoded again");
-    assert_eq!(serde_json::from_slice::<T>(&written).ok(), Some(body));
-    true
+/// The handler must be able to decode every request that the gateway accepts.
+fn parse_json_request<R: UnaryRequest>(body: &[u8]) -> bool {
+    let mut methods = api_methods().expect("the schema is complete").iter();
+    let method = methods.find(|method| method.grpc_path == R::PATH).expect("the method exists");
+    let Ok(request) = encode_http_request(method, &Uri::default(), body) else { return false };
+    let is_accepted = check_request(method, &request).is_ok();
+    assert!(!is_accepted || R::decode(request.as_slice()).is_ok());
+    is_accepted
 }

@@ -1,7 +1,7 @@
 //! Tests of the HTTP routes.
 
 use super::routes_of_all_rooms;
-use crate::api::OPENAPI_JSON;
+use crate::openapi_document;
 use crate::settings::DemoSettings;
 use crate::testing::{AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, SITE_KEY, test_agent_id};
 use crate::testing::{HttpAnswer, request_transcript_status, send_get, send_request};
@@ -20,7 +20,8 @@ async fn request_visitor_token(
     headers: &[(&str, &str)],
 ) -> HttpAnswer {
     let body = serde_json::json!({ "siteKey": SITE_KEY, "previousToken": previous });
-    send_request(fixture, Method::POST, "/v1/visitor/token", headers, body.to_string()).await
+    send_request(fixture, Method::POST, "/v1/auth:issueVisitorToken", headers, body.to_string())
+        .await
 }
 
 /// Creates a visitor with an open conversation. Returns the token and the conversation's id.
@@ -32,20 +33,8 @@ async fn start_conversation(fixture: &GatewayFixture) -> (String, String) {
 }
 
 #[tokio::test]
-async fn admin_call_is_parsed_only_for_the_staff() {
-    let fixture = GatewayFixture::start().await;
-    let (visitor, supervisor) = (fixture.new_visitor_token(), fixture.supervisor_token());
-    for (token, status) in [("nonsense".to_owned(), 401), (visitor, 403), (supervisor, 400)] {
-        let bearer = format!("Bearer {token}");
-        let headers = [("authorization", bearer.as_str())];
-        let answer = send_request(&fixture, Method::POST, "/v1/admin/ListAgents", &headers, "{");
-        assert_eq!(answer.await.status.as_u16(), status);
-    }
-}
-
-#[tokio::test]
 async fn openapi_describes_exactly_the_served_routes() {
-    let described: serde_json::Value = serde_json::from_str(OPENAPI_JSON).unwrap();
+    let described: serde_json::Value = serde_json::from_str(openapi_document().unwrap()).unwrap();
     let mut documented = BTreeSet::new();
     for (path, item) in described["paths"].as_object().unwrap() {
         for method in item.as_object().unwrap().keys() {
@@ -54,8 +43,9 @@ async fn openapi_describes_exactly_the_served_routes() {
     }
     let fixture = GatewayFixture::start().await;
     let served = routes_of_all_rooms(&fixture.gateway.shared).endpoints.into_iter();
-    let served: BTreeSet<_> =
-        served.map(|(m, p)| (m.to_string(), p.replace("{*path}", "{path}"))).collect();
+    let served = served.map(|(m, p)| (m.to_string(), p.replace("{*path}", "{path}")));
+    let methods = fixture.gateway.shared.methods.iter();
+    let served = served.chain(methods.map(|m| (m.verb.to_string(), m.http_path.clone()))).collect();
     assert_eq!(documented, served);
 }
 
@@ -93,9 +83,10 @@ async fn visitor_token_needs_known_key_and_allowed_page() {
     assert_eq!(fixture.gateway.shared.refused_pages.describe_refused_pages().len(), 4);
 
     let body = r#"{"siteKey":"pk_unknown"}"#;
-    let answer = send_request(&fixture, Method::POST, "/v1/visitor/token", &[], body).await;
+    let answer =
+        send_request(&fixture, Method::POST, "/v1/auth:issueVisitorToken", &[], body).await;
     assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
-    let answer = send_request(&fixture, Method::POST, "/v1/visitor/token", &[], "{").await;
+    let answer = send_request(&fixture, Method::POST, "/v1/auth:issueVisitorToken", &[], "{").await;
     assert_eq!(answer.status, StatusCode::BAD_REQUEST);
     assert_eq!(answer.json()["code"], "ERROR_CODE_INVALID_ARGUMENT");
 }
@@ -118,7 +109,7 @@ async fn other_pages_cannot_try_passwords() {
     let sign_in = async |site: &str, origin: &str| {
         let body = serde_json::json!({ "site": site, "email": AGENT_EMAIL, "password": PASSWORD });
         let headers = [("origin", origin), ("host", "chat.example")];
-        send_request(&fixture, Method::POST, "/v1/agent/sign-in", &headers, body.to_string())
+        send_request(&fixture, Method::POST, "/v1/auth:signIn", &headers, body.to_string())
             .await
             .status
     };
@@ -148,7 +139,7 @@ async fn agents_sign_in_and_guessing_is_throttled() {
         let body = serde_json::json!({
             "site": "demo", "email": AGENT_EMAIL, "password": password,
         });
-        send_request(&fixture, Method::POST, "/v1/agent/sign-in", &[], body.to_string()).await
+        send_request(&fixture, Method::POST, "/v1/auth:signIn", &[], body.to_string()).await
     };
     let answer = sign_in(PASSWORD).await;
     assert_eq!(answer.json()["subject"]["kind"], "PARTICIPANT_KIND_AGENT");
@@ -383,14 +374,11 @@ async fn only_allowed_pages_may_call_api_routes() {
         if method == Method::GET && is_public || path == "/v1/frames" {
             continue;
         }
-        let body = serde_json::json!({
-            "siteKey": SITE_KEY, "site": "demo", "email": AGENT_EMAIL, "password": PASSWORD,
-        });
         let headers = [("origin", "https://evil.example"), ("authorization", token.as_str())];
-        let refused = send_request(&fixture, method, &path, &headers, body.to_string()).await;
+        let refused = send_request(&fixture, method, &path, &headers, "").await;
         assert_eq!(refused.status, StatusCode::FORBIDDEN, "{path}");
     }
-    for end in ["/frames", "/token", "/attachments", "/transcript", SITE_KEY] {
+    for end in ["/frames", "/attachments", "/transcript", SITE_KEY] {
         assert!(open_paths.iter().any(|path| path.ends_with(end)), "the widget cannot call {end}");
     }
 }

@@ -73,7 +73,7 @@ pub struct GatewaySettings {
     /// These are `localhost` and its subdomains, 127.0.0.1 and ::1, on any port.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub loopback_origins: bool,
-    /// Publishes the gRPC schema, including `AdminService`, for tools such as grpcurl.
+    /// Publishes the gRPC schema for tools such as grpcurl.
     pub grpc_reflection: bool,
     /// Turns on the demo shop at `/demo/`. `frontdesk dev` always has one.
     pub demo: Option<DemoSettings>,

@@ -24,8 +24,7 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{Clock as _, SystemClock};
 use std::sync::Arc;
-use tokio::sync::{mpsc, watch};
-use tonic::{Code, Status};
+use tokio::sync::watch;
 use uuid::Uuid;
 
 /// A running gateway and its fakes.
@@ -61,15 +60,6 @@ pub(crate) fn new_reader(role: UserRole, id: Uuid) -> Arc<ReaderConnection> {
     Arc::new(ReaderConnection::new(connection, test_principal(role, id), outbox))
 }
 
-/// Reads a gRPC stream to its end. Returns the code of the error that ended it.
-pub(crate) async fn end_code<T>(mut stream: mpsc::Receiver<Result<T, Status>>) -> Option<Code> {
-    let mut end_code = None;
-    while let Some(message) = stream.recv().await {
-        end_code = message.err().map(|status| status.code());
-    }
-    end_code
-}
-
 impl GatewayFixture {
     pub(crate) async fn start() -> Self {
         Self::start_with_settings(|_| {}).await
@@ -99,6 +89,7 @@ impl GatewayFixture {
             queueing,
             routing,
             desk: desk.clone(),
+            desk_api: desk.clone(),
             statistics: desk.clone(),
             visitor_data: desk.clone(),
             courier: frontdesk_rpc::CourierCalls::absent(),

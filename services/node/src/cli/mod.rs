@@ -85,6 +85,8 @@ pub(crate) enum ReferencePage {
     Limits,
     Metrics,
     Commands,
+    /// The OpenAPI document of a gateway. It is JSON.
+    Openapi,
 }
 
 /// Settings from the command line. They override `FRONTDESK_…` variables, which override the file.

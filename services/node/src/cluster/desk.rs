@@ -8,8 +8,11 @@ use super::role_process::{RoleProcess, leave_cluster};
 use crate::desk_schemas::all_desk_schemas;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_desk::{AttachmentSweep, DeskService, StatisticsService, VisitorDataService};
-use frontdesk_rpc::{LocalRoles, RemoteSessions};
+use frontdesk_desk::{
+    AttachmentSweep, DeskApiDeps, DeskApiService, DeskService, StatisticsService,
+    VisitorDataService,
+};
+use frontdesk_rpc::{CourierCalls, LocalRoles, RemoteCourier, RemoteSessions};
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -30,15 +33,24 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     let sweep = AttachmentSweep::new(desk.clone(), files.clone(), clock.clone());
     // Aborted below. Unfinished work is safe to repeat.
     let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());
-    let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
-    let visitor_data = Arc::new(VisitorDataService::new(desk.clone(), sessions, files, clock));
+    let statistics =
+        Arc::new(StatisticsService::new(desk.clone(), sessions.clone(), clock.clone()));
+    let visitor_data =
+        Arc::new(VisitorDataService::new(desk.clone(), sessions.clone(), files, clock));
     // Aborted below. Unfinished work is safe to repeat.
     let retention = visitor_data.clone();
     let retention =
         tasks::spawn("desk.retention", async move { retention.run_background_erasures().await });
+    let api = DeskApiService::new(DeskApiDeps {
+        desk: desk.clone(),
+        statistics: statistics.clone(),
+        visitor_data: visitor_data.clone(),
+        sessions,
+        courier: CourierCalls::answered_by(Arc::new(RemoteCourier::new(cluster.clone()))),
+    });
     let roles = LocalRoles::default()
         .add_process(Arc::new(process.build_process_info_service()))
-        .add_desk(desk, Arc::new(statistics), visitor_data);
+        .add_desk(desk, Arc::new(api), statistics, visitor_data);
     let has_joined = cluster.watch_joined();
     let readiness = Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed());
     let listeners = process

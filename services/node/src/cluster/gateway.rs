@@ -50,6 +50,7 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         queueing,
         routing: Arc::new(RemoteRouting::new(cluster.clone())),
         desk: desk.clone(),
+        desk_api: desk.clone(),
         statistics: desk.clone(),
         visitor_data: desk,
         courier: CourierCalls::answered_by(Arc::new(RemoteCourier::new(cluster.clone()))),

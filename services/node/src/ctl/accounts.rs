@@ -1,47 +1,47 @@
 //! The commands below `frontdesk ctl agents`: they create links for passwords, sign an account out,
 //! and unlink it from its identity at the OpenID provider.
 
-use super::credentials::{format_time, print_answer};
-use super::{AdminClient, CtlError, print_json};
+use super::credentials::format_time;
+use super::{ApiClient, CtlError, print_answer, print_json};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{AgentsCommand, OutputFormat};
-use frontdesk_client::{GatewayAddress, build_request_with_timeout};
+use frontdesk_client::GatewayAddress;
 use frontdesk_proto::v1::{
     CreatePasswordLinkRequest, PasswordLinkPurpose, SignOutAccountRequest, UnlinkProviderRequest,
 };
 
 pub(super) async fn run_agents_command(
-    admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     gateway: &GatewayAddress,
     command: AgentsCommand,
 ) -> Result<(), CtlError> {
     match command {
         AgentsCommand::Invite { account } => {
-            print_password_link(admin, output, gateway, account, PasswordLinkPurpose::Invitation)
+            print_password_link(api, output, gateway, account, PasswordLinkPurpose::Invitation)
                 .await
         }
         AgentsCommand::ResetPassword { account } => {
-            print_password_link(admin, output, gateway, account, PasswordLinkPurpose::Reset).await
+            print_password_link(api, output, gateway, account, PasswordLinkPurpose::Reset).await
         }
-        AgentsCommand::SignOut { account } => sign_out_account(admin, output, account).await,
+        AgentsCommand::SignOut { account } => sign_out_account(api, output, account).await,
         AgentsCommand::UnlinkProvider { account } => {
-            unlink_provider_identity(admin, output, account).await
+            unlink_provider_identity(api, output, account).await
         }
     }
 }
 
 /// The link is the only text on standard output, so that a script can pass it on.
 async fn print_password_link(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     gateway: &GatewayAddress,
     account: String,
     purpose: PasswordLinkPurpose,
 ) -> Result<(), CtlError> {
     let request = CreatePasswordLinkRequest { account, purpose: purpose.into() };
-    let answer = admin.create_password_link(build_request_with_timeout(request)).await?;
-    print_answer(output, answer.get_ref(), |created| {
+    let answer = api.call(request).await?;
+    print_answer(output, &answer, |created| {
         if let Some(link) = &created.link {
             let (email, end) = (&link.email, format_time(link.expires_at.as_ref()));
             eprintln!("Send this link to {email}. It works once, until {end}.");
@@ -51,26 +51,22 @@ async fn print_password_link(
 }
 
 async fn sign_out_account(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     account: String,
 ) -> Result<(), CtlError> {
-    let request = SignOutAccountRequest { account };
-    let answer = admin.sign_out_account(build_request_with_timeout(request)).await?.into_inner();
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text => println!("{} is signed out on all devices", answer.email),
-    }
-    Ok(())
+    let answer = api.call(SignOutAccountRequest { account }).await?;
+    print_answer(output, &answer, |answer| {
+        println!("{} is signed out on all devices", answer.email)
+    })
 }
 
 async fn unlink_provider_identity(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     account: String,
 ) -> Result<(), CtlError> {
-    let request = UnlinkProviderRequest { account };
-    let answer = admin.unlink_provider(build_request_with_timeout(request)).await?.into_inner();
+    let answer = api.call(UnlinkProviderRequest { account }).await?;
     match output {
         OutputFormat::Json => print_json(&answer)?,
         OutputFormat::Text if answer.removed_identities.is_empty() => {

@@ -1,10 +1,9 @@
 //! `frontdesk ctl audit`: prints the audit log page by page, or exports a period of it.
 
 use super::statistics::{find_time_zone, parse_date_time_or_age};
-use super::{AdminClient, CtlError, print_json, table};
+use super::{ApiClient, CtlError, print_json, table};
 use crate::chat::terminal;
 use crate::cli::{AuditArgs, AuditCommand, AuditFilterArgs, OutputFormat};
-use frontdesk_client::build_request_with_timeout;
 use frontdesk_proto::v1::{AuditEntry, ListAuditEntriesRequest};
 use serde_json::Value;
 use std::fs::{self, OpenOptions};
@@ -18,11 +17,11 @@ const MAX_PAGE_ENTRIES: usize = 100;
 const MAX_DETAIL_CHARS: usize = 80;
 
 pub(super) async fn run_audit_command(
-    admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     args: AuditArgs,
 ) -> Result<(), CtlError> {
-    let mut reader = AuditLogReader::new(admin, args.filter)?;
+    let mut reader = AuditLogReader::new(api, args.filter)?;
     if let Some(AuditCommand::Export { output_file }) = args.command {
         return export_audit_log(reader, output_file.as_deref()).await;
     }
@@ -43,13 +42,13 @@ pub(super) async fn run_audit_command(
 
 /// Reads the log page by page.
 struct AuditLogReader {
-    admin: AdminClient,
+    api: ApiClient,
     request: ListAuditEntriesRequest,
     ended: bool,
 }
 
 impl AuditLogReader {
-    fn new(admin: AdminClient, filter: AuditFilterArgs) -> Result<Self, CtlError> {
+    fn new(api: &ApiClient, filter: AuditFilterArgs) -> Result<Self, CtlError> {
         let zone = find_time_zone(&filter.time_zone)?;
         let request = ListAuditEntriesRequest {
             from: Some(parse_date_time_or_age(&filter.from, &zone)?),
@@ -59,7 +58,7 @@ impl AuditLogReader {
             subject: filter.subject,
             ..ListAuditEntriesRequest::default()
         };
-        Ok(Self { admin, request, ended: false })
+        Ok(Self { api: api.clone(), request, ended: false })
     }
 
     /// Returns up to `limit` entries; `None` after the last.
@@ -70,9 +69,8 @@ impl AuditLogReader {
         if self.ended {
             return Ok(None);
         }
-        self.request.limit = u32::try_from(limit.min(MAX_PAGE_ENTRIES)).unwrap_or(1);
-        let call = self.admin.list_audit_entries(build_request_with_timeout(self.request.clone()));
-        let page = call.await?.into_inner();
+        self.request.page_size = u32::try_from(limit.min(MAX_PAGE_ENTRIES)).unwrap_or(1);
+        let page = self.api.call(self.request.clone()).await?;
         self.request.page_token = page.next_page_token;
         self.ended = self.request.page_token.is_empty();
         Ok(Some(page.entries))

@@ -1,23 +1,23 @@
 //! `frontdesk ctl apply` and `frontdesk ctl config`: apply and print a site's configuration.
 
-use super::credentials::{format_time, print_answer};
-use super::{AdminClient, CtlError, print_json};
+use super::credentials::format_time;
+use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ApplyArgs, ConfigCommand, OutputFormat};
-use frontdesk_client::build_request_with_timeout;
+use frontdesk_desk::SiteConfigProblem;
+use frontdesk_proto::grpc_error::error_of_status;
+use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
-use frontdesk_rpc::SiteConfigProblem;
 use std::io::Read as _;
 use std::path::Path;
 use std::time::Duration;
-use tonic::Request;
 
 /// Enough for thousands of new accounts, each of which takes about 50 ms.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Prints the changes. Problems are printed as `FILE:LINE:COLUMN: reason (field)`.
 pub(super) async fn apply_configuration_file(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     args: ApplyArgs,
 ) -> Result<(), CtlError> {
@@ -26,77 +26,79 @@ pub(super) async fn apply_configuration_file(
     let document = read_file_or_stdin(&file)
         .map_err(|source| CtlError::File { file: file_name.clone(), source })?;
     let expected_version = expected_version.unwrap_or(0);
-    let mut request =
-        Request::new(v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version });
-    request.set_timeout(APPLY_TIMEOUT);
-    let answer = admin.apply_configuration(request).await?.into_inner();
-    if let OutputFormat::Json = output {
-        print_json(&answer)?;
-    } else {
-        for problem in &answer.problems {
+    let request = v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version };
+    let answer =
+        call_with_document(&api.with_deadline(APPLY_TIMEOUT), output, &file_name, request).await?;
+    print_answer(output, &answer, |answer| print_applied_changes(answer, dry_run))
+}
+
+fn print_applied_changes(answer: &v1::ApplyConfigurationResponse, dry_run: bool) {
+    answer.changes.iter().for_each(|change| println!("{}", replace_control_characters(change)));
+    for part in &answer.kept {
+        println!("  kept {}; --prune deletes it", replace_control_characters(part));
+    }
+    for account in &answer.created_accounts {
+        println!("  {}   {}", account.email, account.password);
+    }
+    let version = answer.version;
+    let changes = match answer.changes.len() {
+        0 => return println!("no changes; version {version} stays in force"),
+        1 => "1 change".to_owned(),
+        count => format!("{count} changes"),
+    };
+    match dry_run {
+        true => println!("dry run: {changes} to version {version}, not applied"),
+        false => println!("{changes} applied; version {version} is in force"),
+    }
+}
+
+/// Prints the problems if the server refuses the request's document.
+pub(super) async fn call_with_document<R: UnaryRequest>(
+    api: &ApiClient,
+    output: OutputFormat,
+    file_name: &str,
+    request: R,
+) -> Result<R::Answer, CtlError> {
+    let status = match api.call(request).await {
+        Ok(answer) => return Ok(answer),
+        Err(status) => status,
+    };
+    let error =
+        error_of_status(&status).filter(|error| !error.problems.is_empty()).ok_or(status)?;
+    print_answer(output, &error, |error| {
+        for problem in &error.problems {
             let position = (problem.line.into(), problem.column.into());
-            print_problem(&file_name, position, &problem.field, &problem.reason);
+            print_problem(file_name, position, &problem.field, &problem.reason);
         }
-        answer.changes.iter().for_each(|change| println!("{}", replace_control_characters(change)));
-        for part in &answer.kept {
-            println!("  kept {}; --prune deletes it", replace_control_characters(part));
-        }
-        for account in &answer.created_accounts {
-            println!("  {}   {}", account.email, account.password);
-        }
-    }
-    let problems = answer.problems.len();
-    if problems > 0 {
-        return Err(CtlError::Document { file: file_name, problems });
-    }
-    if let OutputFormat::Text = output {
-        let version = answer.version;
-        let changes = match answer.changes.len() {
-            1 => "1 change".to_owned(),
-            count => format!("{count} changes"),
-        };
-        match (answer.changes.is_empty(), dry_run) {
-            (true, _) => println!("no changes; version {version} stays in force"),
-            (false, true) => println!("dry run: {changes} to version {version}, not applied"),
-            (false, false) => println!("{changes} applied; version {version} is in force"),
-        }
-    }
-    Ok(())
+    })?;
+    Err(CtlError::Document { file: file_name.to_owned(), problems: error.problems.len() })
 }
 
 pub(super) async fn run_config_command(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: ConfigCommand,
 ) -> Result<(), CtlError> {
     match command {
         ConfigCommand::Get { number } => {
             let answer = match number {
-                None => {
-                    let request = v1::GetConfigurationRequest::default();
-                    admin.get_configuration(build_request_with_timeout(request)).await?
-                }
-                Some(version) => {
-                    let request = v1::GetConfigurationVersionRequest { version };
-                    admin.get_configuration_version(build_request_with_timeout(request)).await?
-                }
+                None => api.call(v1::GetConfigurationRequest::default()).await?,
+                Some(version) => api.call(v1::GetConfigurationVersionRequest { version }).await?,
             };
             // On standard error, so that a file in git changes only with the configuration.
-            eprintln!("version {}", answer.get_ref().version);
+            eprintln!("version {}", answer.version);
             match output {
-                OutputFormat::Json => println!("{}", answer.get_ref().json),
-                OutputFormat::Text => print!("{}", answer.get_ref().yaml),
+                OutputFormat::Json => println!("{}", answer.json),
+                OutputFormat::Text => print!("{}", answer.yaml),
             }
             Ok(())
         }
         ConfigCommand::History { before, limit } => {
-            let before_version = before.unwrap_or(0);
-            let request = v1::ListConfigurationVersionsRequest { before_version, limit };
-            let answer =
-                admin.list_configuration_versions(build_request_with_timeout(request)).await?;
-            print_answer(output, answer.get_ref(), |page| {
-                page.versions.iter().for_each(print_version)
-            })
+            // This method's page token is the version before which the page begins.
+            let page_token = before.map(|version| version.to_string()).unwrap_or_default();
+            let request = v1::ListConfigurationVersionsRequest { page_size: limit, page_token };
+            let answer = api.call(request).await?;
+            print_answer(output, &answer, |page| page.versions.iter().for_each(print_version))
         }
     }
 }
@@ -110,12 +112,7 @@ fn print_version(version: &v1::ConfigurationVersion) {
     }
 }
 
-pub(super) fn print_problem(
-    file_name: &str,
-    (line, column): (u64, u64),
-    field: &str,
-    reason: &str,
-) {
+fn print_problem(file_name: &str, (line, column): (u64, u64), field: &str, reason: &str) {
     let position = if line == 0 { String::new() } else { format!(":{line}:{column}") };
     let field = if field.is_empty() { String::new() } else { format!(" ({field})") };
     eprintln!("{file_name}{position}: {}", replace_control_characters(&format!("{reason}{field}")));

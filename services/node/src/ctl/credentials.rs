@@ -2,18 +2,16 @@
 //! standard output, so that a script can store it.
 
 use super::table::print_table;
-use super::{AdminClient, CtlError, print_json};
+use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::{enum_value_label, replace_control_characters};
 use crate::cli::{ApiKeyScopeArgument, BotsCommand, IdentityCommand, OutputFormat};
-use frontdesk_client::build_request_with_timeout;
 use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, ApiKeyScope};
-use serde::Serialize;
 use std::time::{Duration, SystemTime};
 
 pub(super) async fn run_bots_command(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: BotsCommand,
 ) -> Result<(), CtlError> {
@@ -21,23 +19,22 @@ pub(super) async fn run_bots_command(
         BotsCommand::Create { bot, scopes, queues, capacity } => {
             let scopes = scopes.into_iter().map(|scope| scope_to_proto(scope).into()).collect();
             let request = v1::CreateApiKeyRequest { bot, scopes, queues, capacity };
-            let answer = admin.create_api_key(build_request_with_timeout(request)).await?;
-            print_answer(output, answer.get_ref(), |created| {
+            let answer = api.call(request).await?;
+            print_answer(output, &answer, |created| {
                 let key = created.key.as_ref().map(describe_api_key).unwrap_or_default();
                 eprintln!("Created {key}. Store it now: Frontdesk cannot show it again.");
                 println!("{}", created.api_key);
             })
         }
         BotsCommand::Keys => {
-            let request = build_request_with_timeout(v1::ListApiKeysRequest {});
-            print_answer(output, admin.list_api_keys(request).await?.get_ref(), |list| {
+            print_answer(output, &api.call(v1::ListApiKeysRequest {}).await?, |list| {
                 let rows = list.keys.iter().map(api_key_row).collect();
                 print_table(&["ID", "BOT", "E-MAIL", "SCOPES", "CREATED"], rows);
             })
         }
         BotsCommand::Revoke { key_id } => {
-            let request = build_request_with_timeout(v1::RevokeApiKeyRequest { key_id });
-            print_answer(output, admin.revoke_api_key(request).await?.get_ref(), |key| {
+            let request = v1::RevokeApiKeyRequest { key_id };
+            print_answer(output, &api.call(request).await?, |key| {
                 println!("{} is revoked", describe_api_key(key));
             })
         }
@@ -45,47 +42,33 @@ pub(super) async fn run_bots_command(
 }
 
 pub(super) async fn run_identity_command(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: IdentityCommand,
 ) -> Result<(), CtlError> {
     match command {
         IdentityCommand::CreateSecret { expire_others_in } => {
             let expire_others_in = expire_others_in.map(duration_to_proto);
-            let request = v1::CreateIdentitySecretRequest { expire_others_in };
-            let answer = admin.create_identity_secret(build_request_with_timeout(request)).await?;
-            print_answer(output, answer.get_ref(), |created| {
+            let answer = api.call(v1::CreateIdentitySecretRequest { expire_others_in }).await?;
+            print_answer(output, &answer, |created| {
                 let id = created.identity_secret.as_ref().map_or("", |secret| &secret.id);
                 eprintln!("Created secret {id}. Store it now: Frontdesk does not show it again.");
                 println!("{}", created.secret);
             })
         }
         IdentityCommand::Secrets => {
-            let request = build_request_with_timeout(v1::ListIdentitySecretsRequest {});
-            print_answer(output, admin.list_identity_secrets(request).await?.get_ref(), |list| {
+            print_answer(output, &api.call(v1::ListIdentitySecretsRequest {}).await?, |list| {
                 let rows = list.identity_secrets.iter().map(identity_secret_row).collect();
                 print_table(&["ID", "CREATED", "EXPIRES", "TOKEN KEY"], rows);
             })
         }
         IdentityCommand::RemoveSecret { secret_id } => {
-            let request = build_request_with_timeout(v1::RemoveIdentitySecretRequest { secret_id });
-            print_answer(output, admin.remove_identity_secret(request).await?.get_ref(), |secret| {
+            let request = v1::RemoveIdentitySecretRequest { secret_id };
+            print_answer(output, &api.call(request).await?, |secret| {
                 println!("secret {} is removed", secret.id);
             })
         }
     }
-}
-
-pub(super) fn print_answer<T: Serialize>(
-    output: OutputFormat,
-    answer: &T,
-    print_text: impl FnOnce(&T),
-) -> Result<(), CtlError> {
-    match output {
-        OutputFormat::Json => print_json(answer)?,
-        OutputFormat::Text => print_text(answer),
-    }
-    Ok(())
 }
 
 fn scope_to_proto(scope: ApiKeyScopeArgument) -> ApiKeyScope {

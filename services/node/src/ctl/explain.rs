@@ -2,21 +2,20 @@
 //! queue the rules choose for a new one.
 
 use super::statistics::parse_date_time_or_age;
-use super::{AdminClient, CtlError, print_json, table};
+use super::{ApiClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, TestRoutingArgs};
-use frontdesk_client::build_request_with_timeout;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{ExplainAssignmentRequest, ExplainQueueChoiceRequest};
 use jiff::tz::TimeZone;
 
 /// Prints the requirements, and the result for each agent.
 pub(super) async fn explain_assignment(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     conversation: String,
 ) -> Result<(), CtlError> {
     let request = ExplainAssignmentRequest { conversation_id: conversation };
-    let answer = admin.explain_assignment(build_request_with_timeout(request)).await?.into_inner();
+    let answer = api.call(request).await?;
     if let OutputFormat::Json = output {
         return Ok(print_json(&answer)?);
     }
@@ -38,7 +37,7 @@ pub(super) async fn explain_assignment(
 
 /// Prints the queue. With `--explain` also the matching rule, and why earlier rules do not match.
 pub(super) async fn explain_queue_choice(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     args: TestRoutingArgs,
 ) -> Result<(), CtlError> {
@@ -47,8 +46,7 @@ pub(super) async fn explain_queue_choice(
     let attributes = attributes.into_iter().collect();
     let request =
         ExplainQueueChoiceRequest { page, language, attributes, first_message: text, channel, at };
-    let answer =
-        admin.explain_queue_choice(build_request_with_timeout(request)).await?.into_inner();
+    let answer = api.call(request).await?;
     if let OutputFormat::Json = output {
         return Ok(print_json(&answer)?);
     }

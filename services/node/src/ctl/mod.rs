@@ -1,4 +1,4 @@
-//! `frontdesk ctl`: inspects a running system through a gateway's admin service, and operates the
+//! `frontdesk ctl`: inspects a running system through a gateway's API, and operates the
 //! cluster through the voters.
 
 mod accounts;
@@ -31,14 +31,11 @@ use crate::cli::{
 };
 use crate::settings::SettingsError;
 use crate::sign_in::{SignInError, fetch_staff_token};
-use frontdesk_client::{
-    AdminClient, ConnectError, GatewayAddressError, build_request_with_timeout,
-    connect_admin_client,
-};
+use frontdesk_client::{ApiClient, ConnectError, GatewayAddressError};
 use frontdesk_core::ids::InvalidId;
 use frontdesk_proto::v1::{
-    AdminListConversationsRequest, ConversationPhase, Cursor, FollowConversationRequest,
-    GetConversationRequest, ListAgentsRequest, ListQueuesRequest,
+    ConversationPhase, FollowConversationRequest, GetConversationRequest, ListAgentsRequest,
+    ListConversationsRequest, ListQueuesRequest,
 };
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::tls::TlsError;
@@ -141,7 +138,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
     }
     let token = fetch_staff_token(&args.target).await?;
     let gateway = args.target.gateway_address()?;
-    let admin = connect_admin_client(&gateway, &token).await?;
+    let api = &ApiClient::connect(&gateway, &token).await?;
     let (output, site) = (args.output, args.target.site);
     match command {
         CtlCommand::Cluster(_)
@@ -152,51 +149,47 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         | CtlCommand::Backup(_)
         | CtlCommand::Restore(_) => Ok(()),
         CtlCommand::Visitor(command) => {
-            visitor_data::run_visitor_command(admin, output, command).await
+            visitor_data::run_visitor_command(api, output, command).await
         }
-        CtlCommand::Agents(AgentsArgs { command: None }) => list_agents(admin, output).await,
+        CtlCommand::Agents(AgentsArgs { command: None }) => list_agents(api, output).await,
         CtlCommand::Agents(AgentsArgs { command: Some(command) }) => {
-            accounts::run_agents_command(admin, output, &gateway, command).await
+            accounts::run_agents_command(api, output, &gateway, command).await
         }
         CtlCommand::Blocks(command) => {
-            visitor_blocks::run_blocks_command(admin, output, command).await
+            visitor_blocks::run_blocks_command(api, output, command).await
         }
-        CtlCommand::Bots(command) => credentials::run_bots_command(admin, output, command).await,
+        CtlCommand::Bots(command) => credentials::run_bots_command(api, output, command).await,
         CtlCommand::Identity(command) => {
-            credentials::run_identity_command(admin, output, command).await
+            credentials::run_identity_command(api, output, command).await
         }
-        CtlCommand::Webhooks(command) => {
-            webhooks::run_webhooks_command(admin, output, command).await
-        }
-        CtlCommand::Queues => list_queues(admin, output).await,
+        CtlCommand::Webhooks(command) => webhooks::run_webhooks_command(api, output, command).await,
+        CtlCommand::Queues => list_queues(api, output).await,
         CtlCommand::Conversations(args) => {
-            search::list_or_search_conversations(admin, output, *args).await
+            search::list_or_search_conversations(api, output, *args).await
         }
         CtlCommand::Rebuild(RebuildCommand::Search) => {
-            search::rebuild_search_index(admin, output).await
+            search::rebuild_search_index(api, output).await
         }
-        CtlCommand::Show { conversation } => show_conversation(admin, output, conversation).await,
+        CtlCommand::Show { conversation } => show_conversation(api, output, conversation).await,
         CtlCommand::Follow { conversation, after } => {
-            follow_conversation(admin, output, conversation, after).await
+            follow_conversation(api, output, conversation, after).await
         }
-        CtlCommand::Apply(args) => {
-            configuration::apply_configuration_file(admin, output, args).await
-        }
+        CtlCommand::Apply(args) => configuration::apply_configuration_file(api, output, args).await,
         CtlCommand::Config(command) => {
-            configuration::run_config_command(admin, output, command).await
+            configuration::run_config_command(api, output, command).await
         }
-        CtlCommand::Audit(args) => audit_log::run_audit_command(admin, output, args).await,
-        CtlCommand::Statistics(args) => statistics::print_statistics(admin, output, args).await,
+        CtlCommand::Audit(args) => audit_log::run_audit_command(api, output, args).await,
+        CtlCommand::Statistics(args) => statistics::print_statistics(api, output, args).await,
         CtlCommand::Staffing(args) => {
-            staffing::plan_staffing_for_measured_load(admin, output, args).await
+            staffing::plan_staffing_for_measured_load(api, output, args).await
         }
         CtlCommand::Replay(replay_args) => {
-            replay::simulate_recorded_conversations(admin, output, &site, replay_args).await
+            replay::simulate_recorded_conversations(api, output, &site, replay_args).await
         }
-        CtlCommand::Rules(command) => rules::run_rules_command(admin, output, command).await,
-        CtlCommand::TestRouting(args) => explain::explain_queue_choice(admin, output, args).await,
+        CtlCommand::Rules(command) => rules::run_rules_command(api, output, command).await,
+        CtlCommand::TestRouting(args) => explain::explain_queue_choice(api, output, args).await,
         CtlCommand::Explain { conversation } => {
-            explain::explain_assignment(admin, output, conversation).await
+            explain::explain_assignment(api, output, conversation).await
         }
     }
 }
@@ -206,28 +199,30 @@ pub(crate) fn print_json(value: &impl Serialize) -> Result<(), serde_json::Error
     Ok(())
 }
 
-async fn list_agents(mut admin: AdminClient, output: OutputFormat) -> Result<(), CtlError> {
-    let answer =
-        admin.list_agents(build_request_with_timeout(ListAgentsRequest {})).await?.into_inner();
+fn print_answer<T: Serialize>(
+    output: OutputFormat,
+    answer: &T,
+    print_text: impl FnOnce(&T),
+) -> Result<(), CtlError> {
     match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text => table::print_agents(&answer.agents),
+        OutputFormat::Json => print_json(answer)?,
+        OutputFormat::Text => print_text(answer),
     }
     Ok(())
 }
 
-async fn list_queues(mut admin: AdminClient, output: OutputFormat) -> Result<(), CtlError> {
-    let answer =
-        admin.list_queues(build_request_with_timeout(ListQueuesRequest {})).await?.into_inner();
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text => table::print_queues(&answer.queues),
-    }
-    Ok(())
+async fn list_agents(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {
+    let answer = api.call(ListAgentsRequest {}).await?;
+    print_answer(output, &answer, |answer| table::print_agents(&answer.agents))
+}
+
+async fn list_queues(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {
+    let answer = api.call(ListQueuesRequest {}).await?;
+    print_answer(output, &answer, |answer| table::print_queues(&answer.queues))
 }
 
 async fn list_conversations(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     limit: u32,
     only_open: bool,
@@ -244,22 +239,18 @@ async fn list_conversations(
         &[]
     };
     let phases = phases.iter().map(|p| i32::from(*p)).collect();
-    let request = AdminListConversationsRequest { limit, phases };
-    let answer = admin.list_conversations(build_request_with_timeout(request)).await?.into_inner();
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text => table::print_conversations(&answer.conversations),
-    }
-    Ok(())
+    let request = ListConversationsRequest { limit, phases };
+    let answer = api.call(request).await?;
+    print_answer(output, &answer, |answer| table::print_conversations(&answer.conversations))
 }
 
 async fn show_conversation(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     id: String,
 ) -> Result<(), CtlError> {
     let request = GetConversationRequest { conversation_id: id };
-    let answer = admin.get_conversation(build_request_with_timeout(request)).await?.into_inner();
+    let answer = api.call(request).await?;
     match output {
         OutputFormat::Json => print_json(&answer)?,
         OutputFormat::Text => {
@@ -273,15 +264,13 @@ async fn show_conversation(
 }
 
 async fn follow_conversation(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     id: String,
     after_seq: u32,
 ) -> Result<(), CtlError> {
-    let cursor = Cursor { conversation_id: id, seq: after_seq, event_at: None };
-    // No deadline, because this runs until it is interrupted. Keep-alive detects a dead peer.
-    let request = FollowConversationRequest { cursor: Some(cursor) };
-    let mut events = admin.follow_conversation(request).await?.into_inner();
+    let request = FollowConversationRequest { conversation_id: id, seq: after_seq, event_at: None };
+    let mut events = api.stream(request).await?;
     while let Some(push) = events.message().await? {
         match (output, &push.event) {
             (OutputFormat::Json, _) => println!("{}", serde_json::to_string(&push)?),

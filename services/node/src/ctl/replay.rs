@@ -5,7 +5,7 @@ use super::configuration::{
     displayed_file_name, print_problems_and_build_error, read_file_or_stdin,
 };
 use super::statistics::{find_time_zone, parse_date_time_or_age};
-use super::{AdminClient, CtlError, new_agent_shifts, print_json, table};
+use super::{ApiClient, CtlError, new_agent_shifts, print_json, table};
 use crate::cli::{OutputFormat, ReplayArgs};
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_core::planning::simulator::{
@@ -34,7 +34,7 @@ struct RecordedHistory {
 
 /// Fetches the recorded conversations, simulates them, and prints both results.
 pub(super) async fn simulate_recorded_conversations(
-    admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     site: &str,
     args: ReplayArgs,
@@ -44,7 +44,7 @@ pub(super) async fn simulate_recorded_conversations(
         .map_err(|source| CtlError::File { file: name.clone(), source })?;
     let site: SiteId = site.parse()?;
     let (from, to) = parse_replay_period(&args)?;
-    let history = fetch_recorded_history(admin, &site, from, to).await?;
+    let history = fetch_recorded_history(api, &site, from, to).await?;
     let rules = preview_config(&document, &site, &history.accounts)
         .map_err(|problems| print_problems_and_build_error(&name, &problems))?;
     let report = simulate_and_compare_rules(&history, &rules, (from, to));
@@ -65,18 +65,16 @@ fn parse_replay_period(args: &ReplayArgs) -> Result<TimeRange, CtlError> {
 }
 
 async fn fetch_recorded_history(
-    mut admin: AdminClient,
+    api: &ApiClient,
     site: &SiteId,
     from: Timestamp,
     to: Timestamp,
 ) -> Result<RecordedHistory, CtlError> {
-    // No deadline, because the duration depends on the number of records. Keep-alive detects a dead
-    // peer.
     let request = ListRecordedArrivalsRequest {
         from: Some(timestamp_to_proto(from)),
         to: Some(timestamp_to_proto(to)),
     };
-    let mut pages = admin.list_recorded_arrivals(request).await?.into_inner();
+    let mut pages = api.stream(request).await?;
     let mut history = RecordedHistory { records: Vec::new(), accounts: Vec::new() };
     let invalid_answer = |e: frontdesk_proto::convert::ConvertError| {
         CtlError::Usage(format!("cannot read the server's answer: {e}"))

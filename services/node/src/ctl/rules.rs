@@ -1,18 +1,17 @@
 //! `frontdesk ctl rules try`: prints how often the rules of a document would have fired.
 
-use super::configuration::{displayed_file_name, print_problem, read_file_or_stdin};
+use super::configuration::{call_with_document, displayed_file_name, read_file_or_stdin};
 use super::statistics::statistics_request_for_period;
-use super::{AdminClient, CtlError, print_json, table};
+use super::{ApiClient, CtlError, print_answer, table};
 use crate::cli::{OutputFormat, RulesCommand};
 use frontdesk_proto::v1::{RuleFiringExample, TriedRule, TryRulesRequest, TryRulesResponse};
 use std::time::Duration;
-use tonic::Request;
 
 /// The server reads for at most 10 s, after it has checked the document.
 const TRY_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) async fn run_rules_command(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: RulesCommand,
 ) -> Result<(), CtlError> {
@@ -21,23 +20,10 @@ pub(super) async fn run_rules_command(
     let document = read_file_or_stdin(&file)
         .map_err(|source| CtlError::File { file: file_name.clone(), source })?;
     let from = statistics_request_for_period(&from, None, "UTC")?.from;
-    let mut request = Request::new(TryRulesRequest { document, from, prune: false });
-    request.set_timeout(TRY_TIMEOUT);
-    let answer = admin.try_rules(request).await?.into_inner();
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text if answer.problems.is_empty() => print_tried_rules(&answer),
-        OutputFormat::Text => {
-            for problem in &answer.problems {
-                let position = (problem.line.into(), problem.column.into());
-                print_problem(&file_name, position, &problem.field, &problem.reason);
-            }
-        }
-    }
-    match answer.problems.len() {
-        0 => Ok(()),
-        problems => Err(CtlError::Document { file: file_name, problems }),
-    }
+    let request = TryRulesRequest { document, from, prune: false };
+    let answer =
+        call_with_document(&api.with_deadline(TRY_TIMEOUT), output, &file_name, request).await?;
+    print_answer(output, &answer, print_tried_rules)
 }
 
 fn print_tried_rules(answer: &TryRulesResponse) {

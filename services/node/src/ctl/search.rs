@@ -1,10 +1,9 @@
 //! `frontdesk ctl conversations` with a filter, and `frontdesk ctl rebuild search`.
 
 use super::statistics::{find_time_zone, parse_date_time_or_age};
-use super::{AdminClient, CtlError, list_conversations, print_json, table};
+use super::{ApiClient, CtlError, list_conversations, print_answer, print_json, table};
 use crate::chat::terminal;
 use crate::cli::{ConversationsArgs, OutputFormat, StateArgument};
-use frontdesk_client::build_request_with_timeout;
 use frontdesk_core::ids::AgentId;
 use frontdesk_proto::v1::{
     ListAgentsRequest, RebuildSearchIndexRequest, SearchConversationsRequest, SearchHit,
@@ -17,7 +16,7 @@ const MAX_EXCERPT_CHARS: usize = 80;
 
 /// Without a filter this asks the journal, which answers even while no courier runs.
 pub(super) async fn list_or_search_conversations(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     args: ConversationsArgs,
 ) -> Result<(), CtlError> {
@@ -28,7 +27,7 @@ pub(super) async fn list_or_search_conversations(
         name: args.name.unwrap_or_default(),
         address: args.address.unwrap_or_default(),
         tag: args.tag.unwrap_or_default(),
-        agent_id: find_agent_id(&mut admin, args.agent.unwrap_or_default()).await?,
+        agent_id: find_agent_id(api, args.agent.unwrap_or_default()).await?,
         queue: args.queue.unwrap_or_default(),
         reference: args.reference.unwrap_or_default(),
         started_from: args.from.map(parse_time).transpose()?,
@@ -37,7 +36,7 @@ pub(super) async fn list_or_search_conversations(
         ..SearchConversationsRequest::default()
     };
     if args.state.is_none() && filter == SearchConversationsRequest::default() {
-        return list_conversations(admin, output, args.limit, args.open).await;
+        return list_conversations(api, output, args.limit, args.open).await;
     }
     let state = match args.state {
         None if args.open => SearchedState::Open,
@@ -47,9 +46,9 @@ pub(super) async fn list_or_search_conversations(
         Some(StateArgument::Parked) => SearchedState::Parked,
         Some(StateArgument::Closed) => SearchedState::Closed,
     };
-    let request = SearchConversationsRequest { state: state.into(), limit: args.limit, ..filter };
-    let answer = admin.search_conversations(build_request_with_timeout(request)).await?;
-    let answer = answer.into_inner();
+    let request =
+        SearchConversationsRequest { state: state.into(), page_size: args.limit, ..filter };
+    let answer = api.call(request).await?;
     if output == OutputFormat::Json {
         return Ok(print_json(&answer)?);
     }
@@ -64,12 +63,12 @@ pub(super) async fn list_or_search_conversations(
     Ok(())
 }
 
-async fn find_agent_id(admin: &mut AdminClient, id_or_name: String) -> Result<String, CtlError> {
+async fn find_agent_id(api: &ApiClient, id_or_name: String) -> Result<String, CtlError> {
     if id_or_name.is_empty() || id_or_name.parse::<AgentId>().is_ok() {
         return Ok(id_or_name);
     }
-    let answer = admin.list_agents(build_request_with_timeout(ListAgentsRequest {})).await?;
-    let agents = answer.into_inner().agents.into_iter().filter_map(|state| state.agent);
+    let answer = api.call(ListAgentsRequest {}).await?;
+    let agents = answer.agents.into_iter().filter_map(|state| state.agent);
     let mut named = agents.filter(|agent| agent.name.to_lowercase() == id_or_name.to_lowercase());
     match (named.next(), named.next()) {
         (Some(agent), None) => Ok(agent.id),
@@ -97,16 +96,11 @@ fn hit_row(hit: &SearchHit, zone: &TimeZone) -> Vec<String> {
 }
 
 pub(super) async fn rebuild_search_index(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
 ) -> Result<(), CtlError> {
-    let request = build_request_with_timeout(RebuildSearchIndexRequest {});
-    let answer = admin.rebuild_search_index(request).await?.into_inner();
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text => {
-            println!("The rebuild has begun. Searches are marked as incomplete until it ends.");
-        }
-    }
-    Ok(())
+    let answer = api.call(RebuildSearchIndexRequest {}).await?;
+    print_answer(output, &answer, |_| {
+        println!("The rebuild has begun. Searches are marked as incomplete until it ends.");
+    })
 }

@@ -2,7 +2,7 @@
 //! given on the command line.
 
 use super::statistics::{duration_in_seconds, fetch_statistics, statistics_request_for_period};
-use super::{AdminClient, CtlError, print_json, table};
+use super::{ApiClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, StaffingArgs};
 use frontdesk_core::planning::simulator::ConcurrencySlowdown;
 use frontdesk_core::planning::staffing::{ChatLoad, StaffingGoal, StaffingPlan, WebsiteTraffic};
@@ -112,7 +112,7 @@ pub(super) fn plan_staffing_for_given_load(
 
 /// Calculates the staff for each measured hour.
 pub(super) async fn plan_staffing_for_measured_load(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     args: StaffingArgs,
 ) -> Result<(), CtlError> {
@@ -120,8 +120,7 @@ pub(super) async fn plan_staffing_for_measured_load(
     let time_zone = args.time_zone.clone();
     let period = statistics_request_for_period(&args.from, args.to.as_deref(), &time_zone)?;
     let answer =
-        fetch_statistics(&mut admin, GetStatisticsRequest { group_by: by, time_zone, ..period })
-            .await?;
+        fetch_statistics(api, GetStatisticsRequest { group_by: by, time_zone, ..period }).await?;
     let of_queue = |row: &&StatisticsRow| match (&args.queue, row.key.get(1)) {
         (Some(wanted), Some(queue)) => wanted == queue,
         (None, _) => true,

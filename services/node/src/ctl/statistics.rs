@@ -1,6 +1,6 @@
 //! `frontdesk ctl statistics`: prints statistics as a table, JSON or CSV.
 
-use super::{AdminClient, CtlError, print_json, table};
+use super::{ApiClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, StatisticsArgs, StatisticsFormat};
 use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};
 use frontdesk_proto::v1::{
@@ -9,7 +9,6 @@ use frontdesk_proto::v1::{
 use jiff::civil::Date;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 use std::time::Duration;
-use tonic::Request;
 
 /// Counting 200,000 conversations takes one or two minutes.
 const STATISTICS_TIMEOUT: Duration = Duration::from_secs(300);
@@ -49,7 +48,7 @@ const DURATION_COLUMNS: [&str; 7] = [
 ];
 
 pub(super) async fn print_statistics(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     args: StatisticsArgs,
 ) -> Result<(), CtlError> {
@@ -57,7 +56,7 @@ pub(super) async fn print_statistics(
     let period = statistics_request_for_period(&from, to.as_deref(), &time_zone)?;
     let request =
         GetStatisticsRequest { group_by: by.clone(), business_hours, time_zone, ..period };
-    let answer = fetch_statistics(&mut admin, request).await?;
+    let answer = fetch_statistics(api, request).await?;
     match (format, output) {
         (Some(StatisticsFormat::Csv), _) => print!("{}", format_statistics_csv(&by, &answer)),
         (None, OutputFormat::Json) => print_json(&answer)?,
@@ -80,12 +79,10 @@ pub(super) fn statistics_request_for_period(
 
 /// Requests the statistics, which may take a while.
 pub(super) async fn fetch_statistics(
-    admin: &mut AdminClient,
+    api: &ApiClient,
     query: GetStatisticsRequest,
 ) -> Result<GetStatisticsResponse, CtlError> {
-    let mut request = Request::new(query);
-    request.set_timeout(STATISTICS_TIMEOUT);
-    Ok(admin.get_statistics(request).await?.into_inner())
+    Ok(api.with_deadline(STATISTICS_TIMEOUT).call(query).await?)
 }
 
 /// Finds a time zone by name, such as Europe/Berlin.

@@ -1,16 +1,15 @@
 //! `frontdesk ctl blocks`: blocks visitors, and lists or lifts their blocks.
 
-use super::credentials::{format_time, print_answer};
+use super::credentials::format_time;
 use super::table::print_table;
-use super::{AdminClient, CtlError};
+use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{BlocksCommand, OutputFormat};
-use frontdesk_client::build_request_with_timeout;
 use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1;
 
 pub(super) async fn run_blocks_command(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: BlocksCommand,
 ) -> Result<(), CtlError> {
@@ -19,23 +18,22 @@ pub(super) async fn run_blocks_command(
             let duration = Some(duration_to_proto(duration));
             let request =
                 v1::BlockVisitorRequest { conversation_id: conversation, reason, duration };
-            let answer = admin.block_visitor(build_request_with_timeout(request)).await?;
-            print_answer(output, answer.get_ref(), |block| {
+            let answer = api.call(request).await?;
+            print_answer(output, &answer, |block| {
                 let end = format_time(block.ends_at.as_ref());
                 println!("visitor {} is blocked until {end}", blocked_visitor_id(block));
             })
         }
         BlocksCommand::List => {
-            let request = build_request_with_timeout(v1::ListVisitorBlocksRequest {});
-            print_answer(output, admin.list_visitor_blocks(request).await?.get_ref(), |list| {
+            print_answer(output, &api.call(v1::ListVisitorBlocksRequest {}).await?, |list| {
                 let rows = list.blocks.iter().map(block_row).collect();
                 print_table(&["VISITOR", "NAME", "UNTIL", "BY", "REASON"], rows);
             })
         }
         BlocksCommand::Lift { visitor } => {
             let request = v1::LiftVisitorBlockRequest { visitor_id: visitor };
-            let answer = admin.lift_visitor_block(build_request_with_timeout(request)).await?;
-            print_answer(output, answer.get_ref(), |block| {
+            let answer = api.call(request).await?;
+            print_answer(output, &answer, |block| {
                 println!("visitor {} is no longer blocked", blocked_visitor_id(block));
             })
         }

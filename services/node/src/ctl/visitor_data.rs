@@ -1,6 +1,6 @@
 //! `frontdesk ctl visitor`: exports or erases all stored data of a visitor.
 
-use super::{AdminClient, CtlError, print_json};
+use super::{ApiClient, CtlError, print_json};
 use crate::cli::{OutputFormat, VisitorDataCommand};
 use frontdesk_proto::v1::{
     Attachment, ConversationState, EraseVisitorRequest, Event, ExportVisitorPage,
@@ -12,7 +12,6 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tonic::Request;
 
 /// An embedded store rewrites its files, which takes some seconds for each gigabyte.
 const ERASE_TIMEOUT: Duration = Duration::from_secs(900);
@@ -35,29 +34,28 @@ struct ExportedConversation {
 }
 
 pub(super) async fn run_visitor_command(
-    admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: VisitorDataCommand,
 ) -> Result<(), CtlError> {
     match command {
         VisitorDataCommand::Export { visitor, output_folder } => {
-            export_visitor_data(admin, output, visitor, output_folder).await
+            export_visitor_data(api, output, visitor, output_folder).await
         }
         VisitorDataCommand::Erase { visitor, dry_run } => {
-            erase_visitor_data(admin, output, visitor, dry_run).await
+            erase_visitor_data(api, output, visitor, dry_run).await
         }
     }
 }
 
 async fn erase_visitor_data(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     visitor: String,
     dry_run: bool,
 ) -> Result<(), CtlError> {
-    let mut request = Request::new(EraseVisitorRequest { visitor, dry_run });
-    request.set_timeout(ERASE_TIMEOUT);
-    let erased = admin.erase_visitor(request).await?.into_inner();
+    let request = EraseVisitorRequest { visitor, dry_run };
+    let erased = api.with_deadline(ERASE_TIMEOUT).call(request).await?;
     if output == OutputFormat::Json {
         return Ok(print_json(&erased)?);
     }
@@ -75,13 +73,13 @@ async fn erase_visitor_data(
 }
 
 async fn export_visitor_data(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     visitor: String,
     output_folder: PathBuf,
 ) -> Result<(), CtlError> {
     // Requested before the folder is created, so that an unknown visitor leaves no empty folder.
-    let mut pages = admin.export_visitor(ExportVisitorRequest { visitor }).await?.into_inner();
+    let mut pages = api.stream(ExportVisitorRequest { visitor }).await?;
     let files_folder = output_folder.join("files");
     let created = DirBuilder::new().mode(0o700).create(&output_folder);
     created

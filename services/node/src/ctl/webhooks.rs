@@ -1,10 +1,10 @@
 //! `frontdesk ctl webhooks`. A new secret is the only text on standard output, so that a script can
 //! store it.
 
-use super::credentials::{format_time, print_answer};
+use super::credentials::format_time;
 use super::statistics::{duration_in_seconds, parse_date_time_or_age};
 use super::table::print_table;
-use super::{AdminClient, CtlError};
+use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::{enum_value_label, replace_control_characters};
 use crate::cli::{OutputFormat, WebhooksCommand};
 use frontdesk_proto::convert::duration_to_proto;
@@ -16,53 +16,49 @@ use std::time::Duration;
 const CALL_TIMEOUT: Duration = Duration::from_secs(40);
 
 pub(super) async fn run_webhooks_command(
-    mut admin: AdminClient,
+    api: &ApiClient,
     output: OutputFormat,
     command: WebhooksCommand,
 ) -> Result<(), CtlError> {
+    let api = &api.with_deadline(CALL_TIMEOUT);
     match command {
         WebhooksCommand::List => {
-            let answer = admin.list_webhooks(with_timeout(v1::ListWebhooksRequest {})).await?;
-            print_answer(output, answer.get_ref(), print_webhooks)
+            let answer = api.call(v1::ListWebhooksRequest {}).await?;
+            print_answer(output, &answer, print_webhooks)
         }
         WebhooksCommand::CreateSecret { name, expire_previous_in } => {
             let expire_previous_in = Some(duration_to_proto(expire_previous_in));
-            let request = with_timeout(v1::CreateWebhookSecretRequest { name, expire_previous_in });
-            print_answer(output, admin.create_webhook_secret(request).await?.get_ref(), |created| {
+            let request = v1::CreateWebhookSecretRequest { name, expire_previous_in };
+            print_answer(output, &api.call(request).await?, |created| {
                 eprintln!("Created the secret. Store it now: Frontdesk does not show it again.");
                 println!("{}", created.secret);
             })
         }
-        WebhooksCommand::Test { name } => test_webhook(admin, output, name).await,
+        WebhooksCommand::Test { name } => test_webhook(api, output, name).await,
         WebhooksCommand::Retry { name } => {
-            let request = with_timeout(v1::RetryWebhookRequest { name });
-            print_answer(output, admin.retry_webhook(request).await?.get_ref(), |answer| {
+            let request = v1::RetryWebhookRequest { name };
+            print_answer(output, &api.call(request).await?, |answer| {
                 println!("conversations that are tried again now: {}", answer.conversations);
             })
         }
         WebhooksCommand::Replay { name, from } => {
             let from = Some(parse_date_time_or_age(&from, &TimeZone::UTC)?);
-            let request = with_timeout(v1::ReplayWebhookRequest { name, from });
-            print_answer(output, admin.replay_webhook(request).await?.get_ref(), |_| {
+            let request = v1::ReplayWebhookRequest { name, from };
+            print_answer(output, &api.call(request).await?, |_| {
                 println!("the events since {} are being sent again", format_time(from.as_ref()));
             })
         }
         WebhooksCommand::Skip { name, all } => {
-            let request = with_timeout(v1::SkipWebhookRequest { name, all_events: all });
-            print_answer(output, admin.skip_webhook(request).await?.get_ref(), |answer| {
+            let request = v1::SkipWebhookRequest { name, all_events: all };
+            print_answer(output, &api.call(request).await?, |answer| {
                 println!("conversations with skipped events: {}", answer.conversations);
             })
         }
     }
 }
 
-async fn test_webhook(
-    mut admin: AdminClient,
-    output: OutputFormat,
-    name: String,
-) -> Result<(), CtlError> {
-    let result = admin.test_webhook(with_timeout(v1::TestWebhookRequest { name })).await?;
-    let result = result.into_inner();
+async fn test_webhook(api: &ApiClient, output: OutputFormat, name: String) -> Result<(), CtlError> {
+    let result = api.call(v1::TestWebhookRequest { name }).await?;
     print_answer(output, &result, |result| {
         if result.error.is_empty() {
             let seconds = result.duration.as_ref().map_or(0.0, duration_in_seconds);
@@ -73,12 +69,6 @@ async fn test_webhook(
         "" => Ok(()),
         error => Err(CtlError::WebhookTest(replace_control_characters(error))),
     }
-}
-
-fn with_timeout<T>(message: T) -> tonic::Request<T> {
-    let mut request = tonic::Request::new(message);
-    request.set_timeout(CALL_TIMEOUT);
-    request
 }
 
 fn print_webhooks(list: &v1::ListWebhooksResponse) {

@@ -18,7 +18,8 @@ use frontdesk_core::ids::{ConversationId, InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_courier::{CourierDeps, CourierStartError, RunningCourier, start_courier};
 use frontdesk_desk::{
-    AttachmentSweep, DeskError, DeskService, StatisticsService, VisitorDataService,
+    AttachmentSweep, DeskApiDeps, DeskApiService, DeskError, DeskService, StatisticsService,
+    VisitorDataService,
 };
 use frontdesk_gateway::{
     DemoSettings, Gateway, GatewayDeps, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey,
@@ -389,6 +390,13 @@ fn build_gateway_deps(
         queueing: roles.queueing.clone(),
         routing: roles.routing.clone(),
         desk,
+        desk_api: Arc::new(DeskApiService::new(DeskApiDeps {
+            desk: roles.desk.clone(),
+            statistics: roles.statistics.clone(),
+            visitor_data: roles.visitor_data.clone(),
+            sessions: roles.sessions.clone(),
+            courier: roles.courier.calls(),
+        })),
         statistics: roles.statistics.clone(),
         visitor_data: roles.visitor_data.clone(),
         courier: roles.courier.calls(),

@@ -6,25 +6,27 @@ mod schema_tables;
 use crate::cli::{FrontdeskCli, ReferencePage};
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::limits::{Counting, LIMITS, Limit, Resource};
+use frontdesk_proto::api_methods::SchemaError;
 use frontdesk_telemetry::metric_catalog::{self, Metric, MetricLabel};
 use schema_tables::{SchemaTables, description, table};
 use schemars::schema_for;
 
 const MIB: u64 = 1024 * 1024;
 
-pub(crate) fn render_page(page: ReferencePage) -> String {
-    match page {
+pub(crate) fn render_page(page: ReferencePage) -> Result<String, SchemaError> {
+    Ok(match page {
         ReferencePage::ServerSettings => {
             let schema = schema_for!(FrontdeskSettings).to_value();
             format!("# Settings of the server\n\n{}", SchemaTables::render_document(&schema))
         }
+        ReferencePage::Openapi => format!("{}\n", frontdesk_gateway::openapi_document()?),
         ReferencePage::Limits => limits_page(),
         ReferencePage::Metrics => metrics_page(),
         ReferencePage::Commands => {
             let options = clap_markdown::MarkdownOptions::new().title("Commands".to_owned());
             clap_markdown::help_markdown_custom::<FrontdeskCli>(&options.show_footer(false))
         }
-    }
+    })
 }
 
 fn limits_page() -> String {
@@ -79,7 +81,7 @@ mod tests {
     #[test]
     fn every_row_has_a_meaning() {
         for page in ReferencePage::value_variants() {
-            let text = render_page(*page);
+            let text = render_page(*page).unwrap();
             let bare_rows: Vec<_> = text.lines().filter(|line| line.ends_with("|  |")).collect();
             assert!(bare_rows.is_empty(), "{page:?} lacks doc comments:\n{}", bare_rows.join("\n"));
         }
@@ -96,7 +98,7 @@ mod tests {
             (ReferencePage::Metrics, "| `frontdesk_refused_total` | counter |"),
             (ReferencePage::Commands, "## `frontdesk ctl raft status`"),
         ] {
-            assert!(render_page(page).contains(line), "{page:?} lacks {line}");
+            assert!(render_page(page).unwrap().contains(line), "{page:?} lacks {line}");
         }
     }
 }

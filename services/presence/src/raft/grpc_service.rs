@@ -1,9 +1,9 @@
 //! Receives the requests of voters in other processes.
 
 use super::{GroupError, PresenceGroup, VoterRequest, VoterRequestKind, raft_call_trace_labels};
-use frontdesk_proto::internal::raft_call::Kind;
+use frontdesk_proto::internal::call_voter_request::Kind;
 use frontdesk_proto::internal::raft_service_server::{RaftService, RaftServiceServer};
-use frontdesk_proto::internal::{RaftAnswer, RaftCall};
+use frontdesk_proto::internal::{CallVoterRequest, RaftAnswer};
 use frontdesk_rpc::{MAX_MESSAGE_BYTES, answer_traced_call};
 use tonic::{Request, Response, Status};
 
@@ -19,7 +19,10 @@ struct RaftRequestReceiver {
 
 #[tonic::async_trait]
 impl RaftService for RaftRequestReceiver {
-    async fn call_voter(&self, request: Request<RaftCall>) -> Result<Response<RaftAnswer>, Status> {
+    async fn call_voter(
+        &self,
+        request: Request<CallVoterRequest>,
+    ) -> Result<Response<RaftAnswer>, Status> {
         let (metadata, _, call) = request.into_parts();
         if call.voter_id != self.group.id() {
             return Err(Status::failed_precondition("this address belongs to another voter now"));

@@ -5,8 +5,8 @@ use super::{
     raft_call_trace_labels,
 };
 use async_trait::async_trait;
-use frontdesk_proto::internal::RaftCall;
-use frontdesk_proto::internal::raft_call::Kind;
+use frontdesk_proto::internal::CallVoterRequest;
+use frontdesk_proto::internal::call_voter_request::Kind;
 use frontdesk_proto::internal::raft_service_client::RaftServiceClient;
 use frontdesk_rpc::{ChannelPool, send_traced_call};
 use std::sync::Arc;
@@ -34,7 +34,8 @@ impl RaftTransport for GrpcTransport {
         let channel = self.channels.channel_to(&peer.address);
         let channel = channel.map_err(|e| RaftTransportError::Refused(e.to_string()))?;
         let kind = request_kind_to_proto(request.kind);
-        let message = RaftCall { kind: kind.into(), voter_id: peer.id, body: request.body.into() };
+        let message =
+            CallVoterRequest { kind: kind.into(), voter_id: peer.id, body: request.body.into() };
         let mut client = RaftServiceClient::new(channel)
             .max_decoding_message_size(usize::MAX)
             .max_encoding_message_size(usize::MAX);

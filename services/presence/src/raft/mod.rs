@@ -38,7 +38,7 @@ pub use transport::{
     RaftTransport, RaftTransportError, VoterAddress, VoterRequest, VoterRequestKind,
 };
 
-use frontdesk_proto::internal::raft_call::Kind;
+use frontdesk_proto::internal::call_voter_request::Kind;
 use frontdesk_rpc::CallTraceLabels;
 
 /// The name of a voter's request in traces.

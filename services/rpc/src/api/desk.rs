@@ -1,93 +1,24 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
-use super::{
-    ApiKeySignIn, ApiKeyWithAccount, NewApiKey, NewWebhookSecret, PasswordSignIn, ProviderSignIn,
-    UnbindIdentitiesResult,
-};
+use super::{ApiKeyWithAccount, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress};
 use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
-use frontdesk_core::audit::{AuditAuthor, AuditEntry, AuditPosition, AuditQuery};
+use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
-use frontdesk_core::identity::sign_in_settings::{
-    ApiKeyId, ApiKeyRevocations, IdentitySecretRecord,
-};
+use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
-use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::rules::SiteRules;
-use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TokenRevocationResult {
-    pub agent: AgentId,
-    pub email: String,
-    /// Tokens with a lower generation are refused.
-    pub token_generation: u32,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SiteConfigProblem {
-    /// From 1; 0 in a part that the document leaves out.
-    pub line: u64,
-    pub column: u64,
-    /// A path such as `queues[1].max_wait`; may be empty.
-    pub field: String,
-    /// One line of text.
-    pub reason: String,
-}
-
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CreatedAccountWithPassword {
-    pub email: String,
-    /// The only copy in plain text: only its hash is stored.
-    pub password: String,
-}
-
-impl std::fmt::Debug for CreatedAccountWithPassword {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("CreatedAccount").field("email", &self.email).finish_non_exhaustive()
-    }
-}
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ApplyOptions {
-    /// Deletes what the document leaves out, except accounts.
-    pub prune: bool,
-    /// `None` accepts any version.
-    pub expected_version: Option<u32>,
-}
-
-/// The result of applying a site's configuration.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ApplySiteConfigResult {
-    pub version: u32,
-    /// One line for each difference: `+` added, `-` removed, `~` changed.
-    pub change_lines: Vec<String>,
-    /// The parts that the document leaves out, and that only `prune` deletes.
-    pub kept_parts: Vec<String>,
-    /// If this is not empty, nothing was changed.
-    pub problems: Vec<SiteConfigProblem>,
-    pub created_accounts: Vec<CreatedAccountWithPassword>,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditPage {
-    /// Newest first.
-    pub entries: Vec<AuditEntry>,
-    /// Where the next page begins; `None` after the last.
-    pub next_page: Option<AuditPosition>,
-}
 
 /// The rules of all sites that have rules, questions, priorities, fields or targets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,9 +47,6 @@ pub enum AttachmentFilter {
     /// Files that were uploaded before this time, oldest first. One answer may not contain all.
     UploadedBefore(Timestamp),
 }
-
-/// Hashing the password of a new account takes about 50 ms.
-const APPLY_CONFIG_DEADLINE: Duration = Duration::from_secs(300);
 
 pub(super) fn any_desk_route() -> CallRoute {
     CallRoute::from_target(CallTarget::AnyNode(NodeRole::Desk))
@@ -151,37 +79,10 @@ role_calls! {
         /// Errors: `NotFound` when there is no account and none may be created, `Forbidden` when
         /// the address belongs to another identity of the same provider, `Unauthenticated` when the
         /// account is disabled.
-        async fn sign_in_with_provider(sign_in: ProviderSignIn) -> AgentAccount => any_desk_route();
+        async fn sign_in_with_provider(sign_in: ProviderSignIn) -> AgentAccount
+            => any_desk_route().expiring_cached_answers();
 
         async fn find_agent_account(&site: SiteId, agent: AgentId) -> Option<Arc<AgentAccount>>
-            => any_desk_route();
-
-        /// Applies a site's configuration, a document, after writing `by` to the audit log.
-        /// Without `by` it only returns what would change. `InvalidState` when another version than
-        /// the expected one is in force.
-        async fn apply_site_config(
-            &site: SiteId,
-            &document: str,
-            options: ApplyOptions,
-            by: Option<AuditAuthor>,
-        ) -> ApplySiteConfigResult => any_desk_route().with_deadline(APPLY_CONFIG_DEADLINE);
-
-        /// The document in force. The answer has no text if that is `known_version`.
-        async fn export_site_document(&site: SiteId, known_version: u32) -> v1::Configuration
-            => any_desk_route();
-
-        async fn export_site_document_version(&site: SiteId, version: u32) -> v1::Configuration
-            => any_desk_route();
-
-        /// Versions below `before`, newest first.
-        async fn list_site_document_versions(&site: SiteId, before: u32, limit: u32)
-            -> Vec<v1::ConfigurationVersion> => any_desk_route();
-
-        /// `InvalidArgument` unless the content is a small PNG, JPEG or WebP file.
-        async fn add_site_image(&site: SiteId, content: Vec<u8>) -> ImageId => any_desk_route();
-
-        /// Accepts the same content as `add_site_image`. `None` removes the picture.
-        async fn set_agent_picture(&site: SiteId, agent: AgentId, content: Option<Vec<u8>>) -> ()
             => any_desk_route();
 
         async fn find_image(key: ImageKey) -> Option<Vec<u8>> => any_desk_route();
@@ -192,23 +93,6 @@ role_calls! {
 
         /// The latest first.
         async fn list_seen_origins(&site: SiteId) -> Vec<(String, Timestamp)> => any_desk_route();
-
-        /// Revokes all tokens issued to an account so far, after writing `by` to the audit log.
-        /// `account` is an id or an e-mail address.
-        async fn revoke_account_tokens(
-            &site: SiteId,
-            &account: str,
-            by: AuditAuthor,
-        ) -> TokenRevocationResult => any_desk_route();
-
-        /// Removes the binding between an account and its provider identities, and signs it out
-        /// everywhere, after writing `by` to the audit log. `account` is an id or an e-mail
-        /// address.
-        async fn unbind_provider_identities(
-            &site: SiteId,
-            &account: str,
-            by: AuditAuthor,
-        ) -> UnbindIdentitiesResult => any_desk_route();
 
         /// Like `sign_in_with_password`, but finds the site. `attempt.site` must be empty.
         async fn sign_in_without_site(attempt: PasswordSignIn) -> SitelessSignIn
@@ -226,9 +110,6 @@ role_calls! {
 
         /// The oldest few accounts with this address, of all sites.
         async fn list_accounts_with_email(&email: str) -> Vec<AgentAccount> => any_desk_route();
-
-        async fn list_password_links(&site: SiteId) -> Vec<PasswordLinkWithAccount>
-            => any_desk_route();
 
         /// Returns the secret of a new link to the conversation. The portal's address is
         /// `/portal/#SECRET`.
@@ -248,32 +129,18 @@ role_calls! {
             -> PasswordLinkWithAccount => any_desk_route();
 
         /// Sets the password and signs the person in, after writing both to the audit log.
-        async fn use_password_link(link_use: PasswordLinkUse) -> AgentAccount => any_desk_route();
+        async fn use_password_link(link_use: PasswordLinkUse) -> AgentAccount
+            => any_desk_route().expiring_cached_answers();
 
         /// Sets the password of `by`, after writing it to the audit log. The caller must have
         /// checked the old password.
         async fn change_own_password(&site: SiteId, &password: str, by: AuditAuthor)
-            -> AgentAccount => any_desk_route();
-
-        /// Sets the name of `by`, after writing it to the audit log.
-        async fn change_own_name(&site: SiteId, &name: str, by: AuditAuthor) -> AgentAccount
-            => any_desk_route();
-
-        /// Replaces the visitor's block, after writing `by` to the audit log.
-        async fn block_visitor(block: VisitorBlockRecord, by: AuditAuthor) -> ()
-            => any_desk_route();
+            -> AgentAccount
+            => any_desk_route().expiring_cached_answers();
 
         /// Not cached. Gateways ask when a conversation is opened, never for a message.
         async fn is_visitor_blocked(&site: SiteId, visitor: VisitorId, now: Timestamp) -> bool
             => any_desk_route();
-
-        /// The newest blocks in force.
-        async fn list_visitor_blocks(&site: SiteId, now: Timestamp) -> Vec<VisitorBlockRecord>
-            => any_desk_route();
-
-        /// Removes a block after writing `by` to the audit log.
-        async fn lift_visitor_block(&site: SiteId, visitor: VisitorId, by: AuditAuthor)
-            -> VisitorBlockRecord => any_desk_route();
 
         /// Token generations above 0 of a site's accounts. Each gateway with signed-in staff of the
         /// site asks every few seconds.
@@ -282,19 +149,12 @@ role_calls! {
 
         /// `Unauthenticated` if the key is unknown or its account may not sign in. A success is
         /// written to the audit log before the answer.
-        async fn sign_in_with_api_key(attempt: ApiKeySignIn) -> ApiKeyWithAccount
-            => any_desk_route();
-
-        /// Adds a key, and its bot if that is missing, after writing `by` to the audit log.
-        /// Repeating it returns the same key.
-        async fn create_api_key(&site: SiteId, new_key: NewApiKey, by: AuditAuthor)
+        async fn sign_in_with_api_key(key: SentApiKey, origin: SignInTimeAndAddress)
             -> ApiKeyWithAccount => any_desk_route();
 
-        async fn list_api_keys(&site: SiteId) -> Vec<ApiKeyWithAccount> => any_desk_route();
-
-        /// Removes a key after writing `by` to the audit log.
-        async fn revoke_api_key(&site: SiteId, id: ApiKeyId, by: AuditAuthor) -> ApiKeyWithAccount
-            => any_desk_route();
+        /// Like `sign_in_with_api_key`, but it records nothing. Gateways ask for each call whose
+        /// bearer token is a key.
+        async fn find_api_key(key: SentApiKey) -> ApiKeyWithAccount => any_desk_route();
 
         /// At most a second old. Each gateway with connected bots of the site asks every few
         /// seconds.
@@ -308,22 +168,17 @@ role_calls! {
             secret: IdentitySecretRecord,
             others_expire_at: Option<Timestamp>,
             by: AuditAuthor,
-        ) -> () => any_desk_route();
+        ) -> ()
+            => any_desk_route().expiring_cached_answers();
 
         /// Removes a secret after writing `by` to the audit log.
         async fn remove_identity_secret(&site: SiteId, &id: str, by: AuditAuthor)
-            -> IdentitySecretRecord => any_desk_route();
-
-        /// Rotates the secrets of a webhook after writing `by` to the audit log. Repeating it is
-        /// harmless.
-        async fn add_webhook_secret(&site: SiteId, secret: NewWebhookSecret, by: AuditAuthor) -> ()
-            => any_desk_route();
+            -> IdentitySecretRecord
+            => any_desk_route().expiring_cached_answers();
 
         /// Adds an entry to the audit log. Must be called before the recorded action is carried
         /// out. Repeating an entry is harmless.
         async fn record_audit_entry(entry: AuditEntry) -> () => any_desk_route();
-
-        async fn read_audit_page(query: AuditQuery) -> AuditPage => any_desk_route();
 
         /// Must be called before the first byte of the file is stored. `InvalidState` when the
         /// conversation has too many files.

@@ -9,6 +9,7 @@
 mod api_keys;
 mod courier;
 mod desk;
+mod desk_api;
 mod incoming_mail;
 mod link_secret;
 mod list_size;
@@ -28,11 +29,11 @@ mod visitor_data;
 mod voter;
 mod webhooks;
 
-pub use api_keys::{ApiKeySignIn, ApiKeyWithAccount, NewApiKey};
+pub use api_keys::{API_KEY_PREFIX, ApiKeyWithAccount, SentApiKey, encode_hex, hash_secret};
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
-pub use desk::{
-    ApplyOptions, ApplySiteConfigResult, AttachmentFilter, AuditPage, CreatedAccountWithPassword,
-    Desk, RulesOfSite, SiteConfigProblem, SiteRulesUpdate, TokenRevocationResult,
+pub use desk::{AttachmentFilter, Desk, RulesOfSite, SiteRulesUpdate};
+pub use desk_api::{
+    ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, decode_api_request, resolve_page_limit,
 };
 pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
@@ -60,10 +61,10 @@ pub use sessions::{
     FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
     StatisticsRecordPage, TicketPage, count_visitor_chats,
 };
-pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, UnbindIdentitiesResult};
+pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress};
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};
-pub use visitor_data::VisitorData;
+pub use visitor_data::{VisitorData, customer_visitor_id, resolve_visitor_selector};
 pub use voter::{
     ClusterUpdate, MembershipChange, PresenceGroupStatus, Voter, VoterId, VoterStatus,
 };
-pub use webhooks::{NewWebhookSecret, WebhookBacklog, Webhooks};
+pub use webhooks::{WebhookBacklog, Webhooks};

@@ -1,7 +1,7 @@
 //! Requests and results of signing in, which gateways send to the desk.
 
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
-use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -56,15 +56,4 @@ impl std::fmt::Debug for ProviderSignIn {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("ProviderSignIn").field("site", &self.site).finish_non_exhaustive()
     }
-}
-
-/// An account that has no provider identities any more and was signed out everywhere.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnbindIdentitiesResult {
-    pub agent: AgentId,
-    pub email: String,
-    /// The removed identities. If there were none, nothing was changed.
-    pub removed_identities: Vec<OidcIdentity>,
-    /// Tokens with a lower generation are refused.
-    pub token_generation: u32,
 }

@@ -40,37 +40,19 @@ pub struct RecordedConversationsPage {
     pub next_page: Option<ConversationPageStart>,
 }
 
-/// Reading 200,000 conversations takes one or two minutes.
-const REPORT_DEADLINE: Duration = Duration::from_secs(600);
 /// The first call of a day may read as many conversations as a report.
 const TODAY_COUNTS_DEADLINE: Duration = Duration::from_secs(600);
 const ARRIVALS_DEADLINE: Duration = Duration::from_secs(20);
-/// The desk checks a document, and then reads conversations for 10 s.
-const TRY_RULES_DEADLINE: Duration = Duration::from_secs(40);
 
 role_calls! {
     "frontdesk.internal.v1.Statistics", RemoteDesk;
     pub trait Statistics {
-        /// Counts and durations within a period. `InvalidArgument` if it has more than
-        /// 200,000 conversations.
-        async fn compute_statistics_report(
-            &site: SiteId,
-            request: v1::GetStatisticsRequest,
-        ) -> v1::GetStatisticsResponse => any_desk_route().with_deadline(REPORT_DEADLINE);
-
         /// Today's counts of each queue, at most some seconds old.
         async fn read_today_queue_counts(&site: SiteId) -> HashMap<QueueId, QueueDayCounts>
             => any_desk_route().with_deadline(TODAY_COUNTS_DEADLINE);
 
         /// Adds to today's counts. Repeating the call counts twice.
         async fn add_rule_counts(&site: SiteId, counts: Vec<RuleCount>) -> () => any_desk_route();
-
-        async fn read_rule_counts(&site: SiteId, request: v1::GetRuleCountsRequest)
-            -> v1::GetRuleCountsResponse => any_desk_route();
-
-        /// Replays the newest conversations against the rules of a document. Changes nothing.
-        async fn try_rules(&site: SiteId, request: v1::TryRulesRequest) -> v1::TryRulesResponse
-            => any_desk_route().with_deadline(TRY_RULES_DEADLINE);
 
         /// A page of recorded conversations, starting at `from`; `None` selects the first page. A
         /// conversation that changes in the meantime may appear twice.

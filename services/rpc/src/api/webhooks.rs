@@ -6,17 +6,10 @@ use crate::calls::role_calls;
 use crate::remote::RemoteCourier;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{WebhookConfig, WebhookKey};
+use frontdesk_core::webhooks::WebhookConfig;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NewWebhookSecret {
-    pub webhook: WebhookId,
-    pub key: WebhookKey,
-    pub previous_expires_at: Timestamp,
-}
 
 /// The conversations whose events a webhook has not delivered yet. Each counts once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -24,11 +24,13 @@ pub(crate) enum CallTarget {
 pub(crate) struct CallRoute {
     pub(crate) target: CallTarget,
     pub(crate) deadline: Duration,
+    /// The call may change a site or an account, and the caller must see that at once.
+    pub(crate) expires_cached_answers: bool,
 }
 
 impl CallRoute {
     pub(crate) fn from_target(target: CallTarget) -> Self {
-        Self { target, deadline: DEFAULT_CALL_DEADLINE }
+        Self { target, deadline: DEFAULT_CALL_DEADLINE, expires_cached_answers: false }
     }
 
     pub(crate) fn to_site_owner(role: NodeRole, site_id: &SiteId) -> Self {
@@ -44,5 +46,9 @@ impl CallRoute {
 
     pub(crate) fn with_deadline(self, deadline: Duration) -> Self {
         Self { deadline, ..self }
+    }
+
+    pub(crate) fn expiring_cached_answers(self) -> Self {
+        Self { expires_cached_answers: true, ..self }
     }
 }

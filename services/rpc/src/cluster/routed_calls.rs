@@ -49,7 +49,7 @@ impl ClusterClient {
         method: RpcMethod,
         request: Bytes,
     ) -> Result<Bytes, ApiError> {
-        let CallRoute { target, deadline } = route;
+        let CallRoute { target, deadline, .. } = route;
         if let CallTarget::EveryNode(role) = target {
             return self.send_call_to_every_node(role, method, request, deadline).await;
         }

@@ -9,7 +9,7 @@ use crate::ApiError;
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_proto::convert::{error_from_rpc_status, trace_context_to_proto};
 use frontdesk_proto::internal::command_service_client::CommandServiceClient;
-use frontdesk_proto::internal::{OwnerReply, OwnerReplyBatch, OwnerRequest, OwnerRequestBatch};
+use frontdesk_proto::internal::{OpenLinkRequest, OwnerReply, OwnerReplyBatch, OwnerRequest};
 use frontdesk_telemetry::slow_steps::MessageStep;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -89,7 +89,7 @@ impl OwnerLink {
     }
 
     async fn exchange_messages(&mut self, channel: Channel) -> Result<(), ApiError> {
-        let (out, messages) = mpsc::channel::<OwnerRequestBatch>(MAX_QUEUED_MESSAGES);
+        let (out, messages) = mpsc::channel::<OpenLinkRequest>(MAX_QUEUED_MESSAGES);
         let mut client = CommandServiceClient::new(channel).max_decoding_message_size(usize::MAX);
         let opened = client.open_link(ReceiverStream::new(messages));
         let opened = tokio::time::timeout(OPEN_DEADLINE, opened).await;
@@ -126,7 +126,7 @@ impl OwnerLink {
     }
 
     /// Takes unsent calls for the next message.
-    fn pack_next_message(&mut self) -> OwnerRequestBatch {
+    fn pack_next_message(&mut self) -> OpenLinkRequest {
         let mut requests = Vec::new();
         while requests.len() < MAX_CALLS_PER_MESSAGE
             && let Some(RoutedCall { shard, epoch, queued_call: pending }) =
@@ -142,7 +142,7 @@ impl OwnerLink {
             }
             requests.push(OwnerRequest { call_number, epoch: epoch.get(), request, trace });
         }
-        OwnerRequestBatch { requests }
+        OpenLinkRequest { requests }
     }
 
     fn deliver_answers(&mut self, batch: OwnerReplyBatch) {

@@ -14,8 +14,8 @@ use frontdesk_proto::convert::{
 };
 use frontdesk_proto::internal::command_service_server::{CommandService, CommandServiceServer};
 use frontdesk_proto::internal::{
-    EventPage, EventPageQuery, GatewayAttachRequest, MessageStored, OwnerReply, OwnerReplyBatch,
-    OwnerRequest, OwnerRequestBatch, owner_reply, owner_request,
+    EventPage, GatewayAttachRequest, MessageStored, OpenLinkRequest, OwnerReply, OwnerReplyBatch,
+    OwnerRequest, ReadEventPageRequest, owner_reply, owner_request,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -53,7 +53,7 @@ impl CommandService for CommandLinkServer {
 
     async fn open_link(
         &self,
-        request: Request<Streaming<OwnerRequestBatch>>,
+        request: Request<Streaming<OpenLinkRequest>>,
     ) -> Result<Response<Self::OpenLinkStream>, Status> {
         let (out, stream) = mpsc::channel(MAX_QUEUED_MESSAGES);
         // The task ends when either direction of the stream ends.
@@ -66,7 +66,7 @@ impl CommandService for CommandLinkServer {
 
     async fn read_event_page(
         &self,
-        request: Request<EventPageQuery>,
+        request: Request<ReadEventPageRequest>,
     ) -> Result<Response<EventPage>, Status> {
         let (metadata, _, query) = request.into_parts();
         let read = async {
@@ -82,7 +82,7 @@ type PendingAnswer = BoxFuture<'static, OwnerReply>;
 
 async fn serve_link(
     sessions: Arc<dyn Sessions>,
-    mut requests: Streaming<OwnerRequestBatch>,
+    mut requests: Streaming<OpenLinkRequest>,
     out: mpsc::Sender<Result<OwnerReplyBatch, Status>>,
 ) {
     let mut pending_answers: FuturesUnordered<PendingAnswer> = FuturesUnordered::new();
@@ -114,7 +114,7 @@ async fn serve_link(
 
 fn start_calls(
     sessions: &Arc<dyn Sessions>,
-    batch: OwnerRequestBatch,
+    batch: OpenLinkRequest,
     pending_answers: &FuturesUnordered<PendingAnswer>,
 ) {
     for OwnerRequest { call_number, request, epoch, trace } in batch.requests {

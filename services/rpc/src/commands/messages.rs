@@ -61,8 +61,8 @@ pub(super) fn attach_reply_from_proto(
     })
 }
 
-pub(super) fn event_page_query_to_proto(query: &EventPageQuery) -> internal::EventPageQuery {
-    internal::EventPageQuery {
+pub(super) fn event_page_query_to_proto(query: &EventPageQuery) -> internal::ReadEventPageRequest {
+    internal::ReadEventPageRequest {
         conversation_id: id_to_proto(query.conversation.as_bytes()),
         principal: query.principal.as_ref().map(principal_to_proto),
         exclusive_start_seq: query.exclusive_start.get(),
@@ -72,7 +72,7 @@ pub(super) fn event_page_query_to_proto(query: &EventPageQuery) -> internal::Eve
 }
 
 pub(super) fn event_page_query_from_proto(
-    query: internal::EventPageQuery,
+    query: internal::ReadEventPageRequest,
 ) -> Result<EventPageQuery, ApiError> {
     let principal = query.principal.as_ref().map(principal_from_proto);
     Ok(EventPageQuery {

@@ -15,18 +15,12 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Calls whose answers are cached.
-const CACHED_CALLS: [&str; 4] =
-    ["find_agent_account", "find_site_config", "find_site_by_widget_key", "list_site_configs"];
-/// These calls may change the account that they return.
-const ACCOUNT_CHANGING_CALLS: &[&str] =
-    &["sign_in_with_provider", "use_password_link", "change_own_password", "change_own_name"];
-/// After these calls, the caller must see the site's new settings at once.
-const SITE_CHANGING_CALLS: [&str; 5] = [
-    "apply_site_config",
-    "revoke_api_key",
-    "add_identity_secret",
-    "remove_identity_secret",
-    "add_webhook_secret",
+const CACHED_CALLS: [&str; 5] = [
+    "find_api_key",
+    "find_agent_account",
+    "find_site_config",
+    "find_site_by_widget_key",
+    "list_site_configs",
 ];
 /// A cached answer younger than this is used without asking the desk.
 const MAX_FRESH_AGE: Duration = Duration::from_secs(5);
@@ -60,12 +54,8 @@ impl RemoteDesk {
             return self.cache.get_or_fetch_answer(key, call).await;
         }
         let answer = call.await;
-        if ACCOUNT_CHANGING_CALLS.contains(&method.name) {
-            self.cache.expire_answers("find_agent_account");
-        }
-        if SITE_CHANGING_CALLS.contains(&method.name) {
-            self.cache.expire_answers("find_site_config");
-            self.cache.expire_answers("find_site_by_widget_key");
+        if route.expires_cached_answers {
+            self.cache.expire_answers();
         }
         answer
     }
@@ -134,10 +124,8 @@ impl DeskAnswerCache {
         );
     }
 
-    /// Marks all cached answers of a call as expired.
-    fn expire_answers(&self, call: &str) {
-        let mut cached = self.0.lock();
-        cached.iter_mut().filter(|(key, _)| key.0 == call).for_each(|(_, c)| c.expired = true);
+    fn expire_answers(&self) {
+        self.0.lock().values_mut().for_each(|cached| cached.expired = true);
     }
 }
 
@@ -180,7 +168,7 @@ mod tests {
     async fn expired_answer_is_fetched_again() {
         let (cache, key) = (DeskAnswerCache::default(), ("agent", Bytes::from_static(b"a")));
         assert_eq!(cache.get_or_fetch_answer(key.clone(), async { Ok(1_u32) }).await, Ok(1));
-        cache.expire_answers("agent");
+        cache.expire_answers();
         assert_eq!(
             cache.get_or_fetch_answer(key.clone(), unavailable_desk()).await,
             Ok(1),

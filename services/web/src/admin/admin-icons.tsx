@@ -32,9 +32,3 @@ export const PaletteIcon = createIcon(
     <path d="M8 12v.01M10.2 8.2v.01M14.8 8.6v.01" stroke-width="2.4" />
   </>,
 );
-export const KeyIcon = createIcon(
-  <>
-    <circle cx="8" cy="15.5" r="4" />
-    <path d="M11 12.5L19.5 4M16.5 7l2.5 2.5" />
-  </>,
-);

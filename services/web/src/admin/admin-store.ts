@@ -1,24 +1,23 @@
 // The state that all settings pages share: who is signed in, calls to the server, and the document.
 
 import {
-  type AdminMethod,
-  type AdminRequest,
-  type AdminResponse,
-  callAdmin,
+  type ApiRequest,
+  type ApiResponse,
   HttpError,
-} from "@frontdesk/client/admin";
-import { decodeDouble, decodeJson, decodeString, messageDecoder } from "@frontdesk/client/decode";
+  type MethodName,
+} from "@frontdesk/client/api";
+import {
+  decodeDouble,
+  decodeJson,
+  decodeObject,
+  decodeString,
+  messageDecoder,
+} from "@frontdesk/client/decode";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { StaffSession } from "../staff/staff-session";
-import {
-  getBrowserStorage,
-  readStoredJson,
-  removeStoredKey,
-  writeStoredJson,
-} from "../ui/browser-storage";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 import { ObservableStore, useStore } from "../ui/observable-store";
-import { isJsonObject } from "./document/document-path";
 import { DocumentStore } from "./document/document-store";
 import { t } from "./texts";
 
@@ -33,7 +32,6 @@ const decodeClaims = messageDecoder({
   site: decodeString,
   role: decodeString,
 });
-const decodeObject = (value: unknown) => (isJsonObject(value) ? value : undefined);
 const decodeDraftState = messageDecoder(
   { version: decodeDouble, saved: decodeObject, draft: decodeObject },
   "version",
@@ -60,7 +58,6 @@ export class AdminStore extends ObservableStore {
   readonly isSupervisor: boolean;
   readonly document: DocumentStore;
   readonly #onSignedOut: (reason: string | undefined) => void;
-  readonly #storage = getBrowserStorage("sessionStorage");
   readonly #draftKey: string;
   #pollTimer: ReturnType<typeof setTimeout> | undefined;
   #toastTimer: ReturnType<typeof setTimeout> | undefined;
@@ -88,25 +85,24 @@ export class AdminStore extends ObservableStore {
         },
         onSaveFailed: (error) => this.showToast(describeFailure(error)),
       },
-      readStoredJson(this.#storage, this.#draftKey, decodeDraftState),
+      readStoredJson("sessionStorage", this.#draftKey, decodeDraftState),
     );
     addEventListener("beforeunload", this.#warnOfUnsavedDraft);
     if (this.isSupervisor) void this.#poll();
   }
 
   /** Rejects with `HttpError`. An expired session leads to the sign-in form. */
-  async call<Method extends AdminMethod>(
+  async call<Method extends MethodName>(
     method: Method,
-    request: AdminRequest<Method>,
-  ): Promise<AdminResponse<Method>> {
+    request: ApiRequest<Method>,
+  ): Promise<ApiResponse<Method>> {
     try {
-      const token = await this.session.getToken();
-      return await callAdmin({ baseUrl: this.baseUrl, token }, method, request);
+      return await this.session.call(method, request);
     } catch (error) {
       if (error instanceof HttpError && error.status === HTTP_UNAUTHORIZED && !this.#hasEnded) {
         // The draft continues after the next sign-in.
         if (this.document.isDirty)
-          writeStoredJson(this.#storage, this.#draftKey, this.document.state);
+          writeStoredJson("sessionStorage", this.#draftKey, this.document.state);
         this.#endSession(t("sessionEnded"));
       }
       throw error;
@@ -152,7 +148,7 @@ export class AdminStore extends ObservableStore {
       try {
         await this.document.refresh();
         this.refreshError = undefined;
-        removeStoredKey(this.#storage, this.#draftKey);
+        removeStoredKey("sessionStorage", this.#draftKey);
       } catch (error) {
         this.refreshError = error;
       }

@@ -1,6 +1,6 @@
-// Loads the answer of an AdminService method for a component.
+// Loads the answer of a method of the API for a component.
 
-import type { AdminMethod, AdminRequest, AdminResponse } from "@frontdesk/client/admin";
+import type { ApiRequest, ApiResponse, MethodName } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
 import { useAdmin } from "./admin-store";
 
@@ -12,13 +12,13 @@ export interface AdminCallState<Response> {
 }
 
 /** Calls again when the request or one of `dependencies` changes. */
-export function useAdminCall<Method extends AdminMethod>(
+export function useAdminCall<Method extends MethodName>(
   method: Method,
-  request: AdminRequest<Method>,
+  request: ApiRequest<Method>,
   dependencies: readonly unknown[] = [],
-): AdminCallState<AdminResponse<Method>> {
+): AdminCallState<ApiResponse<Method>> {
   const admin = useAdmin();
-  const [outcome, setOutcome] = useState<{ data?: AdminResponse<Method>; error?: unknown }>({});
+  const [outcome, setOutcome] = useState<{ data?: ApiResponse<Method>; error?: unknown }>({});
   const [reloadCount, setReloadCount] = useState(0);
   useEffect(() => {
     let isCurrent = true;

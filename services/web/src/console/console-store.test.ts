@@ -10,7 +10,6 @@ import {
   installFakeBrowser,
   replyToNextRequest,
   sam,
-  uninstallFakeBrowser,
 } from "../staff/fake-browser";
 import { ConsoleStore } from "./console-store";
 
@@ -37,7 +36,6 @@ async function createStore(
 
 beforeEach(() => {
   server = installFakeBrowser();
-  return uninstallFakeBrowser;
 });
 
 describe("loading the agent's chats", () => {

@@ -1,16 +1,14 @@
 // The state of the agent console: the chats assigned to the agent and those that the agent has
 // joined. Parked chats and those that the agent only looks at are followed but not listed.
 
-import { decodeDouble, decodeId, listDecoder, messageDecoder } from "@frontdesk/client/decode";
+import { decodeId, listDecoder } from "@frontdesk/client/decode";
 import { createRandomId, type OfferPush, type TransferTarget } from "@frontdesk/client/staff";
 import type { StaffChat } from "../staff/staff-chat";
-import { fetchAsStaff } from "../staff/staff-http";
 import type { StaffRequest } from "../staff/staff-requests";
 import type { StaffSession } from "../staff/staff-session";
 import { StaffStore } from "../staff/staff-store";
 import { sortByDueTime } from "../staff/tickets/ticket-texts";
 import {
-  getBrowserStorage,
   readStoredJson,
   readStoredText,
   writeStoredJson,
@@ -29,20 +27,14 @@ const SORT_ORDER_KEY = "frontdesk:console:sort-order";
 const MAX_UNLISTED_CHATS = 10;
 const SETTLING_TIME_MS = 10_000;
 
-const decodeWaitingCount = messageDecoder({ waiting: decodeDouble });
-
 export type ConsoleViewName = "mine" | "parked" | "queue" | "all";
 
 export class ConsoleStore extends StaffStore {
   #observedChatIds =
-    readStoredJson(
-      getBrowserStorage("sessionStorage"),
-      OBSERVED_CHATS_KEY,
-      listDecoder(decodeId),
-    ) ?? [];
+    readStoredJson("sessionStorage", OBSERVED_CHATS_KEY, listDecoder(decodeId)) ?? [];
 
   view: ConsoleViewName = "mine";
-  sortsByDueTime = readStoredText(getBrowserStorage("localStorage"), SORT_ORDER_KEY) === "due";
+  sortsByDueTime = readStoredText("localStorage", SORT_ORDER_KEY) === "due";
 
   /** Visitors who wait in the agent's queues. Only current while the agent is not online. */
   waitingCount = 0;
@@ -105,7 +97,7 @@ export class ConsoleStore extends StaffStore {
   toggleSortOrder(): void {
     this.sortsByDueTime = !this.sortsByDueTime;
     const order = this.sortsByDueTime ? "due" : "";
-    writeStoredText(getBrowserStorage("localStorage"), SORT_ORDER_KEY, order);
+    writeStoredText("localStorage", SORT_ORDER_KEY, order);
     this.notifyChange();
   }
 
@@ -174,7 +166,7 @@ export class ConsoleStore extends StaffStore {
   /** Offers tell an agent who is online; all others ask the server. */
   async loadWaitingCount(): Promise<void> {
     if (this.client.state.connection !== "online") return;
-    const answer = await fetchAsStaff(this.session, "/v1/agent/waiting", decodeWaitingCount);
+    const answer = await this.session.call("GetWaitingCount", {}).catch(() => undefined);
     this.waitingCount = this.isOnline ? 0 : (answer?.waiting ?? 0);
     this.notifyChange();
   }
@@ -240,6 +232,6 @@ export class ConsoleStore extends StaffStore {
       .map((chat) => chat.id);
     if (chatIds.join() === this.#observedChatIds.join()) return;
     this.#observedChatIds = chatIds;
-    writeStoredJson(getBrowserStorage("sessionStorage"), OBSERVED_CHATS_KEY, chatIds);
+    writeStoredJson("sessionStorage", OBSERVED_CHATS_KEY, chatIds);
   }
 }

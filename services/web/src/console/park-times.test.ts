@@ -1,10 +1,8 @@
-import { afterEach, expect, it, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { listParkTimes, toLocalDateTime } from "./park-times";
 
 const timesFrom = (localTime: string) =>
   listParkTimes(new Date(localTime).getTime()).map(({ untilMs }) => toLocalDateTime(untilMs));
-
-afterEach(() => vi.unstubAllEnvs());
 
 it("offers the next Monday, also on a Monday", () => {
   expect(timesFrom("2026-01-05T08:00")).toEqual([

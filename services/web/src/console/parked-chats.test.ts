@@ -10,7 +10,6 @@ import {
   installFakeBrowser,
   replyToNextRequest,
   sam,
-  uninstallFakeBrowser,
 } from "../staff/fake-browser";
 import type { StaffChat } from "../staff/staff-chat";
 import { loadTicketPages } from "../staff/tickets/ticket-list";
@@ -22,7 +21,6 @@ let server: FakeChatServer;
 
 beforeEach(() => {
   server = installFakeBrowser();
-  return uninstallFakeBrowser;
 });
 
 const ownChat = (conversationId: string): ConversationState => ({

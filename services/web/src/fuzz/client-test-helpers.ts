@@ -2,5 +2,6 @@
 
 export * from "../../../../proto/clients/typescript/src/testing/corpus";
 export * from "../../../../proto/clients/typescript/src/testing/fake-chat-server";
+export { FakeStorage } from "../../../../proto/clients/typescript/src/testing/fake-site";
 export * from "../../../../proto/clients/typescript/src/testing/hostile-values";
 export * from "../../../../proto/clients/typescript/src/testing/schema-values";

@@ -8,7 +8,7 @@ import type {
   Participant,
 } from "@frontdesk/client/staff";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { formatWaitingTime } from "../staff/durations";
 import { alex } from "../staff/fake-browser";
 import { StaffChat } from "../staff/staff-chat";
@@ -32,7 +32,6 @@ import {
 } from "./client-test-helpers";
 
 beforeEach(() => vi.useFakeTimers());
-afterEach(() => vi.useRealTimers());
 
 /** Events as the connection decodes them. */
 const decodeFrame = (frame: unknown) => decodeServerBatch({ frames: [frame] })?.frames?.[0] ?? {};
@@ -92,7 +91,6 @@ describe("StaffChat", () => {
         expect(displayedState(chatWithRepeats)).toEqual(displayedState(chat));
         expect(chat.events).toEqual(events);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -113,7 +111,6 @@ describe("StaffChat", () => {
           extraPriorityMinutes: state.extraPriorityMinutes ?? 0,
         });
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -127,7 +124,6 @@ describe("StaffChat", () => {
         chat.addEarlierEvents(events, false);
         expect(chat.events).toEqual(events);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 });
@@ -165,7 +161,6 @@ describe("createThreadLines", () => {
         expect(others).toHaveLength(all.length + entries.length - confirmed.length);
         for (const line of lines) expect(new Date(line.timeMs).toISOString()).not.toBe("");
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -218,7 +213,6 @@ describe("notices", () => {
         expect(text).not.toMatch(/undefined|NaN|\{/);
         expect(text).not.toBe("");
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 });
@@ -238,7 +232,6 @@ describe("the supervisor board", () => {
           expect(formatPercent(queue.serviceLevel, "en")).not.toMatch(/NaN/);
         }
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -265,7 +258,6 @@ describe("the supervisor board", () => {
           }
         }
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -277,7 +269,6 @@ describe("the supervisor board", () => {
         const some = filterConversations(board, { ...NO_FILTER, text });
         expect(some).toEqual(all.filter((one) => some.includes(one)));
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -286,7 +277,7 @@ describe("the supervisor board", () => {
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (ms) => {
         expect(formatWaitingTime(ms)).not.toMatch(/NaN|-/);
       }),
-      { numRuns: FUZZ_RUNS, examples: [[0], [59_999], [60_000]] },
+      { examples: [[0], [59_999], [60_000]] },
     );
   });
 });

@@ -5,12 +5,11 @@ import { decodeServerBatch } from "@frontdesk/client/decode";
 import type { Welcome } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { type ComponentChild, render } from "preact";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import {
   connectAsParticipant,
   createFakeSession,
   installFakeBrowser,
-  uninstallFakeBrowser,
   waitForSocket,
 } from "../staff/fake-browser";
 import { ChatPanel } from "../widget/chat-panel";
@@ -76,7 +75,6 @@ beforeEach(() => {
     Response.json({ token: "token", expiresAt: "2999-01-01T00:00:00Z" }),
   );
 });
-afterEach(() => uninstallFakeBrowser());
 
 const corpusTexts = loadCorpus("hostile-frames").map((one) => JSON.stringify(one));
 const anyFrame = anyDamagedValue(anySchemaMessage("ServerFrame"));

@@ -3,15 +3,10 @@
 
 import { HttpError } from "@frontdesk/client";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { ConsoleStore } from "../console/console-store";
 import { fetchProviderToken, fetchSignInMethods } from "../staff/account/provider-sign-in";
-import {
-  createFakeSession,
-  installFakeBrowser,
-  uninstallFakeBrowser,
-  waitForSocket,
-} from "../staff/fake-browser";
+import { createFakeSession, installFakeBrowser, waitForSocket } from "../staff/fake-browser";
 import { Notifier } from "../staff/notifier";
 import { StaffRequestList } from "../staff/staff-requests";
 import { StaffSession } from "../staff/staff-session";
@@ -25,7 +20,6 @@ import {
   anySchemaMessage,
   anyText,
   FEWER_FUZZ_RUNS,
-  FUZZ_RUNS,
   loadCorpus,
   toExamples,
 } from "./client-test-helpers";
@@ -39,7 +33,6 @@ beforeEach(() => {
   vi.stubGlobal("location", { origin: "http://host", href: "http://host/", search: "", hash: "" });
   vi.stubGlobal("navigator", { language: "en-US@posix", languages: [] });
 });
-afterEach(() => uninstallFakeBrowser());
 
 const anyOutboxEntry = fc.record({
   id: anyId,
@@ -165,7 +158,6 @@ describe("an HTTP call", () => {
         },
       ),
       {
-        numRuns: FUZZ_RUNS,
         examples: toExamples(...loadCorpus("sign-in-methods").map((one) => JSON.stringify(one))),
       },
     );

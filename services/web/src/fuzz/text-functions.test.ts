@@ -5,7 +5,7 @@ import { decodeServerBatch } from "@frontdesk/client/decode";
 import { parseDurationMs, parseTimestampMs, Refused } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import type { VNode } from "preact";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   consumeSignInOutcome,
   providerSignInUrl,
@@ -39,8 +39,6 @@ const anyLinkText = fc.oneof(
 const options = { numRuns: 3 * FUZZ_RUNS, examples: toExamples(...corpusTexts) };
 /** Characters that change the direction of the surrounding text or are invisible. */
 const DIRECTION_CHARACTERS = /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/;
-
-afterEach(() => vi.unstubAllGlobals());
 
 describe("links", () => {
   it("join to the original text and link only to web addresses", () => {
@@ -114,7 +112,6 @@ describe("mentions", () => {
         expect(ids.length).toBeLessThanOrEqual(16);
         expect(searchColleagues(colleagues, text.slice(0, 40)).length).toBeLessThanOrEqual(6);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 });
@@ -153,7 +150,7 @@ describe("times", () => {
         expect(formatFileSize(Math.abs(at), language)).not.toMatch(/NaN/);
         expect(formatElapsedTime(at)).toMatch(/^(now|[\d,]+[mhd])$/);
       }),
-      { numRuns: FUZZ_RUNS, examples: [[0, ["en-US@posix"]]] },
+      { examples: [[0, ["en-US@posix"]]] },
     );
   });
 });
@@ -184,7 +181,6 @@ describe("texts", () => {
         const error = decodeServerBatch({ frames: [{ error: { code: one } }] })?.frames?.[0]?.error;
         expect(requestErrorText(new Refused(error ?? {}), "join")).toMatch(/^[A-Z].*\.$/);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -204,7 +200,6 @@ describe("texts", () => {
       fc.property(fc.array(anyText, { maxLength: 3 }), (wanted) => {
         expect(["en", "zh"]).toContain(chooseLanguage(wanted, ["en", "zh"]));
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -225,7 +220,6 @@ describe("texts", () => {
         expect(url.origin + url.pathname).toBe(start);
         expect(url.searchParams.get("page")).toBe("console");
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 });

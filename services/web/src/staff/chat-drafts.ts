@@ -9,12 +9,7 @@ import {
   messageDecoder,
 } from "@frontdesk/client/decode";
 import { createRandomId, type OutboxRequest } from "@frontdesk/client/staff";
-import {
-  getBrowserStorage,
-  readStoredJson,
-  removeStoredKey,
-  writeStoredJson,
-} from "../ui/browser-storage";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 import { findMentionedColleagueIds } from "./mentions";
 import type { ComposerMode, StaffChat } from "./staff-chat";
 
@@ -39,7 +34,6 @@ const decodeDrafts = listDecoder(
 );
 
 export class StoredDrafts {
-  readonly #storage = getBrowserStorage("localStorage");
   readonly #key: string;
 
   constructor(site: string, agentId: string) {
@@ -67,15 +61,15 @@ export class StoredDrafts {
         savedAtMs: Date.now(),
       });
     }
-    writeStoredJson(this.#storage, this.#key, drafts.slice(-MAX_DRAFTS));
+    writeStoredJson("localStorage", this.#key, drafts.slice(-MAX_DRAFTS));
   }
 
   removeAllDrafts(): void {
-    removeStoredKey(this.#storage, this.#key);
+    removeStoredKey("localStorage", this.#key);
   }
 
   #readDrafts() {
-    const drafts = readStoredJson(this.#storage, this.#key, decodeDrafts) ?? [];
+    const drafts = readStoredJson("localStorage", this.#key, decodeDrafts) ?? [];
     return drafts.filter(({ savedAtMs }) => Date.now() - savedAtMs < MAX_DRAFT_AGE_MS);
   }
 }

@@ -2,24 +2,17 @@
 
 import type { ConversationEvent, Participant, ServerFrame, Welcome } from "@frontdesk/client/staff";
 import { vi } from "vitest";
-import { acceptClient, FakeChatServer, runPendingPromises } from "../fuzz/client-test-helpers";
+import {
+  acceptClient,
+  FakeChatServer,
+  FakeStorage,
+  runPendingPromises,
+} from "../fuzz/client-test-helpers";
 import type { StaffSession } from "./staff-session";
 
 export const alex: Participant = { kind: "PARTICIPANT_KIND_AGENT", id: "alex", name: "Alex" };
 export const sam: Participant = { kind: "PARTICIPANT_KIND_SUPERVISOR", id: "sam", name: "Sam" };
 export const ada: Participant = { kind: "PARTICIPANT_KIND_VISITOR", id: "ada", name: "Ada" };
-
-class FakeStorage {
-  readonly #items = new Map<string, string>();
-  get length(): number {
-    return this.#items.size;
-  }
-  clear = () => this.#items.clear();
-  key = (index: number) => [...this.#items.keys()][index] ?? null;
-  getItem = (key: string) => this.#items.get(key) ?? null;
-  setItem = (key: string, value: string) => void this.#items.set(key, value);
-  removeItem = (key: string) => void this.#items.delete(key);
-}
 
 /** Replaces the browser functions that the stores use. The test controls sockets and clock. */
 export function installFakeBrowser(): FakeChatServer {
@@ -36,11 +29,6 @@ export function installFakeBrowser(): FakeChatServer {
   vi.stubGlobal("localStorage", new FakeStorage());
   vi.stubGlobal("WebSocket", server.WebSocket);
   return server;
-}
-
-export function uninstallFakeBrowser(): void {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
 }
 
 /** Waits for the connection of a page that must fetch a token first. */
@@ -68,6 +56,7 @@ export function createFakeSession(): StaffSession {
     renewToken: async () => "token",
     storeToken: () => {},
     signOut: () => {},
+    call: async () => ({}),
   };
   return session as unknown as StaffSession;
 }

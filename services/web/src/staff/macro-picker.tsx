@@ -1,21 +1,19 @@
 // Suggests canned replies and macros after a slash. A canned reply goes into the text field. A macro
 // changes the chat, so the agent confirms it first.
 
-import { decodeDouble, mapDecoder, messageDecoder } from "@frontdesk/client/decode";
 import { createRandomId, type Macro } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import type { ComposerField } from "./composer-field";
 import { FormDialog } from "./dialog";
 import { findMacroQuery, isCannedReply, searchMacros } from "./macros";
 import type { StaffChat } from "./staff-chat";
-import { fetchAsStaff } from "./staff-http";
 import { ruleActionsText } from "./staff-notices";
 import type { StaffStore } from "./staff-store";
 import { SuggestionList, type Suggestions, useSuggestions } from "./suggestion-list";
 import { t } from "./texts";
 
-const USES_PATH = "/v1/canned-replies/uses";
-const decodeUses = messageDecoder({ uses: mapDecoder(decodeDouble) });
+/** The counts only sort the list, so it does not wait longer for them. */
+const USES_TIMEOUT_MS = 5_000;
 
 export interface MacroPicker extends Suggestions<Macro> {
   /** The agent asks for the list, but the site has no canned replies. */
@@ -67,7 +65,10 @@ function useMacros(store: StaffStore, chat: StaffChat, isOpen: boolean) {
     if (!isOpen) return;
     void Promise.all([
       store.actions.sendOrShowError({ listMacros: { conversationId: chat.id } }),
-      fetchAsStaff(store.session, USES_PATH, decodeUses),
+      Promise.race([
+        store.session.call("GetCannedReplyUses", {}).catch(() => undefined),
+        new Promise<undefined>((resolve) => setTimeout(resolve, USES_TIMEOUT_MS)),
+      ]),
     ]).then(([reply, counts]) =>
       setLoaded((previous) => ({
         macros: reply ? (reply.macroList?.macros ?? []) : (previous?.macros ?? []),
@@ -80,7 +81,7 @@ function useMacros(store: StaffStore, chat: StaffChat, isOpen: boolean) {
 }
 
 function countUse(store: StaffStore, { name }: Macro): void {
-  void fetchAsStaff(store.session, USES_PATH, decodeUses, { rule: name });
+  void store.session.call("CountCannedReplyUse", { rule: name }).catch(() => undefined);
 }
 
 export function MacroList({ picker }: { picker: MacroPicker }) {

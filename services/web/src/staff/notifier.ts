@@ -1,7 +1,7 @@
 // Alerts the agent with a soft sound and a desktop notification.
 
 import { decodeBool } from "@frontdesk/client/decode";
-import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
+import { readStoredJson, writeStoredJson } from "../ui/browser-storage";
 import { playTones } from "../ui/tones";
 import { type DesktopNotification, showDesktopNotification } from "./desktop-notification";
 
@@ -10,9 +10,7 @@ const NOTIFICATIONS_ENABLED_KEY = "frontdesk:console:notifications-enabled";
 export class Notifier {
   #audioContext: AudioContext | undefined;
   /** Whether the agent wants sounds and notifications. */
-  enabled =
-    readStoredJson(getBrowserStorage("localStorage"), NOTIFICATIONS_ENABLED_KEY, decodeBool) ??
-    true;
+  enabled = readStoredJson("localStorage", NOTIFICATIONS_ENABLED_KEY, decodeBool) ?? true;
 
   /** `onChange` is called when the browser starts to allow sound. */
   constructor(onChange: () => void = () => {}) {
@@ -38,7 +36,7 @@ export class Notifier {
 
   toggleEnabled(): void {
     this.enabled = !this.enabled;
-    writeStoredJson(getBrowserStorage("localStorage"), NOTIFICATIONS_ENABLED_KEY, this.enabled);
+    writeStoredJson("localStorage", NOTIFICATIONS_ENABLED_KEY, this.enabled);
     this.requestNotificationPermission();
   }
 

@@ -1,10 +1,9 @@
 import { beforeEach, expect, it, vi } from "vitest";
-import { ada, installFakeBrowser, uninstallFakeBrowser } from "./fake-browser";
+import { ada, installFakeBrowser } from "./fake-browser";
 import { OfferList } from "./offer-list";
 
 beforeEach(() => {
   installFakeBrowser();
-  return uninstallFakeBrowser;
 });
 
 function createListWithOffer() {

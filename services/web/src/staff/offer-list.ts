@@ -10,12 +10,7 @@ import {
   messageDecoder,
 } from "@frontdesk/client/decode";
 import type { OfferPush } from "@frontdesk/client/staff";
-import {
-  getBrowserStorage,
-  readStoredJson,
-  removeStoredKey,
-  writeStoredJson,
-} from "../ui/browser-storage";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 import type { Notifier } from "./notifier";
 import { t } from "./texts";
 
@@ -40,11 +35,10 @@ interface OfferListOptions {
 export class OfferList {
   readonly #offers = new Map<string, { offer: OfferPush; closeNotification(): void }>();
   readonly #options: OfferListOptions;
-  readonly #storage = getBrowserStorage("sessionStorage");
   #ringTimer: ReturnType<typeof setInterval> | undefined;
   /** The newest comes first. */
   missedChats =
-    readStoredJson(this.#storage, MISSED_CHATS_KEY, listDecoder(decodeMissedChat)) ?? [];
+    readStoredJson("sessionStorage", MISSED_CHATS_KEY, listDecoder(decodeMissedChat)) ?? [];
 
   constructor(options: OfferListOptions) {
     this.#options = options;
@@ -100,12 +94,12 @@ export class OfferList {
   /** Call this when the agent signs out. */
   clear(): void {
     for (const offerId of this.#offers.keys()) this.removeOffer(offerId);
-    removeStoredKey(this.#storage, MISSED_CHATS_KEY);
+    removeStoredKey("sessionStorage", MISSED_CHATS_KEY);
   }
 
   #setMissedChats(chats: MissedChat[]): void {
     this.missedChats = chats.slice(0, MAX_MISSED_CHATS);
-    writeStoredJson(this.#storage, MISSED_CHATS_KEY, this.missedChats);
+    writeStoredJson("sessionStorage", MISSED_CHATS_KEY, this.missedChats);
   }
 
   #hasExpired(offer: OfferPush): boolean {

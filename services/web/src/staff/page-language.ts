@@ -1,7 +1,7 @@
 // The one language of a staff page: for its texts, dates and numbers.
 
 import { decodeString } from "@frontdesk/client/decode";
-import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
+import { readStoredJson, writeStoredJson } from "../ui/browser-storage";
 import { firstSupportedLanguage } from "../ui/format";
 import { chooseLanguage } from "../widget/widget-texts";
 
@@ -24,7 +24,7 @@ export function chooseStaffLanguage(chosen: string | undefined, wanted: readonly
 }
 
 const choice = chooseStaffLanguage(
-  readStoredJson(getBrowserStorage("localStorage"), STORAGE_KEY, decodeString),
+  readStoredJson("localStorage", STORAGE_KEY, decodeString),
   globalThis.navigator?.languages ?? [],
 );
 
@@ -36,6 +36,6 @@ export const PAGE_LANGUAGE = choice.language;
 
 /** Remembers the language for all staff pages, and loads this page again. */
 export function switchLanguage(language: string): void {
-  writeStoredJson(getBrowserStorage("localStorage"), STORAGE_KEY, language);
+  writeStoredJson("localStorage", STORAGE_KEY, language);
   location.reload();
 }

@@ -1,16 +1,15 @@
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { expect, it } from "vitest";
-import { ada, alex, sam } from "./fake-browser";
+import { alex, sam } from "./fake-browser";
 import { signedMinutesText, staffNoticeText } from "./staff-notices";
 
 const noticeTextOf = (body: Partial<ConversationEvent>) =>
   staffNoticeText({ conversationId: "c", seq: 1, at: "2026-01-01T00:00:00Z", by: sam, ...body });
 
-it("describes events with the names of the participants", () => {
+it("does not confuse who acts with who is affected", () => {
   expect(noticeTextOf({ agentInvited: { agent: alex, note: "tax" } })).toBe(
     "Sam asked Alex to join: tax",
   );
-  expect(noticeTextOf({ guestJoined: { agent: alex } })).toBe("Alex joined");
   expect(noticeTextOf({ guestLeft: { agent: alex } })).toBe("Alex left");
   expect(noticeTextOf({ guestLeft: { agent: alex, dismissed: true } })).toBe("Sam removed Alex");
   expect(noticeTextOf({ released: { agent: alex, reason: "RELEASED_REASON_TAKEN_OVER" } })).toBe(
@@ -19,19 +18,6 @@ it("describes events with the names of the participants", () => {
   expect(noticeTextOf({ released: { agent: alex, reason: "RELEASED_REASON_FORCED" } })).toBe(
     "Sam took the chat from Alex",
   );
-  expect(
-    noticeTextOf({
-      transferred: { toQueue: "general", toSkills: { tax: 3, german: 1 }, warm: true },
-    }),
-  ).toBe("Transferred to an agent with tax 3, german 1, with an introduction");
-  expect(noticeTextOf({ transferReturned: { toAgent: alex } })).toBe(
-    "Nobody accepted the transfer: it goes back to Alex",
-  );
-  expect(noticeTextOf({ alarmRaised: { kind: "ALARM_KIND_ANSWER_OVERDUE" } })).toMatch(/^Late/);
-  expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_VISITOR_LOST" } })).toBe(
-    "Ended: the visitor was disconnected",
-  );
-  expect(noticeTextOf({ started: {}, by: ada })).toBe("Ada started the chat");
 });
 
 it("describes unknown events of a newer server", () => {

@@ -4,7 +4,7 @@
 
 import { decodeString, listDecoder } from "@frontdesk/client/decode";
 import type { InvitationPush, MentionPush } from "@frontdesk/client/staff";
-import { getBrowserStorage, readStoredJson, writeStoredJson } from "../ui/browser-storage";
+import { readStoredJson, writeStoredJson } from "../ui/browser-storage";
 import { t } from "./texts";
 
 export interface StaffRequest {
@@ -96,7 +96,7 @@ export class StaffRequestList {
     this.#removeRequest(request);
     const others = this.#dismissedRequestIds().filter((id) => id !== staffRequestId(request));
     writeStoredJson(
-      this.#storage,
+      "localStorage",
       this.#dismissedRequestsKey,
       [...others, staffRequestId(request)].slice(-MAX_DISMISSED_REQUESTS),
     );
@@ -104,12 +104,8 @@ export class StaffRequestList {
 
   #dismissedRequestIds(): string[] {
     return (
-      readStoredJson(this.#storage, this.#dismissedRequestsKey, listDecoder(decodeString)) ?? []
+      readStoredJson("localStorage", this.#dismissedRequestsKey, listDecoder(decodeString)) ?? []
     );
-  }
-
-  get #storage(): Storage | undefined {
-    return getBrowserStorage("localStorage");
   }
 
   get #dismissedRequestsKey(): string {

@@ -1,19 +1,10 @@
 // The agent's token. It is kept only for this tab, so closing the tab signs the agent out.
 
+import { type ApiRequest, type ApiResponse, callApi, type MethodName } from "@frontdesk/client/api";
 import { decodeString, decodeToken } from "@frontdesk/client/decode";
-import {
-  HttpError,
-  requestStaffToken,
-  type Token,
-  type TokenSource,
-} from "@frontdesk/client/staff";
-import {
-  getBrowserStorage,
-  readStoredJson,
-  removeStoredKey,
-  writeStoredJson,
-} from "../ui/browser-storage";
-import { postToGateway } from "./account/account-calls";
+import { HttpError, type Token, type TokenSource } from "@frontdesk/client/staff";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
+import { callAnonymously } from "./account/account-calls";
 import { fetchProviderToken } from "./account/provider-sign-in";
 import { getBaseUrl } from "./base-url";
 
@@ -29,8 +20,7 @@ function browserTokenKey(site: string, email: string): string {
 
 export class StaffSession implements TokenSource {
   readonly baseUrl = getBaseUrl();
-  readonly #storage = getBrowserStorage("sessionStorage");
-  #token = readStoredJson(this.#storage, STAFF_TOKEN_KEY, decodeToken);
+  #token = readStoredJson("sessionStorage", STAFF_TOKEN_KEY, decodeToken);
 
   /** Only the server decides whether the token has expired, because this clock may be wrong. */
   get isSignedIn(): boolean {
@@ -44,42 +34,40 @@ export class StaffSession implements TokenSource {
 
   /** The e-mail address of the last sign-in in this browser. */
   get lastEmail(): string {
-    return readStoredJson(getBrowserStorage("localStorage"), LAST_EMAIL_KEY, decodeString) ?? "";
+    return readStoredJson("localStorage", LAST_EMAIL_KEY, decodeString) ?? "";
+  }
+
+  /** Calls a method of the API as this person. Rejects with `HttpError`. */
+  async call<Name extends MethodName>(
+    name: Name,
+    request: ApiRequest<Name>,
+  ): Promise<ApiResponse<Name>> {
+    return callApi({ baseUrl: this.baseUrl, token: await this.getToken() }, name, request);
   }
 
   /** `site` may be empty. Rejects with `HttpError`. */
   async signIn(site: string, email: string, password: string): Promise<void> {
     const key = browserTokenKey(site, email);
-    const browserToken = readStoredJson(getBrowserStorage("localStorage"), key, decodeString);
-    const token = await requestStaffToken(this.baseUrl, { site, email, password, browserToken });
+    const browserToken = readStoredJson("localStorage", key, decodeString);
+    const token = await callAnonymously("SignIn", { site, email, password, browserToken });
     this.#rememberSignIn(site, email, token);
   }
 
   /** Sets a password with the link of an invitation or a reset. Rejects with `HttpError`. */
-  async signInWithLink(
-    email: string,
-    request: { token: string; password: string; name: string },
-  ): Promise<void> {
-    this.#rememberSignIn("", email, await postToGateway("password-link/use", request, decodeToken));
+  async signInWithLink(email: string, request: ApiRequest<"UsePasswordLink">): Promise<void> {
+    this.#rememberSignIn("", email, await callAnonymously("UsePasswordLink", request));
   }
 
   /** Replaces the token, because all earlier ones end. Rejects with `HttpError`. */
   async changePassword(oldPassword: string, newPassword: string): Promise<void> {
-    const request = { oldPassword, newPassword };
-    const token = await postToGateway(
-      "agent/password",
-      request,
-      decodeToken,
-      await this.getToken(),
-    );
+    const token = await this.call("ChangeOwnPassword", { oldPassword, newPassword });
     this.#rememberSignIn("", this.lastEmail, token);
   }
 
   #rememberSignIn(site: string, email: string, { token, expiresAt, browserToken }: Token): void {
-    const lastingStorage = getBrowserStorage("localStorage");
     this.storeToken(token, expiresAt);
-    writeStoredJson(lastingStorage, LAST_EMAIL_KEY, email);
-    if (browserToken) writeStoredJson(lastingStorage, browserTokenKey(site, email), browserToken);
+    writeStoredJson("localStorage", LAST_EMAIL_KEY, email);
+    if (browserToken) writeStoredJson("localStorage", browserTokenKey(site, email), browserToken);
   }
 
   /** Completes a sign-in through the provider. Rejects with `HttpError`. */
@@ -90,7 +78,7 @@ export class StaffSession implements TokenSource {
 
   signOut(): void {
     this.#token = undefined;
-    removeStoredKey(this.#storage, STAFF_TOKEN_KEY);
+    removeStoredKey("sessionStorage", STAFF_TOKEN_KEY);
   }
 
   get currentToken(): string | undefined {
@@ -109,6 +97,6 @@ export class StaffSession implements TokenSource {
 
   storeToken(token: string, expiresAt: string): void {
     this.#token = { token, expiresAt };
-    writeStoredJson(this.#storage, STAFF_TOKEN_KEY, this.#token);
+    writeStoredJson("sessionStorage", STAFF_TOKEN_KEY, this.#token);
   }
 }

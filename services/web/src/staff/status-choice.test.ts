@@ -1,16 +1,12 @@
 import { beforeEach, expect, it, vi } from "vitest";
+import { FakeStorage } from "../fuzz/client-test-helpers";
 import { StatusChoiceStore } from "./status-choice";
 
 const online = { status: "AGENT_STATUS_ONLINE", reason: "" } as const;
 const away = { status: "AGENT_STATUS_AWAY", connectionCount: 1 } as const;
 
 beforeEach(() => {
-  const items = new Map<string, string>();
-  vi.stubGlobal("sessionStorage", {
-    getItem: (key: string) => items.get(key) ?? null,
-    setItem: (key: string, value: string) => items.set(key, value),
-    removeItem: (key: string) => items.delete(key),
-  });
+  vi.stubGlobal("sessionStorage", new FakeStorage());
 });
 
 it("returns the choice that the server has lost, also after a reload", () => {

@@ -3,12 +3,7 @@
 
 import { decodeEnumName, decodeString, messageDecoder } from "@frontdesk/client/decode";
 import type { AgentState, AgentStatus } from "@frontdesk/client/staff";
-import {
-  getBrowserStorage,
-  readStoredJson,
-  removeStoredKey,
-  writeStoredJson,
-} from "../ui/browser-storage";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 
 export interface StatusChoice {
   status: AgentStatus;
@@ -26,23 +21,22 @@ const STATUS_CHOICE_KEY = "frontdesk:console:status";
 const MAX_STATUS_RESTORE_AGE_MS = 5 * 60_000;
 
 export class StatusChoiceStore {
-  readonly #storage = getBrowserStorage("sessionStorage");
   /** Time at which the connection was lost, in milliseconds since 1970. */
   #disconnectedAt: number | undefined;
 
   /** The agent has chosen a status. Also works without a connection. */
   saveChoice(choice: StatusChoice): void {
-    writeStoredJson(this.#storage, STATUS_CHOICE_KEY, choice);
+    writeStoredJson("sessionStorage", STATUS_CHOICE_KEY, choice);
     this.#disconnectedAt = undefined;
   }
 
   /** The agent's last choice, if it is still stored. */
   get storedChoice(): StatusChoice | undefined {
-    return readStoredJson(this.#storage, STATUS_CHOICE_KEY, decodeStatusChoice);
+    return readStoredJson("sessionStorage", STATUS_CHOICE_KEY, decodeStatusChoice);
   }
 
   clearChoice(): void {
-    removeStoredKey(this.#storage, STATUS_CHOICE_KEY);
+    removeStoredKey("sessionStorage", STATUS_CHOICE_KEY);
   }
 
   /** Call this when the connection is lost. Repeated calls have no effect. */

@@ -7,7 +7,7 @@ import { agentStatusName } from "../staff/agent-status-menu";
 import { formatElapsedTime } from "../staff/durations";
 import { sortAgentsByStatus } from "./board-data";
 import type { BoardStore } from "./board-store";
-import { BoardTable, FilterRow } from "./board-table";
+import { BoardTable, SelectableRow } from "./board-table";
 import { t } from "./texts";
 
 interface AgentTableProps {
@@ -43,11 +43,11 @@ function AgentRow({ store, agent }: { store: BoardStore; agent: BoardAgent }) {
   const isSelected = store.filter.agentId === id && id !== "";
   const statusSinceMs = parseTimestampMs(statusSince, 0);
   return (
-    <FilterRow
+    <SelectableRow
       isSelected={isSelected}
       name={agentName(participant)}
       title={t("filterByAgent")}
-      toggleFilter={() => store.updateFilter({ agentId: isSelected ? "" : id })}
+      toggle={() => store.updateFilter({ agentId: isSelected ? "" : id })}
       nameDetails={languages.length > 0 && <small class="muted">{languages.join(", ")}</small>}
     >
       <td>
@@ -64,6 +64,6 @@ function AgentRow({ store, agent }: { store: BoardStore; agent: BoardAgent }) {
       <td data-emphasized={capacity > 0 && usedSlots >= capacity}>
         {usedSlots}/{capacity}
       </td>
-    </FilterRow>
+    </SelectableRow>
   );
 }

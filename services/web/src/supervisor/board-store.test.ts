@@ -10,7 +10,6 @@ import {
   installFakeBrowser,
   replyToNextRequest,
   sam,
-  uninstallFakeBrowser,
 } from "../staff/fake-browser";
 import { BoardStore } from "./board-store";
 
@@ -43,7 +42,6 @@ async function createWatchingStore() {
 
 beforeEach(() => {
   server = installFakeBrowser();
-  return uninstallFakeBrowser;
 });
 
 describe("the board", () => {

@@ -79,12 +79,12 @@ export function BoardTable({
   );
 }
 
-interface FilterRowProps {
+interface SelectableRowProps {
   /** Whether the list is filtered by this row. */
   isSelected: boolean;
   name: string;
   title: string;
-  toggleFilter(): void;
+  toggle(): void;
   /** Shown beside the name. */
   nameDetails: ComponentChildren;
   /** The remaining cells. */
@@ -92,16 +92,16 @@ interface FilterRowProps {
 }
 
 /**
- * A row with a button that filters the list of conversations. A second click removes the filter.
+ * A row whose name is a button that selects it, as a filter or to watch. A second click undoes that.
  */
-export function FilterRow({
+export function SelectableRow({
   isSelected,
   name,
   title,
-  toggleFilter,
+  toggle,
   nameDetails,
   children,
-}: FilterRowProps) {
+}: SelectableRowProps) {
   return (
     <tr data-selected={isSelected}>
       <th scope="row">
@@ -110,7 +110,7 @@ export function FilterRow({
           class="row-button"
           aria-pressed={isSelected}
           title={title}
-          onClick={toggleFilter}
+          onClick={toggle}
         >
           {name}
         </button>

@@ -7,7 +7,6 @@ import { agentName } from "../staff/agent-name";
 import { AlarmBadges, RuleFlagBadge } from "../staff/alarm-badges";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
-import { visitorDisplayName } from "../staff/staff-chat";
 import { languageName } from "../staff/staff-notices";
 import { PriorityBadge } from "../staff/tickets/ticket-badges";
 import { formatTimeOfDay } from "../ui/format";
@@ -17,6 +16,7 @@ import { type ConversationFilter, filterConversations, NO_FILTER } from "./board
 import type { BoardStore } from "./board-store";
 import { BoardTable } from "./board-table";
 import { t } from "./texts";
+import { WatchableRow } from "./watchable-row";
 
 interface ConversationTableProps {
   store: BoardStore;
@@ -108,25 +108,16 @@ function ConversationFilterBar({ store, board }: ConversationTableProps) {
 }
 
 function ConversationRow({ store, state }: { store: BoardStore; state: ConversationState }) {
-  const isSelected = state.conversationId === store.selectedChatId;
   const startedAtMs = parseTimestampMs(state.startedAt, 0);
   const isWaiting = state.phase !== "CONVERSATION_PHASE_ASSIGNED";
   const waitingSinceMs = isWaiting ? parseTimestampMs(state.waitingSince, startedAtMs) : 0;
   const { alarms = [], extraPriorityMinutes = 0, tags = [] } = state;
   return (
-    <tr data-selected={isSelected}>
-      <th scope="row">
-        <button
-          type="button"
-          class="row-button"
-          aria-pressed={isSelected}
-          title={t("watch")}
-          onClick={() => (isSelected ? store.stopWatchingChat() : store.watchChat(state))}
-        >
-          {visitorDisplayName(state.visitor, state.conversationId)}
-        </button>
-        {state.language && <small class="muted">{languageName(state.language)}</small>}
-      </th>
+    <WatchableRow
+      store={store}
+      state={state}
+      nameDetails={state.language && <small class="muted">{languageName(state.language)}</small>}
+    >
       <td>{store.queueTitle(state.queue)}</td>
       <td>{conversationStateText(state)}</td>
       <td>{waitingSinceMs > 0 ? formatWaitingTime(store.serverTimeMs() - waitingSinceMs) : "–"}</td>
@@ -141,7 +132,7 @@ function ConversationRow({ store, state }: { store: BoardStore; state: Conversat
           </span>
         ))}
       </td>
-    </tr>
+    </WatchableRow>
   );
 }
 

@@ -2,13 +2,13 @@
 
 import type { ConversationState } from "@frontdesk/client/staff";
 import { agentName } from "../staff/agent-name";
-import { visitorDisplayName } from "../staff/staff-chat";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import type { PolledTickets } from "../staff/tickets/ticket-list";
 import { targetName } from "../staff/tickets/ticket-texts";
 import type { BoardStore } from "./board-store";
 import { BoardTable } from "./board-table";
 import { t } from "./texts";
+import { WatchableRow } from "./watchable-row";
 
 const DUE_COLUMNS = [
   t("visitor"),
@@ -36,23 +36,14 @@ export function DueTable({ store, due }: { store: BoardStore; due: PolledTickets
 }
 
 function DueRow({ store, state }: { store: BoardStore; state: ConversationState }) {
-  const isSelected = state.conversationId === store.selectedChatId;
   const dueTime = state.dueTimes?.[0];
   const owner = state.phase === "CONVERSATION_PHASE_ASSIGNED" ? state.agent : state.parked?.owner;
   return (
-    <tr data-selected={isSelected}>
-      <th scope="row">
-        <button
-          type="button"
-          class="row-button"
-          aria-pressed={isSelected}
-          title={t("watch")}
-          onClick={() => (isSelected ? store.stopWatchingChat() : store.watchChat(state))}
-        >
-          {visitorDisplayName(state.visitor, state.conversationId)}
-        </button>
-        <small class="muted">{state.reference}</small>
-      </th>
+    <WatchableRow
+      store={store}
+      state={state}
+      nameDetails={<small class="muted">{state.reference}</small>}
+    >
       <td>
         <DueBadge store={store} dueTime={dueTime} isShort />
       </td>
@@ -69,6 +60,6 @@ function DueRow({ store, state }: { store: BoardStore; state: ConversationState 
           t("normal")
         )}
       </td>
-    </tr>
+    </WatchableRow>
   );
 }

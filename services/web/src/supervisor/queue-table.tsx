@@ -8,7 +8,7 @@ import type { TicketPages } from "../staff/tickets/ticket-list";
 import { useCurrentTime } from "../ui/observable-store";
 import { formatPercent, getLongestWaitStartMs, parkedCountText } from "./board-data";
 import type { BoardStore } from "./board-store";
-import { BoardTable, FilterRow } from "./board-table";
+import { BoardTable, SelectableRow } from "./board-table";
 import { t } from "./texts";
 
 interface QueueTableProps {
@@ -57,11 +57,11 @@ function QueueRow({
   const longestWaitStartMs = getLongestWaitStartMs(queue);
   const isSelected = store.filter.queue === name;
   return (
-    <FilterRow
+    <SelectableRow
       isSelected={isSelected}
       name={store.queueTitle(name)}
       title={t("filterByQueue")}
-      toggleFilter={() => store.updateFilter({ queue: isSelected ? "" : name })}
+      toggle={() => store.updateFilter({ queue: isSelected ? "" : name })}
       nameDetails={!queue.isOpen && <span class="badge">{t("closed")}</span>}
     >
       <td data-emphasized={waiting > 0}>{waiting}</td>
@@ -83,7 +83,7 @@ function QueueRow({
       <td>{queue.arrivals ?? 0}</td>
       <td>{queue.served ?? 0}</td>
       <td>{queue.abandoned ?? 0}</td>
-    </FilterRow>
+    </SelectableRow>
   );
 }
 

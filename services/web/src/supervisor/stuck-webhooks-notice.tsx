@@ -1,6 +1,5 @@
 // Tells a supervisor about webhooks whose deliveries have failed for three days.
 
-import { callAdmin } from "@frontdesk/client/admin";
 import { useEffect, useState } from "preact/hooks";
 import type { StaffSession } from "../staff/staff-session";
 import { AlertIcon } from "../ui/icons";
@@ -9,8 +8,7 @@ import { t } from "./texts";
 const CHECK_INTERVAL_MS = 60_000;
 
 async function listStuckWebhooks(session: StaffSession): Promise<string[]> {
-  const access = { baseUrl: session.baseUrl, token: await session.getToken() };
-  const { webhooks = [] } = await callAdmin(access, "ListWebhooks", {});
+  const { webhooks = [] } = await session.call("ListWebhooks", {});
   const stuck = webhooks.filter(({ state }) => state === "WEBHOOK_STATE_STUCK");
   return stuck.map(({ name = "" }) => name);
 }

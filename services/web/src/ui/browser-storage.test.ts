@@ -1,11 +1,11 @@
 import { decodeString } from "@frontdesk/client/decode";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { readStoredJson, writeStoredJson } from "./browser-storage";
 
 it("ignores damaged values", () => {
   for (const text of ["{", "null", "7"]) {
-    const storage = { getItem: () => text } as unknown as Storage;
-    expect(readStoredJson(storage, "key", decodeString)).toBeUndefined();
+    vi.stubGlobal("localStorage", { getItem: () => text });
+    expect(readStoredJson("localStorage", "key", decodeString)).toBeUndefined();
   }
 });
 
@@ -13,7 +13,9 @@ it("does not fail when storage is forbidden or full", () => {
   const setItem = () => {
     throw new Error("full");
   };
-  expect(() => writeStoredJson({ setItem } as unknown as Storage, "key", 1)).not.toThrow();
-  expect(() => writeStoredJson(undefined, "key", 1)).not.toThrow();
-  expect(readStoredJson(undefined, "key", decodeString)).toBeUndefined();
+  vi.stubGlobal("localStorage", { setItem });
+  vi.stubGlobal("sessionStorage", undefined);
+  expect(() => writeStoredJson("localStorage", "key", 1)).not.toThrow();
+  expect(() => writeStoredJson("sessionStorage", "key", 1)).not.toThrow();
+  expect(readStoredJson("sessionStorage", "key", decodeString)).toBeUndefined();
 });

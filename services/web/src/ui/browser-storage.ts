@@ -6,29 +6,22 @@ import { type Decoder, decodeJson } from "@frontdesk/client/decode";
 /** A browser stores only several megabytes for each origin. */
 const MAX_STORED_JSON_LENGTH = 8 * 1024 * 1024;
 
-/** The window's storage; `undefined` when the browser forbids it. */
-export function getBrowserStorage(kind: "localStorage" | "sessionStorage"): Storage | undefined {
-  try {
-    return globalThis[kind];
-  } catch {
-    return undefined;
-  }
-}
+type StorageKind = "localStorage" | "sessionStorage";
 
 /** Empty when the text is absent or storage is forbidden. */
-export function readStoredText(storage: Storage | undefined, key: string): string {
+export function readStoredText(storage: StorageKind, key: string): string {
   try {
-    return storage?.getItem(key) ?? "";
+    return globalThis[storage].getItem(key) ?? "";
   } catch {
     return "";
   }
 }
 
 /** An empty text removes the key. Does nothing when storage is forbidden or full. */
-export function writeStoredText(storage: Storage | undefined, key: string, text: string): void {
+export function writeStoredText(storage: StorageKind, key: string, text: string): void {
   try {
-    if (text) storage?.setItem(key, text);
-    else storage?.removeItem(key);
+    if (text) globalThis[storage].setItem(key, text);
+    else globalThis[storage].removeItem(key);
   } catch {
     // The page continues with the values in memory.
   }
@@ -36,17 +29,17 @@ export function writeStoredText(storage: Storage | undefined, key: string, text:
 
 /** Reads a value; `undefined` when it is absent, forbidden, damaged or of another type. */
 export function readStoredJson<T>(
-  storage: Storage | undefined,
+  storage: StorageKind,
   key: string,
   decoder: Decoder<T>,
 ): T | undefined {
   return decodeJson(readStoredText(storage, key), decoder, MAX_STORED_JSON_LENGTH);
 }
 
-export function writeStoredJson(storage: Storage | undefined, key: string, value: unknown): void {
+export function writeStoredJson(storage: StorageKind, key: string, value: unknown): void {
   writeStoredText(storage, key, JSON.stringify(value));
 }
 
-export function removeStoredKey(storage: Storage | undefined, key: string): void {
+export function removeStoredKey(storage: StorageKind, key: string): void {
   writeStoredText(storage, key, "");
 }

@@ -1,6 +1,7 @@
 // The widget's values in the browser's storage. The handbook lists them for privacy notices.
 
-import { getBrowserStorage, readStoredText, writeStoredText } from "../ui/browser-storage";
+import { clearBrowserStorage } from "@frontdesk/client";
+import { readStoredText, writeStoredText } from "../ui/browser-storage";
 
 const TAB_VALUES = ["panel-open", "tracked"] as const;
 type ValueName =
@@ -29,13 +30,11 @@ export class SiteStorage {
 
   /** Also removes the client's keys. Unlike `forgetVisitor`, it notifies no tab. */
   clear(): void {
-    for (const storage of [findStorage("draft"), findStorage("tracked")])
-      for (const key of Object.keys(storage ?? {}))
-        if (key.startsWith(this.#prefix)) writeStoredText(storage, key, "");
+    clearBrowserStorage(this.#prefix);
   }
 }
 
-function findStorage(name: ValueName): Storage | undefined {
+function findStorage(name: ValueName) {
   const endsWithTab = TAB_VALUES.some((tabValue) => tabValue === name);
-  return getBrowserStorage(endsWithTab ? "sessionStorage" : "localStorage");
+  return endsWithTab ? "sessionStorage" : "localStorage";
 }

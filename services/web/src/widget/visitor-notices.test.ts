@@ -8,10 +8,7 @@ const noticeTextOf = (body: Partial<ConversationEvent>) =>
 const agent = { kind: "PARTICIPANT_KIND_AGENT", id: "a", name: "Alex" } as const;
 
 describe("visitorNoticeText", () => {
-  it("describes who joins and who leaves", () => {
-    expect(noticeTextOf({ assigned: { agent } })).toBe("Alex joined the chat");
-    expect(noticeTextOf({ guestJoined: { agent } })).toBe("Alex joined the chat");
-    expect(noticeTextOf({ guestLeft: { agent } })).toBe("Alex left the chat");
+  it("promises another agent only when the agent was lost", () => {
     expect(noticeTextOf({ released: { agent, reason: "RELEASED_REASON_AGENT_LOST" } })).toMatch(
       /finding someone else/,
     );

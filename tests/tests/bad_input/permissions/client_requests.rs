@@ -1,51 +1,23 @@
 //! Tests the permissions for the client protocol.
 
 use super::permission_fixture::PermissionFixture;
-use super::permission_table::{may_change_assigned_agent, request_name_and_permissions};
-use super::sample_requests::sample_requests;
-use super::{AccessResult, CALLER_CASES};
-use frontdesk_proto::FILE_DESCRIPTOR_SET;
-use frontdesk_proto::v1::Error;
+use super::permission_table::{may_change_assigned_agent, request_rules};
+use super::{AccessResult, CALLER_CASES, CallerRole, ConversationScope, all_key_scopes};
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_proto::v1::{AgentStatus, ApiKeyScope, Error, ErrorCode, Hello};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
-use prost::Message as _;
-use prost_types::FileDescriptorSet;
-use std::collections::BTreeSet;
-
-#[test]
-fn every_request_of_the_schema_has_one_sample() {
-    let schema = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("cannot decode the schema");
-    let mut messages = schema.file.iter().flat_map(|file| &file.message_type);
-    let client_frame = messages
-        .find(|message| message.name() == "ClientFrame")
-        .expect("the schema has no ClientFrame");
-    let request_names = client_frame.field.iter().filter(|field| field.oneof_index.is_some());
-    let request_names: BTreeSet<&str> = request_names.map(|field| field.name()).collect();
-    let all_samples = sample_requests("", "");
-    assert_eq!(
-        all_samples
-            .iter()
-            .map(|request| request_name_and_permissions(request).0)
-            .collect::<BTreeSet<_>>(),
-        request_names
-    );
-    assert_eq!(all_samples.len(), request_names.len(), "a request has two samples");
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_request_enforces_its_permissions() {
     let mut fixture = PermissionFixture::start().await;
     let mut mismatches = Vec::new();
-    for n in 0..sample_requests("", "").len() {
+    for rule in request_rules() {
         for (role, scope) in CALLER_CASES {
             let id = fixture.caller_conversation(role, scope).await;
-            let request = sample_requests(&id, &fixture.colleague_id)[n].clone();
-            let (request_name, permissions) = request_name_and_permissions(&request);
-            // The server never answers a Pong.
-            if let Request::Pong(_) = request {
-                continue;
-            }
-            let expected = permissions.expected_access(role, scope);
+            let (request_name, request) =
+                (rule.name, rule.sample_request(&id, &fixture.colleague_id));
+            let expected = rule.expected_access(role, scope);
             let colleague = fixture.colleague_id.clone();
             let connection = fixture.caller_connection(role, scope).await;
             let answer = connection.request_reply(request.clone()).await.err();
@@ -57,7 +29,7 @@ async fn every_request_enforces_its_permissions() {
             }
             if actual == AccessResult::NotFound {
                 let missing_id = new_uuid();
-                let request = sample_requests(&missing_id, &colleague)[n].clone();
+                let request = rule.sample_request(&missing_id, &colleague);
                 if let Some(difference) =
                     find_answer_difference(connection, request, (&id, answer), &missing_id).await
                 {
@@ -72,12 +44,68 @@ async fn every_request_enforces_its_permissions() {
             }
         }
     }
-    assert!(
-        mismatches.is_empty(),
-        "{} mismatches:\n  {}",
-        mismatches.len(),
-        mismatches.join("\n  ")
-    );
+    assert!(mismatches.is_empty(), "{mismatches:#?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn supervisors_requests_about_others_conversations_are_logged() {
+    let (role, scope) = (CallerRole::Supervisor, ConversationScope::SameSite);
+    let mut fixture = PermissionFixture::start().await;
+    // Only available agents can be invited.
+    fixture.caller_connection(CallerRole::Agent, scope).await.set_status(AgentStatus::Busy).await;
+    for rule in request_rules() {
+        let id = fixture.caller_conversation(role, scope).await;
+        let mut request = rule.sample_request(&id, &fixture.colleague_id);
+        if let Request::Leave(leave) = &mut request {
+            // Leaving a conversation oneself is not logged.
+            leave.agent_id = new_uuid();
+        }
+        fixture.read_new_audit_actions().await;
+        // It does not matter here whether the request was refused for another reason.
+        let _ = fixture.caller_connection(role, scope).await.request_reply(request.clone()).await;
+        assert_eq!(
+            fixture.read_new_audit_actions().await,
+            rule.audit_action.as_slice(),
+            "{}",
+            rule.name
+        );
+        if may_change_assigned_agent(&request) {
+            fixture.discard_conversation(role, scope);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn bot_needs_the_scope_of_a_request_and_the_rights_of_an_agent() {
+    let reading = "hello refresh_token subscribe unsubscribe get_history list_conversations list_team \
+                   list_macros list_tickets";
+    let mut fixture = PermissionFixture::start().await;
+    let (role, place) = (CallerRole::Agent, ConversationScope::SameSite);
+    let id = fixture.caller_conversation(role, place).await;
+    for scope in all_key_scopes() {
+        let token = fixture.sign_in_with_key(&fixture.create_key(scope).await).await;
+        let mut bot = TestConnection::connect_without_hello(&fixture.server, Transport::Grpc).await;
+        let welcome = bot.request_reply(Request::Hello(Hello { token, ..Hello::default() })).await;
+        let may_connect = matches!(scope, ApiKeyScope::Read | ApiKeyScope::Send);
+        assert_eq!(
+            welcome.err().map(|e| e.code()),
+            (!may_connect).then_some(ErrorCode::PermissionDenied)
+        );
+        for rule in request_rules().filter(|_| may_connect) {
+            let is_in_scope =
+                scope == ApiKeyScope::Send || reading.split(' ').any(|name| name == rule.name);
+            let expected =
+                if is_in_scope { rule.expected_access(role, place) } else { AccessResult::Denied };
+            let error =
+                bot.request_reply(rule.sample_request(&id, &fixture.colleague_id)).await.err();
+            assert_eq!(
+                AccessResult::from_error(error.as_ref()),
+                expected,
+                "{} {scope:?}",
+                rule.name
+            );
+        }
+    }
 }
 
 /// Compares the answer for an existing conversation with that for one that does not exist.

@@ -1,205 +1,107 @@
-//! Tests the permissions for every HTTP route in the API description.
+//! Tests the permissions for the HTTP routes that are no methods of the schema.
 
 use super::permission_fixture::PermissionFixture;
-use super::{CALLER_CASES, CallerRole, ConversationScope, table_names};
-use bytes::Bytes;
+use super::{CALLER_CASES, CallerRole, ConversationScope, all_key_scopes};
+use frontdesk_proto::v1::ApiKeyScope;
+use frontdesk_tests::caller::all_methods;
+use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::new_uuid;
 use http::Method;
 use serde_json::Value;
-use std::ops::Range;
 
-/// Who may use a route.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum RoutePermission {
-    /// Everybody. The route returns no personal data.
-    Anybody,
-    /// Everybody who may read the conversation.
-    ConversationReaders,
-    /// Everybody who may read the conversation of the file.
-    AttachmentReaders,
-    /// Every agent and supervisor.
-    AnyStaff,
-    /// The agent of the conversation, and the supervisors of its site.
-    ConversationStaff,
-    /// No person.
-    OnlyApiKeys,
-}
+const DOWNLOAD: &str = "GET /v1/attachments/{id}";
+const TRANSCRIPT: &str = "GET /v1/conversations/{id}/transcript";
+const UPLOAD: &str = "POST /v1/conversations/{id}/attachments";
+const MAIL: &str = "POST /v1/mail";
+const PROTECTED_ROUTES: [&str; 4] = [DOWNLOAD, TRANSCRIPT, UPLOAD, MAIL];
 
-const ROUTE_PERMISSIONS: &[(&str, RoutePermission)] = &[
-    ("GET /", RoutePermission::Anybody),
-    ("GET /admin/", RoutePermission::Anybody),
-    ("GET /admin/{path}", RoutePermission::Anybody),
-    ("GET /auth/methods", RoutePermission::Anybody),
-    // These routes need cookies that only the browser of a sign-in has.
-    ("GET /auth/oidc/callback", RoutePermission::Anybody),
-    ("GET /auth/oidc/start", RoutePermission::Anybody),
-    ("GET /console/", RoutePermission::Anybody),
-    ("GET /console/{path}", RoutePermission::Anybody),
-    ("GET /demo/", RoutePermission::Anybody),
-    ("GET /demo/config.json", RoutePermission::Anybody),
-    ("GET /demo/{path}", RoutePermission::Anybody),
-    ("GET /livez", RoutePermission::Anybody),
-    ("GET /mailbox/", RoutePermission::Anybody),
-    ("GET /openapi.json", RoutePermission::Anybody),
-    ("GET /portal/", RoutePermission::Anybody),
-    ("GET /portal/{path}", RoutePermission::Anybody),
-    ("GET /readyz", RoutePermission::Anybody),
-    ("GET /supervisor/", RoutePermission::Anybody),
-    ("GET /supervisor/{path}", RoutePermission::Anybody),
-    ("GET /v1/agent/waiting", RoutePermission::AnyStaff),
-    ("GET /v1/attachments/{id}", RoutePermission::AttachmentReaders),
-    ("GET /v1/canned-replies/uses", RoutePermission::AnyStaff),
-    ("GET /v1/conversations/{id}/transcript", RoutePermission::ConversationReaders),
-    ("GET /v1/images/{image}", RoutePermission::Anybody),
-    ("GET /v1/sites/{site}/agents/{agent}/picture", RoutePermission::Anybody),
-    // These routes need a secret from a mail, or the key that `frontdesk dev` prints.
-    ("GET /v1/unsubscribe/{site}/{token}", RoutePermission::Anybody),
-    ("GET /v1/widget/{key}", RoutePermission::Anybody),
-    // The other table lists the permissions for requests on the WebSocket.
-    ("GET /v1/ws", RoutePermission::Anybody),
-    ("GET /widget/{path}", RoutePermission::Anybody),
-    ("POST /auth/oidc/token", RoutePermission::Anybody),
-    ("POST /mailbox/", RoutePermission::Anybody),
-    // The table of the gRPC calls lists the permission of each method.
-    ("POST /v1/admin/{method}", RoutePermission::Anybody),
-    ("POST /v1/agent/password", RoutePermission::AnyStaff),
-    ("POST /v1/agent/profile", RoutePermission::AnyStaff),
-    ("POST /v1/agent/sign-in", RoutePermission::Anybody),
-    ("POST /v1/canned-replies/uses", RoutePermission::AnyStaff),
-    ("POST /v1/conversation-link", RoutePermission::Anybody),
-    ("POST /v1/conversations/{id}/attachments", RoutePermission::ConversationReaders),
-    ("POST /v1/conversations/{id}/block", RoutePermission::ConversationStaff),
-    // The same requests as on the WebSocket.
-    ("POST /v1/frames", RoutePermission::Anybody),
-    ("POST /v1/mail", RoutePermission::OnlyApiKeys),
-    ("POST /v1/password-link", RoutePermission::Anybody),
-    ("POST /v1/password-link/request", RoutePermission::Anybody),
-    ("POST /v1/password-link/use", RoutePermission::Anybody),
-    ("POST /v1/unsubscribe/{site}/{token}", RoutePermission::Anybody),
-    ("POST /v1/visitor/challenge", RoutePermission::Anybody),
-    ("POST /v1/visitor/token", RoutePermission::Anybody),
-    ("POST /v1/widget/{key}/counts", RoutePermission::Anybody),
-];
+/// The paths below `/v1` that need no `authorization`. They return no personal data, need a secret
+/// from a mail, or carry the requests that `client_requests` tests.
+const OPEN_PATHS: [&str; 6] =
+    ["/v1/images/", "/v1/sites/", "/v1/widget/", "/v1/unsubscribe/", "/v1/ws", "/v1/frames"];
 
-/// The routes in a description, sorted.
-pub(super) fn list_described_routes(api_description: &Value) -> Vec<String> {
-    let paths = api_description["paths"].as_object().expect("the API description lists no paths");
-    let routes = paths.iter().flat_map(|(path, item)| {
-        let methods = item.as_object().expect("the API description lists no methods").keys();
-        methods.map(move |method| format!("{} {path}", method.to_uppercase()))
-    });
-    let mut routes: Vec<String> = routes.collect();
-    routes.sort();
-    routes
-}
-
-/// The bodies lack required fields, so an allowed request may get 400 and change nothing.
-fn expected_statuses(
-    permission: RoutePermission,
-    role: CallerRole,
-    scope: ConversationScope,
-) -> Range<u16> {
-    let may_read = matches!(
-        (role, scope),
-        (_, ConversationScope::Own) | (CallerRole::Supervisor, ConversationScope::SameSite)
-    );
-    match permission {
-        RoutePermission::OnlyApiKeys => 403..404,
-        _ if permission != RoutePermission::AnyStaff && !may_read => 404..405,
-        RoutePermission::AnyStaff | RoutePermission::ConversationStaff => match role {
-            CallerRole::Visitor => 403..404,
-            CallerRole::Agent | CallerRole::Supervisor => 200..401,
-        },
-        _ => 200..300,
+#[tokio::test(flavor = "multi_thread")]
+async fn every_described_route_is_tested_or_open() {
+    let server = TestServer::start().await;
+    let description: Value = server.http_client().get("/openapi.json").await.parse_json_body();
+    for (path, verbs) in description["paths"].as_object().expect("the description has no paths") {
+        let is_open =
+            !path.starts_with("/v1/") || OPEN_PATHS.iter().any(|open| path.starts_with(open));
+        for (verb, operation) in verbs.as_object().expect("the path has no operations") {
+            let route = format!("{} {path}", verb.to_uppercase());
+            let is_method =
+                all_methods().iter().any(|m| operation["operationId"] == m.descriptor.name());
+            assert!(is_open || is_method || PROTECTED_ROUTES.contains(&&*route), "{route}");
+        }
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_route_enforces_its_permission() {
+async fn only_readers_of_a_conversation_reach_its_files_and_transcript() {
     let mut fixture = PermissionFixture::start().await;
-    let api_description: Value =
-        fixture.server.http_client().get("/openapi.json").await.expect_ok().parse_json_body();
-    assert_eq!(
-        list_described_routes(&api_description),
-        table_names(ROUTE_PERMISSIONS),
-        "each route needs an entry in ROUTE_PERMISSIONS"
-    );
-
-    let mut mismatches = Vec::new();
-    for &(route, permission) in ROUTE_PERMISSIONS {
-        if permission == RoutePermission::Anybody {
-            continue;
-        }
-        for (role, scope) in CALLER_CASES {
-            let id = match permission {
-                RoutePermission::AttachmentReaders => upload_file(&mut fixture, role, scope).await,
-                _ => fixture.caller_conversation(role, scope).await,
-            };
-            let expected = expected_statuses(permission, role, scope);
-            let token = fixture.caller_token(role, scope).to_owned();
-            let (status, body) = call_route(&fixture, route, &token, &id).await;
-            if !expected.contains(&status) {
-                mismatches.push(format!(
-                    "{route} {role:?} {scope:?}: got {status}, expected {expected:?}"
-                ));
-            }
-            if status == 404 {
+    for (role, scope) in CALLER_CASES {
+        let conversation = fixture.caller_conversation(role, scope).await;
+        let (_, file) =
+            call_route(&fixture, UPLOAD, fixture.visitor_token_for(&conversation), &conversation)
+                .await;
+        let file: Value = serde_json::from_str(&file).expect("the answer is not JSON");
+        let file = file["id"].as_str().expect("the upload has failed");
+        let token = fixture.caller_token(role, scope).to_owned();
+        let is_supervising = (role, scope) == (CallerRole::Supervisor, ConversationScope::SameSite);
+        for (route, id) in [(DOWNLOAD, file), (TRANSCRIPT, &conversation), (UPLOAD, &conversation)]
+        {
+            let case = format!("{route} for {role:?} {scope:?}");
+            fixture.read_new_audit_actions().await;
+            let (status, body) = call_route(&fixture, route, &token, id).await;
+            if scope == ConversationScope::Own || is_supervising {
+                assert!(status < 300, "{case}: {body}");
+            } else {
                 let missing_id = new_uuid();
                 let (_, missing_body) = call_route(&fixture, route, &token, &missing_id).await;
-                assert_eq!(
-                    body.replace(&id, "ID"),
-                    missing_body.replace(&missing_id, "ID"),
-                    "{route}"
-                );
+                assert_eq!((status, body.replace(id, &missing_id)), (404, missing_body), "{case}");
+            }
+            if is_supervising && route != UPLOAD {
+                assert_eq!(fixture.read_new_audit_actions().await, ["read_conversation"], "{case}");
             }
         }
-        for token in ["", "nonsense"] {
-            let (status, _) = call_route(&fixture, route, token, &new_uuid()).await;
-            if status != 401 {
-                mismatches
-                    .push(format!("{route} without a valid token: got {status}, expected 401"));
-            }
+        assert_eq!(call_route(&fixture, MAIL, &token, "").await.0, 403, "{role:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn routes_need_a_token_or_a_key_with_their_scope() {
+    let fixture = PermissionFixture::start().await;
+    let mut callers = vec![(String::new(), [401; 4]), ("nonsense".to_owned(), [401; 4])];
+    for scope in all_key_scopes() {
+        // A key that passes gets 404 for the invented id, or 415 for a body that is no mail.
+        let statuses = match scope {
+            ApiKeyScope::Read => [404, 404, 403, 403],
+            ApiKeyScope::Send => [404, 404, 404, 403],
+            ApiKeyScope::Mail => [403, 403, 403, 415],
+            _ => [403; 4],
+        };
+        let key = fixture.create_key(scope).await;
+        callers.extend([(fixture.sign_in_with_key(&key).await, statuses), (key, statuses)]);
+    }
+    for (token, statuses) in callers {
+        for (route, expected) in PROTECTED_ROUTES.into_iter().zip(statuses) {
+            let (status, body) = call_route(&fixture, route, &token, &new_uuid()).await;
+            assert_eq!(status, expected, "{route} with {token}: {body}");
         }
     }
-    assert!(
-        mismatches.is_empty(),
-        "{} mismatches:\n  {}",
-        mismatches.len(),
-        mismatches.join("\n  ")
-    );
 }
 
-/// A file that the visitor has uploaded to the conversation that the caller asks about.
-pub(super) async fn upload_file(
-    fixture: &mut PermissionFixture,
-    role: CallerRole,
-    scope: ConversationScope,
-) -> String {
-    let id = fixture.caller_conversation(role, scope).await;
-    let token = fixture.visitor_token_for(&id).to_owned();
-    let route = "POST /v1/conversations/{id}/attachments";
-    let (status, body) = call_route(fixture, route, &token, &id).await;
-    assert_eq!(status, 201, "{body}");
-    let attachment: Value = serde_json::from_str(&body).expect("the answer is not JSON");
-    attachment["id"].as_str().expect("the attachment has no id").to_owned()
-}
-
-pub(super) async fn call_route(
+async fn call_route(
     fixture: &PermissionFixture,
     route: &str,
     token: &str,
     id: &str,
 ) -> (u16, String) {
     let (method, path) = route.split_once(' ').expect("the route is not METHOD PATH");
-    let (method, path) =
-        (method.parse::<Method>().expect("unknown HTTP method"), path.replace("{id}", id));
-    let http = fixture.server.http_client();
-    let request = match token {
-        "" => http.build_request(method.clone(), &path),
-        token => http.build_request_with_token(token, method.clone(), &path),
-    };
+    let method = method.parse::<Method>().expect("unknown HTTP method");
     let body = if method == Method::POST { "{}" } else { "" };
-    let response =
-        http.send_request(request.header("x-file-name", "a.txt"), Bytes::from(body)).await;
+    let http = fixture.server.http_client();
+    let request = http.build_request_with_token(token, method, &path.replace("{id}", id));
+    let response = http.send_request(request.header("x-file-name", "a.txt"), body.into()).await;
     (response.status.as_u16(), response.body_text())
 }

@@ -1,22 +1,18 @@
-//! Tests permissions as one table: every request × every role × an own conversation, another
-//! person's and another site's. Also tests every call of the public services and every HTTP route.
-//! The lists come from the schema and the API description. A request without a rule fails the
-//! build; a call or route without one fails the test.
+//! Tests who may do what. The rules for the API's methods come from the schema. Those for the requests
+//! of a live connection are a table: every request × every role × an own conversation, another
+//! person's and another site's.
 
-mod api_key_scopes;
-mod audit_coverage;
 mod client_requests;
-mod grpc_calls;
 mod http_routes;
+mod method_requests;
+mod method_rules;
+mod methods;
 mod permission_fixture;
 mod permission_table;
-mod sample_requests;
-
-use sample_requests::sample_requests;
 
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{Error, ErrorCode};
-use frontdesk_tests::test_connection::{new_message, new_uuid};
+use frontdesk_proto::v1::{ApiKeyScope, Error, ErrorCode};
+use frontdesk_tests::test_connection::new_uuid;
 
 /// The caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,25 +67,6 @@ impl AccessResult {
     }
 }
 
-/// The expected answers to one request.
-#[derive(Debug, Clone, Copy)]
-struct RequestPermissions {
-    visitor: [AccessResult; 3],
-    agent: [AccessResult; 3],
-    supervisor: [AccessResult; 3],
-}
-
-impl RequestPermissions {
-    fn expected_access(&self, role: CallerRole, scope: ConversationScope) -> AccessResult {
-        let access_by_scope = match role {
-            CallerRole::Visitor => self.visitor,
-            CallerRole::Agent => self.agent,
-            CallerRole::Supervisor => self.supervisor,
-        };
-        access_by_scope[scope as usize]
-    }
-}
-
 /// All requests about a conversation for which the table expects this answer.
 pub(crate) fn requests_with_access(
     access: AccessResult,
@@ -97,17 +74,13 @@ pub(crate) fn requests_with_access(
     scope: ConversationScope,
     id: &str,
 ) -> Vec<Request> {
-    let has_access = |request: &Request| {
-        permission_table::request_name_and_permissions(request).1.expected_access(role, scope)
-            == access
-    };
-    let requests: Vec<Request> =
-        sample_requests(id, &new_uuid()).into_iter().filter(has_access).collect();
+    let rules = permission_table::request_rules()
+        .filter(|rule| rule.expected_access(role, scope) == access);
+    let requests: Vec<Request> = rules.map(|rule| rule.sample_request(id, &new_uuid())).collect();
     assert!(!requests.is_empty(), "the table has no request with this access");
     requests
 }
 
-/// The first column of a table.
-fn table_names<T>(table: &[(&'static str, T)]) -> Vec<&'static str> {
-    table.iter().map(|(name, _)| *name).collect()
+fn all_key_scopes() -> impl Iterator<Item = ApiKeyScope> {
+    (1..).map_while(|number| ApiKeyScope::try_from(number).ok())
 }

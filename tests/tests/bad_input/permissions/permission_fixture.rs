@@ -2,35 +2,43 @@
 
 use super::{CALLER_CASES, CallerRole, ConversationScope};
 use frontdesk_client::Transport;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::time::Millis;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::{DESK_SCHEMAS, DeskService, DeskSettings, NewAgent, PasswordCost};
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{AgentStatus, TakeOver, Token};
+use frontdesk_proto::v1::{
+    AgentStatus, ApiKeyScope, CreateApiKeyRequest, ListAuditEntriesRequest, SignInRequest,
+    TakeOver, Token,
+};
+use frontdesk_rpc::{Desk as _, ProviderSignIn};
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::DataFolder;
+use frontdesk_tests::caller::TestCaller;
+use frontdesk_tests::gateway::TestGateway;
+use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
-use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
 use tempfile::TempDir;
 
-const FIRST_SITE: &str = "first";
-const SECOND_SITE: &str = "second";
-const STAFF_PASSWORD: &str = "a long enough password";
+const COLLEAGUE: &str = "other@x.example";
+pub(super) const STAFF_PASSWORD: &str = "a long enough password";
 
 pub(super) struct PermissionFixture {
     pub(super) server: TestServer,
     /// An agent of the first site without conversations.
     pub(super) colleague_id: String,
+    /// A supervisor of the first site who prepares things and reads the audit log.
+    pub(super) auditor: TestCaller,
+    newest_audit_entry: String,
     caller_tokens: BTreeMap<(CallerRole, ConversationScope), String>,
     connections: BTreeMap<(CallerRole, ConversationScope), TestConnection>,
     caller_conversations: BTreeMap<(CallerRole, ConversationScope), String>,
-    /// Public key of the first site.
-    site_key: String,
+    first_site: TestGateway,
     /// The visitor's token for each conversation.
     visitor_tokens: BTreeMap<String, String>,
     _folder: TempDir,
@@ -42,61 +50,66 @@ impl PermissionFixture {
         let data_folder = folder.path().join("data");
         std::fs::create_dir(&data_folder).expect("cannot create the folder");
         let site_keys = create_sites_with_accounts(&data_folder).await;
-        let options = ServerOptions::default().with_data_folder(&data_folder);
-        let server = options.start_server().await;
-        let mut fixture = Self {
+        let server = ServerOptions::default().with_data_folder(&data_folder).start_server().await;
+        let [first_site, second_site] = site_keys.map(|(site, site_key)| TestGateway {
+            url: server.url.clone(),
+            site,
+            site_key,
+            accounts: Vec::new(),
+        });
+        let (mut caller_tokens, mut colleague_id) = (BTreeMap::new(), String::new());
+        for (role, scope) in CALLER_CASES {
+            let site =
+                if scope == ConversationScope::OtherSite { &second_site } else { &first_site };
+            let token = match (role, scope) {
+                (CallerRole::Visitor, _) => site.request_visitor_token().await,
+                (CallerRole::Agent, ConversationScope::SameSite) => {
+                    let token = sign_in(site, COLLEAGUE).await;
+                    colleague_id = token.subject.clone().expect("the token has no subject").id;
+                    token
+                }
+                (CallerRole::Agent, _) => sign_in(site, "agent@x.example").await,
+                (CallerRole::Supervisor, _) => sign_in(site, "supervisor@x.example").await,
+            };
+            caller_tokens.insert((role, scope), token.token);
+        }
+        Self {
+            auditor: server.caller(&sign_in(&first_site, "auditor@x.example").await.token),
+            newest_audit_entry: String::new(),
             server,
-            colleague_id: String::new(),
-            caller_tokens: BTreeMap::new(),
+            colleague_id,
+            caller_tokens,
             connections: BTreeMap::new(),
             caller_conversations: BTreeMap::new(),
-            site_key: site_keys[0].clone(),
+            first_site,
             visitor_tokens: BTreeMap::new(),
             _folder: folder,
-        };
-        for (role, scope) in CALLER_CASES {
-            let token = fixture.issue_caller_token(role, scope, &site_keys).await;
-            if (role, scope) == (CallerRole::Agent, ConversationScope::SameSite) {
-                fixture.colleague_id = token.subject.expect("the token has no subject").id;
-            }
-            fixture.caller_tokens.insert((role, scope), token.token);
         }
-        fixture
     }
 
-    async fn issue_caller_token(
-        &self,
-        role: CallerRole,
-        scope: ConversationScope,
-        site_keys: &[String; 2],
-    ) -> Token {
-        let is_other_site = scope == ConversationScope::OtherSite;
-        let email = match (role, scope) {
-            (CallerRole::Visitor, _) => {
-                return self.issue_visitor_token(&site_keys[usize::from(is_other_site)]).await;
-            }
-            (CallerRole::Agent, ConversationScope::SameSite) => "other@x.example",
-            (CallerRole::Agent, _) => "agent@x.example",
-            (CallerRole::Supervisor, _) => "supervisor@x.example",
-        };
-        let site = if is_other_site { SECOND_SITE } else { FIRST_SITE };
-        let credentials = json!({ "site": site, "email": email, "password": STAFF_PASSWORD });
-        self.server
-            .http_client()
-            .post_json("/v1/agent/sign-in", &credentials)
-            .await
-            .expect_ok()
-            .parse_json_body()
+    /// A key of a bot of the first site, which has no conversations.
+    pub(super) async fn create_key(&self, scope: ApiKeyScope) -> String {
+        let (bot, scopes, queues) = ("Bot".into(), vec![scope.into()], vec!["sales".into()]);
+        self.auditor.call(CreateApiKeyRequest { bot, scopes, queues, capacity: 0 }).await.api_key
     }
 
-    async fn issue_visitor_token(&self, site_key: &str) -> Token {
-        let token_request = json!({ "siteKey": site_key });
-        self.server
-            .http_client()
-            .post_json("/v1/visitor/token", &token_request)
-            .await
-            .expect_ok()
-            .parse_json_body()
+    /// The token that a bot needs for a live connection.
+    pub(super) async fn sign_in_with_key(&self, api_key: &str) -> String {
+        let request = SignInRequest { api_key: api_key.to_owned(), ..SignInRequest::default() };
+        self.server.stranger().call(request).await.token
+    }
+
+    /// The actions that the first site has logged since the previous call, newest first.
+    pub(super) async fn read_new_audit_actions(&mut self) -> Vec<String> {
+        let entries = self.auditor.call(ListAuditEntriesRequest::default()).await.entries;
+        let known = std::mem::replace(&mut self.newest_audit_entry, entries[0].id.clone());
+        entries.into_iter().take_while(|entry| entry.id != known).map(|e| e.action).collect()
+    }
+
+    /// A new visitor's conversation with the agent.
+    pub(super) async fn start_assigned_conversation(&mut self) -> String {
+        self.discard_conversation(CallerRole::Agent, ConversationScope::Own);
+        self.caller_conversation(CallerRole::Agent, ConversationScope::Own).await
     }
 
     pub(super) fn visitor_token_for(&self, conversation_id: &str) -> &str {
@@ -145,7 +158,7 @@ impl PermissionFixture {
             id
         } else {
             // Uses a new visitor, because each may have only a few open conversations.
-            let token = self.issue_visitor_token(&self.site_key).await.token;
+            let token = self.first_site.request_visitor_token().await.token;
             let (mut visitor, _) =
                 TestConnection::connect_with_token(&self.server, Transport::Grpc, &token).await;
             let id = visitor.start_conversation("hello").await.conversation_id;
@@ -171,8 +184,13 @@ impl PermissionFixture {
     }
 }
 
-/// Creates two sites with accounts and returns their public keys.
-async fn create_sites_with_accounts(data: &Path) -> [String; 2] {
+async fn sign_in(site: &TestGateway, email: &str) -> Token {
+    let password = Some(STAFF_PASSWORD.to_owned());
+    site.sign_in(&StaffAccount { role: String::new(), email: email.to_owned(), password }).await
+}
+
+/// Creates two sites with accounts. Returns their names and public keys.
+async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
     let folder = DataFolder::lock(data).expect("cannot lock the data folder");
     let store = DeskDatabase::open_sqlite(&folder, DESK_SCHEMAS).expect("cannot create the tables");
     let settings = DeskSettings {
@@ -181,11 +199,11 @@ async fn create_sites_with_accounts(data: &Path) -> [String; 2] {
     };
     let desk = DeskService::new(store.clone(), &settings).await.expect("cannot start the desk");
     let mut site_keys = Vec::new();
-    for name in [FIRST_SITE, SECOND_SITE] {
+    for name in ["first", "second"] {
         let id: SiteId = name.parse().expect("invalid name");
         let created_site =
             desk.ensure_example_site(&id, &[]).await.expect("cannot create the site");
-        site_keys.push(created_site.site.widget_key.clone());
+        site_keys.push((name.to_owned(), created_site.site.widget_key.clone()));
         let mut site = store
             .find_site(&id)
             .await
@@ -198,12 +216,26 @@ async fn create_sites_with_accounts(data: &Path) -> [String; 2] {
             ("agent@x.example", UserRole::Agent, "general"),
             // This agent is in another queue. Otherwise it would receive offers for the first
             // agent.
-            ("other@x.example", UserRole::Agent, "sales"),
+            (COLLEAGUE, UserRole::Agent, "sales"),
             ("supervisor@x.example", UserRole::Supervisor, "sales"),
+            ("auditor@x.example", UserRole::Supervisor, "sales"),
         ] {
-            desk.create_agent(new_agent_account(&id, email, role, queue))
-                .await
-                .expect("cannot create the account");
+            let account = desk.create_agent(new_agent_account(&id, email, role, queue)).await;
+            let account = account.expect("cannot create the account");
+            // Without an identity, `UnlinkProvider` would have no effect.
+            let identity =
+                OidcIdentity { issuer: "https://id.example".into(), subject: email.into() };
+            let sign_in = ProviderSignIn {
+                site: id.clone(),
+                identity,
+                email: account.account.email,
+                name: String::new(),
+                role: None,
+                create_account: false,
+                at: Timestamp::ZERO,
+                client_address: String::new(),
+            };
+            desk.sign_in_with_provider(sign_in).await.expect("cannot link the identity");
         }
     }
     site_keys.try_into().expect("there are not two sites")

@@ -1,108 +1,129 @@
-//! The permissions for all requests of the client protocol.
+//! The permissions and the audit action of each request on a live connection.
 
 use super::AccessResult::{Allowed, Denied, NotFound};
-use super::{AccessResult, RequestPermissions};
+use super::{AccessResult, CallerRole, ConversationScope};
+use frontdesk_proto::v1::ClientFrame;
 use frontdesk_proto::v1::client_frame::Request;
+use frontdesk_tests::caller::live_requests;
+use frontdesk_tests::test_connection::new_uuid;
+use serde_json::{Value, json};
 
-const ALLOWED_IN_EVERY_SCOPE: [AccessResult; 3] = [Allowed, Allowed, Allowed];
-const DENIED_IN_EVERY_SCOPE: [AccessResult; 3] = [Denied, Denied, Denied];
+/// The answers for a visitor, an agent and a supervisor, each in the order of `ConversationScope`.
+type RequestPermissions = [[AccessResult; 3]; 3];
+
+const ALWAYS: [AccessResult; 3] = [Allowed, Allowed, Allowed];
+const NEVER: [AccessResult; 3] = [Denied, Denied, Denied];
 /// Only own conversations. All others appear not to exist.
-const ONLY_OWN_OTHERS_NOT_FOUND: [AccessResult; 3] = [Allowed, NotFound, NotFound];
+const OWN_OTHERS_HIDDEN: [AccessResult; 3] = [Allowed, NotFound, NotFound];
 /// Only own conversations. The caller may know that others of the site exist.
-const ONLY_OWN_OTHERS_DENIED: [AccessResult; 3] = [Allowed, Denied, NotFound];
-const ALLOWED_IN_OWN_SITE: [AccessResult; 3] = [Allowed, Allowed, NotFound];
+const OWN_OTHERS_DENIED: [AccessResult; 3] = [Allowed, Denied, NotFound];
+const IN_OWN_SITE: [AccessResult; 3] = [Allowed, Allowed, NotFound];
 
 /// For requests that do not concern a conversation.
-const FOR_ANYBODY: RequestPermissions = RequestPermissions {
-    visitor: ALLOWED_IN_EVERY_SCOPE,
-    agent: ALLOWED_IN_EVERY_SCOPE,
-    supervisor: ALLOWED_IN_EVERY_SCOPE,
-};
-const FOR_STAFF: RequestPermissions = RequestPermissions {
-    visitor: DENIED_IN_EVERY_SCOPE,
-    agent: ALLOWED_IN_EVERY_SCOPE,
-    supervisor: ALLOWED_IN_EVERY_SCOPE,
-};
-const FOR_SUPERVISORS: RequestPermissions = RequestPermissions {
-    visitor: DENIED_IN_EVERY_SCOPE,
-    agent: DENIED_IN_EVERY_SCOPE,
-    supervisor: ALLOWED_IN_EVERY_SCOPE,
-};
+const FOR_ANYBODY: RequestPermissions = [ALWAYS, ALWAYS, ALWAYS];
+const FOR_STAFF: RequestPermissions = [NEVER, ALWAYS, ALWAYS];
+const FOR_SUPERVISORS: RequestPermissions = [NEVER, NEVER, ALWAYS];
 /// For requests about a conversation.
-const FOR_PARTICIPANTS: RequestPermissions = RequestPermissions {
-    visitor: ONLY_OWN_OTHERS_NOT_FOUND,
-    agent: ONLY_OWN_OTHERS_NOT_FOUND,
-    supervisor: ONLY_OWN_OTHERS_DENIED,
-};
-const FOR_READERS: RequestPermissions = RequestPermissions {
-    visitor: ONLY_OWN_OTHERS_NOT_FOUND,
-    agent: ONLY_OWN_OTHERS_NOT_FOUND,
-    supervisor: ALLOWED_IN_OWN_SITE,
-};
-const FOR_VISITOR: RequestPermissions = RequestPermissions {
-    visitor: ONLY_OWN_OTHERS_NOT_FOUND,
-    agent: DENIED_IN_EVERY_SCOPE,
-    supervisor: DENIED_IN_EVERY_SCOPE,
-};
-const FOR_ASSIGNED_AGENT: RequestPermissions = RequestPermissions {
-    visitor: DENIED_IN_EVERY_SCOPE,
-    agent: ONLY_OWN_OTHERS_NOT_FOUND,
-    supervisor: ONLY_OWN_OTHERS_DENIED,
-};
-const FOR_CONVERSATION_STAFF: RequestPermissions = RequestPermissions {
-    visitor: DENIED_IN_EVERY_SCOPE,
-    agent: ONLY_OWN_OTHERS_NOT_FOUND,
-    supervisor: ALLOWED_IN_OWN_SITE,
-};
-const FOR_CONVERSATION_SUPERVISORS: RequestPermissions = RequestPermissions {
-    visitor: DENIED_IN_EVERY_SCOPE,
-    agent: DENIED_IN_EVERY_SCOPE,
-    supervisor: ALLOWED_IN_OWN_SITE,
-};
+const FOR_PARTICIPANTS: RequestPermissions =
+    [OWN_OTHERS_HIDDEN, OWN_OTHERS_HIDDEN, OWN_OTHERS_DENIED];
+const FOR_READERS: RequestPermissions = [OWN_OTHERS_HIDDEN, OWN_OTHERS_HIDDEN, IN_OWN_SITE];
+const FOR_VISITOR: RequestPermissions = [OWN_OTHERS_HIDDEN, NEVER, NEVER];
+const FOR_ASSIGNED_AGENT: RequestPermissions = [NEVER, OWN_OTHERS_HIDDEN, OWN_OTHERS_DENIED];
+const FOR_ITS_STAFF: RequestPermissions = [NEVER, OWN_OTHERS_HIDDEN, IN_OWN_SITE];
+const FOR_ITS_SUPERVISORS: RequestPermissions = [NEVER, NEVER, IN_OWN_SITE];
 
-/// The request's name in the schema and its rule. There is no wildcard, so that a new request needs
-/// a line here and in `sample_requests`.
-pub(super) fn request_name_and_permissions(
-    request: &Request,
-) -> (&'static str, RequestPermissions) {
-    match request {
-        Request::Hello(_) => ("hello", FOR_ANYBODY),
-        Request::RefreshToken(_) => ("refresh_token", FOR_ANYBODY),
-        Request::Pong(_) => ("pong", FOR_ANYBODY),
-        Request::Start(_) => ("start", FOR_VISITOR),
-        Request::Rate(_) => ("rate", FOR_VISITOR),
-        Request::Reopen(_) => ("reopen", FOR_VISITOR),
-        Request::ProvideContact(_) => ("provide_contact", FOR_VISITOR),
-        Request::Send(_) => ("send", FOR_PARTICIPANTS),
-        Request::Typing(_) => ("typing", FOR_PARTICIPANTS),
-        Request::MarkRead(_) => ("mark_read", FOR_PARTICIPANTS),
-        Request::Close(_) => ("close", FOR_READERS),
-        Request::MailTranscript(_) => ("mail_transcript", FOR_READERS),
-        Request::Subscribe(_) => ("subscribe", FOR_READERS),
-        Request::Unsubscribe(_) => ("unsubscribe", FOR_ANYBODY),
-        Request::GetHistory(_) => ("get_history", FOR_READERS),
-        Request::ListConversations(_) => ("list_conversations", FOR_ANYBODY),
-        Request::SetStatus(_) => ("set_status", FOR_STAFF),
-        Request::AcceptOffer(_) => ("accept_offer", FOR_CONVERSATION_STAFF),
-        Request::DeclineOffer(_) => ("decline_offer", FOR_CONVERSATION_STAFF),
-        Request::AddNote(_) => ("add_note", FOR_CONVERSATION_STAFF),
-        Request::Transfer(_) => ("transfer", FOR_ASSIGNED_AGENT),
-        Request::SetTags(_) => ("set_tags", FOR_CONVERSATION_STAFF),
-        Request::Park(_) => ("park", FOR_CONVERSATION_STAFF),
-        Request::Wake(_) => ("wake", FOR_CONVERSATION_STAFF),
-        Request::SetFields(_) => ("set_fields", FOR_CONVERSATION_STAFF),
-        Request::ListTickets(_) => ("list_tickets", FOR_STAFF),
-        Request::ListTeam(_) => ("list_team", FOR_STAFF),
-        Request::ListMacros(_) => ("list_macros", FOR_CONVERSATION_STAFF),
-        Request::RunMacro(_) => ("run_macro", FOR_ASSIGNED_AGENT),
-        Request::Invite(_) => ("invite", FOR_CONVERSATION_STAFF),
-        Request::Join(_) => ("join", FOR_CONVERSATION_STAFF),
-        Request::Leave(_) => ("leave", FOR_CONVERSATION_STAFF),
-        Request::Whisper(_) => ("whisper", FOR_CONVERSATION_SUPERVISORS),
-        Request::TakeOver(_) => ("take_over", FOR_CONVERSATION_SUPERVISORS),
-        Request::ForceRelease(_) => ("force_release", FOR_CONVERSATION_SUPERVISORS),
-        Request::SetPriority(_) => ("set_priority", FOR_CONVERSATION_STAFF),
-        Request::WatchBoard(_) => ("watch_board", FOR_SUPERVISORS),
+/// The request's name in the schema, who may send it, the entry in the audit log when a supervisor
+/// sends it about a colleague's conversation, and the fields that it needs besides its ids.
+/// `pong` is missing, because the server never answers it.
+const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
+    ("hello", FOR_ANYBODY, None, ""),
+    ("refresh_token", FOR_ANYBODY, None, ""),
+    ("start", FOR_VISITOR, None, ""),
+    ("rate", FOR_VISITOR, None, r#""score": 1"#),
+    ("provide_contact", FOR_VISITOR, None, r#""email": "a@example.com""#),
+    ("reopen", FOR_VISITOR, None, ""),
+    ("send", FOR_PARTICIPANTS, None, r#""text": "hello""#),
+    ("typing", FOR_PARTICIPANTS, None, r#""typing": true"#),
+    ("mark_read", FOR_PARTICIPANTS, None, r#""seq": 1"#),
+    ("mail_transcript", FOR_READERS, Some("mail_transcript"), r#""email": "a@example.com""#),
+    ("subscribe", FOR_READERS, Some("watch"), ""),
+    ("unsubscribe", FOR_ANYBODY, None, ""),
+    ("get_history", FOR_READERS, Some("read_conversation"), ""),
+    ("list_conversations", FOR_ANYBODY, None, ""),
+    ("close", FOR_READERS, Some("close"), ""),
+    ("set_status", FOR_STAFF, None, r#""status": "AGENT_STATUS_ONLINE""#),
+    ("accept_offer", FOR_ITS_STAFF, None, ""),
+    ("decline_offer", FOR_ITS_STAFF, None, ""),
+    ("add_note", FOR_ITS_STAFF, Some("add_note"), r#""text": "psst""#),
+    ("set_tags", FOR_ITS_STAFF, Some("set_tags"), r#""tags": ["billing"]"#),
+    ("park", FOR_ITS_STAFF, Some("park"), r#""wakesOn": "WAKES_ON_REPLY""#),
+    ("wake", FOR_ITS_STAFF, Some("wake"), ""),
+    ("set_fields", FOR_ITS_STAFF, Some("set_fields"), r#""values": { "order": "" }"#),
+    ("list_tickets", FOR_STAFF, None, r#""view": "TICKET_VIEW_PARKED""#),
+    ("list_team", FOR_STAFF, None, ""),
+    ("list_macros", FOR_ITS_STAFF, None, ""),
+    ("run_macro", FOR_ASSIGNED_AGENT, None, r#""name": "refund""#),
+    ("invite", FOR_ITS_STAFF, Some("invite"), r#""agentId": "COLLEAGUE""#),
+    ("join", FOR_ITS_STAFF, Some("join"), ""),
+    ("leave", FOR_ITS_STAFF, Some("dismiss_guest"), ""),
+    ("transfer", FOR_ASSIGNED_AGENT, None, r#""queue": "sales""#),
+    ("whisper", FOR_ITS_SUPERVISORS, Some("whisper"), r#""text": "psst""#),
+    ("set_priority", FOR_ITS_STAFF, Some("set_priority"), ""),
+    ("take_over", FOR_ITS_SUPERVISORS, Some("take_over"), ""),
+    ("force_release", FOR_ITS_SUPERVISORS, Some("force_release"), ""),
+    ("watch_board", FOR_SUPERVISORS, None, r#""enabled": true"#),
+];
+
+/// One line of the table.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct RequestRule {
+    pub(super) name: &'static str,
+    permissions: RequestPermissions,
+    pub(super) audit_action: Option<&'static str>,
+    fields: &'static str,
+}
+
+pub(super) fn request_rules() -> impl Iterator<Item = RequestRule> {
+    REQUEST_RULES.iter().map(|&(name, permissions, audit_action, fields)| RequestRule {
+        name,
+        permissions,
+        audit_action,
+        fields,
+    })
+}
+
+impl RequestRule {
+    pub(super) fn expected_access(
+        &self,
+        role: CallerRole,
+        scope: ConversationScope,
+    ) -> AccessResult {
+        self.permissions[role as usize][scope as usize]
+    }
+
+    pub(super) fn sample_request(&self, conversation_id: &str, colleague_id: &str) -> Request {
+        let field = live_requests().into_iter().find(|field| field.name() == self.name);
+        let kind = field.expect("the schema has no such request").kind();
+        let given = format!("{{ {} }}", self.fields.replace("COLLEAGUE", colleague_id));
+        let mut sample: Value = serde_json::from_str(&given).expect("invalid JSON");
+        for field in kind.as_message().expect("a request must be a message").fields() {
+            sample[field.json_name()] = match field.name() {
+                "conversation_id" => json!(conversation_id),
+                "cursor" => json!({ "conversationId": conversation_id }),
+                "client_msg_id" | "offer_id" => json!(new_uuid()),
+                _ => continue,
+            };
+        }
+        let frame = json!({ self.name: sample });
+        let frame: ClientFrame = serde_json::from_value(frame).expect("invalid sample");
+        frame.request.expect("the sample is empty")
+    }
+}
+
+#[test]
+fn every_request_of_the_schema_has_a_rule() {
+    for field in live_requests().into_iter().filter(|field| field.name() != "pong") {
+        assert!(request_rules().any(|rule| rule.name == field.name()), "{}", field.name());
     }
 }
 

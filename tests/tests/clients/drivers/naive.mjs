@@ -38,7 +38,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const clientMsgId = randomUUID();
   if (action === "open") {
     const headers = { "content-type": "application/json" };
-    const answer = await fetch(`${url}/v1/visitor/token`, { method: "POST", headers, body: JSON.stringify({ siteKey }) });
+    const answer = await fetch(`${url}/v1/auth:issueVisitorToken`, { method: "POST", headers, body: JSON.stringify({ siteKey }) });
     const { token, message } = await answer.json();
     if (token) connect(url, token, () => report("opened"));
     else report("ended", { error: message });

@@ -51,7 +51,7 @@ async fn relay_request(
     head.uri = target.parse().map_err(io::Error::other)?;
     let mut body = body.collect().await.map_err(io::Error::other)?.to_bytes();
     let mut link = None;
-    if target == "/v1/visitor/token" {
+    if target == "/v1/auth:issueVisitorToken" {
         shared.observe(ProxyObservation::TokenRequested);
     } else if target.starts_with("/v1/frames") {
         let waits = target.contains("wait=") || has_header(&head.headers, "accept", EVENT_STREAM);

@@ -1,10 +1,11 @@
 //! Creates the conversations that the dump must contain.
 
-use super::cluster_access::ClusterAccess;
+use super::cluster_access::open_session;
 use super::erased_data::ERASED_DATA_MARK;
 use frontdesk_client::ClientSession;
 use frontdesk_proto::v1::{RateConversation, SendMessage, SetTags, StartConversation};
 use frontdesk_tests::deadline::with_step_timeout;
+use frontdesk_tests::gateway::TestGateway;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -42,11 +43,11 @@ fn start_request(marker: &str) -> StartConversation {
 
 /// Creates a closed and rated conversation with all kinds of events.
 pub(super) async fn create_closed_conversation(
-    access: &ClusterAccess<'_>,
+    access: &TestGateway,
     token: &str,
     agent: &mut ClientSession,
 ) -> String {
-    let mut visitor = access.open_session(token);
+    let mut visitor = open_session(access, token);
     let id = visitor
         .send_typed_request(start_request(ERASED_DATA_MARK))
         .await
@@ -58,7 +59,7 @@ pub(super) async fn create_closed_conversation(
     agent.accept_offer(&offer).await.expect("cannot accept the offer");
     let name = format!("{ERASED_DATA_MARK}.txt");
     let file = frontdesk_client::upload_attachment(
-        &access.gateway,
+        &access.gateway_address(),
         token,
         &id,
         &name,

@@ -1,8 +1,9 @@
 //! Erases a visitor's data and searches for it in everything that the clusters store.
 
-use super::cluster_access::ClusterAccess;
+use super::cluster_access::download_transcript;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::documented_commands;
+use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::second_cluster::{SecondCluster, read_setting};
 use serde_json::Value;
 use std::path::Path;
@@ -16,7 +17,7 @@ pub(super) const ERASED_DATA_MARK: &str = "Mcluster7Qx";
 pub(super) async fn check_erased_visitor_is_nowhere(
     cluster: &TestCluster,
     restored: &SecondCluster,
-    access: &ClusterAccess<'_>,
+    access: &TestGateway,
     conversation_id: &str,
     (url, folder): (&str, &Path),
 ) {
@@ -26,18 +27,14 @@ pub(super) async fn check_erased_visitor_is_nowhere(
         documented_commands::run_in_shell(&line, folder, &[("URL", url)]);
         path
     };
-    let conversation: Value = serde_json::from_str(&access.run_ctl_as_supervisor(&[
-        "-o",
-        "json",
-        "show",
-        conversation_id,
-    ]))
-    .expect("the answer is not JSON");
+    let conversation: Value =
+        serde_json::from_str(&access.run_ctl(&["-o", "json", "show", conversation_id]))
+            .expect("the answer is not JSON");
     let visitor =
         conversation["conversation"]["visitor"]["id"].as_str().expect("the id is missing");
     assert_eq!(files_with_mark(&dump_tables("before.sql")).len(), 1);
     documented_commands::run_in_shell("psql \"$URL\" --command ANALYZE", folder, &[("URL", url)]);
-    let erased = access.run_ctl_as_supervisor(&["visitor", "erase", visitor]);
+    let erased = access.run_ctl(&["visitor", "erase", visitor]);
     assert!(erased.contains("1 conversations and 1 files"), "{erased}");
     assert!(erased.contains("VACUUM FULL"), "the output does not mention VACUUM FULL: {erased}");
     assert_eq!(
@@ -45,9 +42,8 @@ pub(super) async fn check_erased_visitor_is_nowhere(
         [""; 0],
         "data of the erased visitor in a table"
     );
-    let (events, _) = access
-        .download_transcript(&access.sign_in_staff("supervisor").await, conversation_id)
-        .await;
+    let (events, _) =
+        download_transcript(access, &access.supervisor().await.token, conversation_id).await;
     assert!(events.last().is_some_and(|last| !last["event"]["erased"].is_null()), "{events:?}");
 
     let old_voters = (1..=3).map(|n| cluster.data_folder().join(format!("presence-{n}")));

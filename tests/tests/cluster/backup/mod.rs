@@ -7,7 +7,7 @@ mod dumped_conversations;
 mod erased_data;
 
 use crate::EXTRA_AGENT_COUNT;
-use cluster_access::ClusterAccess;
+use cluster_access::{connect_online_agent, download_transcript, open_session};
 use dumped_conversations::{
     AcknowledgedMessages, create_closed_conversation, send_messages_until_over,
 };
@@ -16,8 +16,7 @@ use frontdesk_proto::v1::{AgentStatus, event::Body};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use frontdesk_tests::documented_commands;
-use frontdesk_tests::http_client::TestHttpClient;
-use frontdesk_tests::ready_message::StaffAccount;
+use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::second_cluster::{SecondCluster, read_setting};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -47,19 +46,11 @@ fn doctor_failures(restored: &SecondCluster) -> BTreeMap<String, String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn dump_under_load_restores_for_new_presence_group() {
     let cluster = TestCluster::start(&["--extra-agents", EXTRA_AGENT_COUNT]).await;
-    let old_access = ClusterAccess::through_gateway(cluster.gateway_urls()[0], &cluster);
+    let old_access = cluster.gateway(0);
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let configuration_path = folder.path().join("desk.yaml");
-    std::fs::write(&configuration_path, "queues: [{ name: general }, { name: tax }]\n")
-        .expect("cannot write the file");
-    old_access.run_ctl_as_supervisor(&[
-        "apply",
-        "--prune",
-        "-f",
-        &configuration_path.display().to_string(),
-    ]);
-    let marked_token = old_access.request_visitor_token().await;
-    let mut agent = old_access.connect_online_agent().await;
+    old_access.replace_document("queues: [{ name: general }, { name: tax }]");
+    let marked_token = old_access.request_visitor_token().await.token;
+    let mut agent = connect_online_agent(&old_access).await;
     let closed_conversation =
         create_closed_conversation(&old_access, &marked_token, &mut agent).await;
     agent.set_status(AgentStatus::Away).await.expect("the agent cannot go away");
@@ -69,8 +60,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
         (AcknowledgedMessages::default(), watch::channel(false));
     let (mut tokens, mut talking_visitors) = (BTreeMap::new(), Vec::new());
     for _ in 0..TALKING_VISITORS {
-        let token = old_access.request_visitor_token().await;
-        let mut visitor = old_access.open_session(&token);
+        let token = old_access.request_visitor_token().await.token;
+        let mut visitor = open_session(&old_access, &token);
         let id = visitor
             .start_conversation("")
             .await
@@ -131,16 +122,12 @@ async fn dump_under_load_restores_for_new_presence_group() {
     })
     .await;
 
-    let new_access = ClusterAccess::through_gateway(restored.gateway_url(), &cluster);
-    let (old_token, new_token) = (
-        old_access.sign_in_staff("supervisor").await,
-        new_access.sign_in_staff("supervisor").await,
-    );
+    let new_access = TestGateway { url: restored.gateway_url().to_owned(), ..cluster.gateway(0) };
+    let (old_token, new_token) =
+        (old_access.supervisor().await.token, new_access.supervisor().await.token);
     let restored_transcript =
         wait_until("the restored cluster serves its conversations", || async {
-            let http = TestHttpClient::new(
-                new_access.gateway.authority().parse().expect("invalid gateway address"),
-            );
+            let http = new_access.http_client();
             let path = format!("/v1/conversations/{closed_conversation}/transcript?format=json");
             let answer = http.get_with_token(&new_token, &path).await;
             answer.status.is_success().then_some(answer.body)
@@ -148,12 +135,12 @@ async fn dump_under_load_restores_for_new_presence_group() {
         .await;
     assert_eq!(
         restored_transcript,
-        old_access.download_transcript(&old_token, &closed_conversation).await.1
+        download_transcript(&old_access, &old_token, &closed_conversation).await.1
     );
     for (id, acknowledged_messages) in &acknowledged_before_dump {
         let (old_events, restored_events) = (
-            old_access.download_transcript(&old_token, id).await.0,
-            new_access.download_transcript(&new_token, id).await.0,
+            download_transcript(&old_access, &old_token, id).await.0,
+            download_transcript(&new_access, &new_token, id).await.0,
         );
         assert_eq!(
             restored_events[..],
@@ -168,7 +155,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
             );
         }
     }
-    assert!(new_access.run_ctl_as_supervisor(&["queues"]).contains("tax"));
+    assert!(new_access.run_ctl(&["queues"]).contains("tax"));
     check_all_accounts_sign_in(&new_access).await;
     check_printed_backup_command_works(&restored, folder.path());
     check_conversation_continues(&new_access, &tokens).await;
@@ -225,26 +212,21 @@ fn check_printed_backup_command_works(restored: &SecondCluster, folder: &Path) {
 }
 
 /// The old passwords are still valid.
-async fn check_all_accounts_sign_in(access: &ClusterAccess<'_>) {
-    for StaffAccount { email, password, .. } in access.accounts {
-        let password = password.as_deref().expect("the account has no password");
-        let token = access.token_client().sign_in(access.site, email, password).await;
-        assert!(token.is_ok(), "{email} cannot sign in: {token:?}");
+async fn check_all_accounts_sign_in(access: &TestGateway) {
+    for account in &access.accounts {
+        access.sign_in(account).await;
     }
 }
 
 /// A waiting visitor gets an agent, and both continue the conversation.
-async fn check_conversation_continues(
-    access: &ClusterAccess<'_>,
-    tokens: &BTreeMap<String, String>,
-) {
-    let mut agent = access.connect_online_agent().await;
+async fn check_conversation_continues(access: &TestGateway, tokens: &BTreeMap<String, String>) {
+    let mut agent = connect_online_agent(access).await;
     let offer = with_step_timeout("an offer of a waiting conversation", agent.next_offer())
         .await
         .expect("the agent received no offer");
     let id = offer.conversation_id.clone();
     agent.accept_offer(&offer).await.expect("cannot accept the offer");
-    let mut visitor = access.open_session(&tokens[&id]);
+    let mut visitor = open_session(access, &tokens[&id]);
     visitor
         .follow_conversation(&id)
         .await

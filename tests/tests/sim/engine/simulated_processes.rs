@@ -288,6 +288,7 @@ pub(crate) async fn run_gateway(
         queueing,
         routing: Arc::new(RemoteRouting::new(cluster.clone())),
         desk: services.desk.clone(),
+        desk_api: services.desk.clone(),
         statistics: services.desk.clone(),
         visitor_data: services.desk.clone(),
         courier: frontdesk_rpc::CourierCalls::absent(),

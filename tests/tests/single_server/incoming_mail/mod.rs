@@ -3,14 +3,12 @@
 mod over_http;
 mod over_imap;
 
-use crate::staff_accounts::post;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{Activity, ConversationList, ConversationState, Event, Message};
+use frontdesk_proto::v1::{Activity, ConversationState, Event, ListConversationsRequest, Message};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
-use serde_json::json;
 
 const SUPPORT: &str = "support@demo.example";
 const ADA: &str = "ada@customer.test";
@@ -36,9 +34,11 @@ impl<'a> Supervisor<'a> {
     }
 
     async fn list_conversations(&self) -> Vec<ConversationState> {
-        let (_, list) =
-            post(self.server, &self.token, "/v1/admin/ListConversations", json!({})).await;
-        serde_json::from_value::<ConversationList>(list).expect("no list").conversations
+        self.server
+            .caller(&self.token)
+            .call(ListConversationsRequest::default())
+            .await
+            .conversations
     }
 
     async fn wait_for_conversation(&self, first_text: &str) -> ConversationState {

@@ -2,8 +2,6 @@
 
 use super::{ADA, SUPPORT, Supervisor, compose_mail};
 use crate::is_in_data_folder;
-use crate::staff_accounts::post;
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{SenderCheck, StartConversation};
 use frontdesk_tests::deadline::wait_until;
@@ -19,7 +17,7 @@ struct MailPoster<'a> {
 
 impl<'a> MailPoster<'a> {
     fn new(server: &'a TestServer) -> Self {
-        let api_key = run_ctl(server, &["bots", "create", "Mail", "--scope", "mail"]);
+        let api_key = server.run_ctl(&["bots", "create", "Mail", "--scope", "mail"]);
         Self { server, api_key: api_key.trim().to_owned() }
     }
 
@@ -46,10 +44,10 @@ fn reply_to_first(from: &str, message_id: &str, headers: &str, text: &str) -> St
 }
 
 async fn wait_until_indexed(supervisor: &Supervisor<'_>, reference: &str, id: &str) {
+    let caller = supervisor.server.caller(&supervisor.token);
     let query = json!({ "reference": reference });
     wait_until("the index has the reference", || async {
-        let path = "/v1/admin/SearchConversations";
-        let (_, found) = post(supervisor.server, &supervisor.token, path, query.clone()).await;
+        let found = caller.call_json("SearchConversations", query.clone()).await;
         found.to_string().contains(id).then_some(())
     })
     .await;
@@ -103,10 +101,10 @@ async fn only_its_sender_continues_a_conversation() {
         ["Where is it?", "reopened", "Any news?", "By reference"]
     );
 
-    run_ctl(&server, &["blocks", "add", &id, "--reason", "rude", "--for", "1d"]);
+    server.run_ctl(&["blocks", "add", &id, "--reason", "rude", "--for", "1d"]);
     poster.expect_outcome("422", &reply_to_first(ADA, "5@x", "", "Blocked")).await;
     poster.expect_outcome("422", &compose_mail(ADA, "6@x", &failed, "Blocked")).await;
-    run_ctl(&server, &["visitor", "erase", ADA]);
+    server.run_ctl(&["visitor", "erase", ADA]);
     poster.expect_outcome("duplicate", &first).await;
     assert!(!is_in_data_folder(&server, "Order 7"));
     poster.expect_outcome("started", &reply_to_first(ADA, "7@x", "", "After the erasure")).await;

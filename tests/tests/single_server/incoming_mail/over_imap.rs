@@ -1,7 +1,6 @@
 //! Mails that pass through Postfix and Dovecot.
 
 use super::{ADA, SUPPORT, Supervisor, compose_mail};
-use crate::terminal_commands::run_ctl;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{
     AgentStatus, ConversationPhase, MailTranscript, ParkConversation, SenderCheck, WakesOn,
@@ -99,7 +98,8 @@ async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
     let mail = MailServer::start().await;
     let server = start_reading_server(options_for_mailbox(&mail)).await;
     let supervisor = Supervisor::sign_in(&server).await;
-    let mut agent = crate::rules::connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     send_to_support(&mail, ADA, "", "My order").await;
     let id = supervisor.wait_for_conversation("My order").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
@@ -124,11 +124,8 @@ async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
 async fn automatic_answer_ends_at_a_bounce_and_at_a_robot_without_headers() {
     let mail = MailServer::start().await;
     let mut server = start_reading_server(options_for_mailbox(&mail)).await;
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let file = folder.path().join("desk.yaml");
     let rules = "rules: [{ name: thanks, on: message, do: [{ message: { en: Thanks } }] }]";
-    fs::write(&file, rules).expect("cannot write the file");
-    run_ctl(&server, &["apply", "-f", &file.display().to_string()]);
+    server.apply_document(rules);
     // The rule applies from the first mail on.
     server.terminate();
     server.start_again().await;

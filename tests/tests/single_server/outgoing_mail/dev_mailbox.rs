@@ -1,11 +1,11 @@
 //! Tests the page that shows the mails of `frontdesk dev` without an SMTP server.
 
 use super::{DOCUMENT, start_chat, start_server_with_document, wait_for_status};
-use crate::rules::connect_online_agent;
-use crate::terminal_commands::run_ctl;
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::Event;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::test_connection::TestConnection;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
@@ -13,7 +13,8 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     let ready: serde_json::Value = serde_json::from_str(server.ready_json()).expect("invalid JSON");
     let url = ready["mailbox"].as_str().expect("the server has no mailbox");
     let (_, key) = url.split_once("?key=").expect("the link has no key");
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let (_visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
     agent.send_message(&id, "Tomorrow <script>alert(1)</script>").await;
     wait_for_status(&mut agent, "answers", "sent").await;
@@ -45,6 +46,6 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     assert_ne!(agent.wait_for_message("Thank you!").await.conversation_id, id);
 
     let visitor = agent.subscribe_to_conversation(&id).await.visitor.expect("there is no visitor");
-    run_ctl(&server, &["visitor", "erase", &visitor.id]);
+    server.run_ctl(&["visitor", "erase", &visitor.id]);
     assert!(!read_page(key).await.expect_ok().body_text().contains("Tomorrow"));
 }

@@ -10,7 +10,6 @@ use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{Event, StartConversation};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
-use frontdesk_tests::webhook_receiver::{apply_document, connect_supervisor};
 use mail_parser::MessageParser;
 use std::collections::HashMap;
 
@@ -29,7 +28,7 @@ rules:
 /// Restarts the server, so that every role has the document.
 async fn start_server_with_document(options: ServerOptions, document: &str) -> TestServer {
     let mut server = options.with_setting("courier.check_secs", 1).start_server().await;
-    apply_document(&mut connect_supervisor(&server).await, document).await;
+    server.apply_document(document);
     server.kill();
     server.start_again().await;
     server

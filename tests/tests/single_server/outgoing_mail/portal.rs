@@ -1,9 +1,8 @@
 //! Tests what the link in a mail allows.
 
 use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document};
-use crate::rules::{answer_question, connect_online_agent};
-use crate::staff_accounts::post;
-use crate::terminal_commands::run_ctl;
+use crate::rules::answer_question;
+use crate::staff_accounts::call;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
@@ -19,7 +18,7 @@ use serde_json::{Value, json};
 const WEB_SOCKET: Transport = Transport::WebSocketJson;
 
 async fn open_link(server: &TestServer, secret: &str) -> (u16, Value) {
-    post(server, "", "/v1/conversation-link", json!({ "secret": secret })).await
+    call(server, "", "OpenConversationLink", json!({ "secret": secret })).await
 }
 
 fn contact(id: &str, email: &str) -> ProvideContact {
@@ -31,7 +30,8 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let mail = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
     let server = start_server_with_document(options, DOCUMENT).await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
     let other_id = visitor.start_conversation("a private matter").await.conversation_id;
     agent.send_message(&id, "It arrives tomorrow.").await;
@@ -75,7 +75,7 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let received = ReadMail::parse(&mail.wait_for_mails("bob", 1).await[0]);
     let secret = received.word_after("/portal/#");
     assert_eq!(open_link(&server, secret).await.0, 200);
-    run_ctl(&server, &["visitor", "erase", "bob@customer.test"]);
+    server.run_ctl(&["visitor", "erase", "bob@customer.test"]);
     assert_eq!(open_link(&server, secret).await.0, 404);
 }
 
@@ -92,7 +92,8 @@ async fn link_answers_questions_but_cannot_change_the_address() {
     let mail = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
     let server = start_server_with_document(options, QUESTIONS).await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
     agent.send_message(&id, "It arrives tomorrow.").await;
     let received = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
@@ -125,7 +126,7 @@ async fn expect_no_wider_token(
         previous_token: token.into(),
         ..Default::default()
     };
-    let renewed = server.http_client().post_json("/v1/visitor/token", &renewal).await;
+    let renewed = server.http_client().post_json("/v1/auth:issueVisitorToken", &renewal).await;
     let renewed: Token = renewed.expect_ok().parse_json_body();
     assert_ne!(*visitor_id, renewed.subject.expect("the token has no subject").id);
 }

@@ -1,24 +1,24 @@
 //! Tests invitations, new passwords and test mails, and TLS and the login at the SMTP server.
 
 use super::ReadMail;
-use crate::staff_accounts::post;
+use crate::staff_accounts::call;
 use crate::tls::create_certificate_for_name;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use serde_json::{Value, json};
 
-async fn call_admin(server: &TestServer, method: &str, body: Value) -> (u16, Value) {
+async fn call_as_supervisor(server: &TestServer, method: &str, body: Value) -> (u16, Value) {
     let token = server.sign_in(&server.supervisor_account()).await.token;
-    post(server, &token, &format!("/v1/admin/{method}"), body).await
+    call(server, &token, method, body).await
 }
 
 async fn request_reset(server: &TestServer, email: &str) -> (u16, Value) {
-    post(server, "", "/v1/password-link/request", json!({ "email": email, "language": "fr" })).await
+    call(server, "", "RequestPasswordReset", json!({ "email": email, "language": "fr" })).await
 }
 
 async fn describe_link(server: &TestServer, raw_mail: &str) -> (u16, Value) {
     let token = ReadMail::parse(raw_mail).word_after("/console/#link=").to_owned();
-    post(server, "", "/v1/password-link", json!({ "token": token })).await
+    call(server, "", "ReadPasswordLink", json!({ "token": token })).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -28,14 +28,14 @@ async fn password_links_are_mailed_without_revealing_accounts() {
     let server = options.start_server().await;
     let (agent, supervisor) = (server.agent_account(0).email, server.supervisor_account().email);
     let request = json!({ "account": agent, "purpose": "PASSWORD_LINK_PURPOSE_INVITATION" });
-    let (_, link) = call_admin(&server, "CreatePasswordLink", request).await;
+    let (_, link) = call_as_supervisor(&server, "CreatePasswordLink", request).await;
     let invite = json!({ "token": link["token"] });
-    assert_eq!(call_admin(&server, "MailPasswordLink", invite.clone()).await.0, 200);
+    assert_eq!(call_as_supervisor(&server, "MailPasswordLink", invite.clone()).await.0, 200);
     let invitation = &mail.wait_for_mails("agent", 1).await[0];
     assert_eq!(describe_link(&server, invitation).await.1["link"]["email"], *agent);
 
     mail.stop_smtp().await;
-    assert_eq!(call_admin(&server, "MailPasswordLink", invite).await.0, 409);
+    assert_eq!(call_as_supervisor(&server, "MailPasswordLink", invite).await.0, 409);
     let refusal = request_reset(&server, &agent).await;
     assert_eq!((refusal.0, &refusal), (409, &request_reset(&server, "nobody@demo.example").await));
 
@@ -72,7 +72,7 @@ async fn smtp_needs_a_trusted_certificate_and_the_right_password() {
         }
         let server = options.start_server().await;
         assert_eq!(server.http_client().get("/mailbox/").await.status.as_u16(), 404);
-        call_admin(&server, "SendTestMail", json!({ "email": "ada@customer.test" })).await
+        call_as_supervisor(&server, "SendTestMail", json!({ "email": "ada@customer.test" })).await
     };
     let (untrusted, wrong_password, accepted) = tokio::join!(
         send_test_mail("secret", false),

@@ -1,9 +1,8 @@
 //! Tests unread answers, transcripts and the mails of rules.
 
 use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document, wait_for_status};
-use crate::rules::connect_online_agent;
-use crate::staff_accounts::post;
-use crate::terminal_commands::run_ctl_json;
+use crate::staff_accounts::call;
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AddNote, MailTranscript, MarkRead, ReopenConversation};
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::ServerOptions;
@@ -26,7 +25,8 @@ async fn add_secret_note(agent: &mut TestConnection, id: &str) {
 async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     let mut mail = MailServer::start().await;
     let mut server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "de-AT").await;
     mail.stop_smtp().await;
     let read_seq = agent.send_message(&id, "Einen Moment.").await.seq;
@@ -46,11 +46,12 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     assert!(first.header("Reply-To").contains(&format!("<support+{}", id.replace('-', ""))));
     assert_eq!(first.header("Auto-Submitted") + &first.header("List-Unsubscribe"), "");
     let secret = first.word_after(&format!("{}/portal/#", server.base_url()));
-    let (_, opened) = post(&server, "", "/v1/conversation-link", json!({ "secret": secret })).await;
+    let (_, opened) = call(&server, "", "OpenConversationLink", json!({ "secret": secret })).await;
     assert_eq!(opened["conversationId"], *id);
 
     // A later mail proves that the first one was not repeated.
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     agent.subscribe_to_conversation(&id).await;
     agent.request_or_panic(MailTranscript { conversation_id: id, email: String::new() }).await;
     wait_for_status(&mut agent, "transcript", "sent").await;
@@ -64,7 +65,8 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
 async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     let mail = MailServer::start().await;
     let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "unknown@customer.test", "").await;
     agent.send_message(&id, "Hello").await;
     let failed = wait_for_status(&mut agent, "answers", "failed").await;
@@ -87,12 +89,12 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
     assert_eq!(transcript.header("Reply-To"), "");
     assert_eq!(transcript.header("Auto-Submitted"), "auto-generated");
-    let found = run_ctl_json(&server, &["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
+    let found = server.run_ctl_json(&["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
     assert_eq!(found["conversationCount"], 1);
     // This visitor has an address, so the recipient of the transcript is somebody else.
     let (mut bob, bob_id) = start_chat(&server, &mut agent, "bob@customer.test", "").await;
     bob.request_or_panic(request(&bob_id, 5)).await;
-    let found = run_ctl_json(&server, &["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
+    let found = server.run_ctl_json(&["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
     assert_eq!(found["conversationCount"], 1);
 }
 
@@ -100,7 +102,8 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
 async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
     let mail = MailServer::start().await;
     let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
-    let mut agent = connect_online_agent(&server).await;
+    let mut agent =
+        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
     visitor.close_conversation(&id).await;
     let offer = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);

@@ -9,6 +9,7 @@ from ._agent import Agent, AgentChat
 from ._chat import Chat, IncomingMessage
 from ._client import Client, ClientOptions
 from ._errors import ConnectionEnded, FrontdeskError, OutboxFull, Refused
+from ._http import Api
 from ._storage import FolderStorage
 from ._visitor import Visitor, VisitorChat
 from ._webhooks import verify_webhook
@@ -16,6 +17,7 @@ from ._webhooks import verify_webhook
 __all__ = [
     "Agent",
     "AgentChat",
+    "Api",
     "Chat",
     "Client",
     "ClientOptions",

@@ -2,18 +2,21 @@
 
 import asyncio
 import http.client
+import json
 import logging
+import re
 import urllib.error
 import urllib.request
 from collections.abc import Mapping
 from contextlib import suppress
 from ssl import SSLContext
 from typing import TypeVar
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlencode, urlsplit
 
+from . import schema
 from ._errors import Refused
-from ._json import decode_message, encode_message
-from .schema import Error, ErrorCode
+from ._json import decode_message, encode_message, to_json_name
+from .schema import ApiRequest, Error, ErrorCode
 
 T = TypeVar("T")
 log = logging.getLogger("frontdesk")
@@ -31,29 +34,50 @@ class Gateway:
         self.websocket_url = f"ws{self.url.removeprefix('http')}/v1/ws"
         self.ssl = ssl if parts.scheme == "https" else None
 
-    async def post_message(self, path: str, request: object, answer: type[T]) -> T:
-        headers = {"Content-Type": "application/json"}
-        body = await self.call(path, headers, encode_message(request).encode())
+    async def call_method(self, request: ApiRequest[T], token: str = "") -> T:
+        members = json.loads(encode_message(request))
+        path = re.sub(
+            r"\{(\w+)\}",
+            lambda field: quote(str(members.pop(to_json_name(field[1]), "")), safe=""),
+            request._path,
+        )
+        headers = {"Authorization": f"Bearer {token}"} if token else {}
+        body = None
+        if request._has_body:
+            headers["Content-Type"] = "application/json"
+            body = json.dumps(members, ensure_ascii=False).encode()
+        elif members:
+            query = {name: "true" if value is True else value for name, value in members.items()}
+            path += "?" + urlencode(query, doseq=True)
+        answer = await self.call(path, headers, body, request._verb, request._server_seconds)
+        kind: type[T] = getattr(schema, request._response)
         try:
-            return decode_message(answer, body)
+            return decode_message(kind, answer)
         except ValueError:
             raise self._report_unavailable("the answer is not from Frontdesk") from None
 
-    async def call(self, path: str, headers: Mapping[str, str], body: bytes | None = None) -> bytes:
+    async def call(
+        self,
+        path: str,
+        headers: Mapping[str, str],
+        body: bytes | None = None,
+        verb: str | None = None,
+        server_seconds: int = 0,
+    ) -> bytes:
         """Makes one attempt. Raises Refused, which is retryable if the network has failed."""
-        request = urllib.request.Request(self.url + path, body)
+        request = urllib.request.Request(self.url + path, body, method=verb)
         for name, value in headers.items():
             # A redirect must not carry the token to another host.
             request.add_unredirected_header(name, value)
         try:
-            return await asyncio.to_thread(self._send_request, request)
+            return await asyncio.to_thread(self._send_request, request, server_seconds)
         except (OSError, http.client.HTTPException) as error:
             raise self._report_unavailable(str(error)) from error
 
-    def _send_request(self, request: urllib.request.Request) -> bytes:
+    def _send_request(self, request: urllib.request.Request, server_seconds: int) -> bytes:
         try:
             with urllib.request.urlopen(
-                request, timeout=SOCKET_TIMEOUT_SECONDS, context=self.ssl
+                request, timeout=server_seconds + SOCKET_TIMEOUT_SECONDS, context=self.ssl
             ) as response:
                 return bytes(response.read())
         except urllib.error.HTTPError as response:
@@ -67,5 +91,19 @@ class Gateway:
             raise
 
     def _report_unavailable(self, reason: str) -> Refused:
-        log.warning("failed to call %s, retrying: %s", self.url, reason)
+        log.warning("failed to call %s: %s", self.url, reason)
         return Refused(Error(code=ErrorCode.UNAVAILABLE, message=reason, retryable=True))
+
+
+class Api:
+    """The methods of the API. `token` is an API key, or the token from a `SignInRequest`."""
+
+    def __init__(self, url: str, token: str = "", *, ssl: SSLContext | None = None) -> None:
+        self._gateway, self._token = Gateway(url, ssl), token
+
+    async def call(self, request: ApiRequest[T]) -> T:
+        """Calls the method of a request, such as `schema.ListQueuesRequest()`, once.
+
+        Raises `Refused`. Its `error.retryable` says whether another attempt may succeed.
+        """
+        return await self._gateway.call_method(request, self._token)

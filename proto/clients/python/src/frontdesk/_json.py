@@ -1,5 +1,6 @@
 """Converts the generated types to and from the JSON mapping of Protobuf."""
 
+import base64
 import dataclasses
 import json
 from collections.abc import Mapping, Sequence
@@ -27,14 +28,18 @@ def decode_message(kind: type[T], text: str | bytes) -> T:
     return message
 
 
+def to_json_name(name: str) -> str:
+    first, *others = name.split("_")
+    return first + "".join(word.capitalize() for word in others)
+
+
 @cache
 def _list_fields(kind: Any) -> list[tuple[str, str, Any, Any]]:
     """The name, JSON name, type and default value of each field."""
     hints, empty = get_type_hints(kind), kind()
     fields = []
     for field in dataclasses.fields(kind):
-        first, *others = field.name.split("_")
-        json_name = first + "".join(word.capitalize() for word in others)
+        json_name = to_json_name(field.name)
         fields.append((field.name, json_name, hints[field.name], getattr(empty, field.name)))
     return fields
 
@@ -43,6 +48,8 @@ def _encode_value(value: Any) -> Any:
     match value:
         case str() | int() | float():
             return value
+        case bytes():
+            return base64.b64encode(value).decode()
         case datetime():
             return value.astimezone(UTC).isoformat().replace("+00:00", "Z")
         case timedelta():
@@ -66,6 +73,8 @@ def _decode_value(kind: Any, value: Any) -> Any:
         return tuple(_decode_value(arguments[0], item) for item in value)
     if origin is Mapping:
         return {key: _decode_value(arguments[1], item) for key, item in value.items()}
+    if kind is bytes:
+        return base64.b64decode(value)
     if kind is datetime:
         return datetime.fromisoformat(value)
     if kind is timedelta:

@@ -45,7 +45,7 @@ class AgentCredentials(Credentials):
         self._request = request
 
     async def _fetch_token(self) -> Token:
-        token = await self.gateway.post_message("/v1/agent/sign-in", self._request, Token)
+        token = await self.gateway.call_method(self._request)
         self._request = replace(self._request, browser_token=token.browser_token)
         return token
 
@@ -76,19 +76,17 @@ class VisitorCredentials(Credentials):
             identity_token=await self._fetch_identity_token(),
         )
         try:
-            return await self.gateway.post_message("/v1/visitor/token", request, Token)
+            return await self.gateway.call_method(request)
         except Refused as refusal:
             if refusal.code != ErrorCode.FAILED_PRECONDITION:
                 raise
-        challenge = await self.gateway.post_message(
-            "/v1/visitor/challenge",
-            schema.IssueVisitorChallengeRequest(site_key=self._site_key),
-            schema.VisitorChallenge,
+        challenge = await self.gateway.call_method(
+            schema.IssueVisitorChallengeRequest(site_key=self._site_key)
         )
         nonce = await find_nonce(challenge.seed, challenge.difficulty_bits)
         proof = schema.ProofOfWork(challenge=challenge.challenge, nonce=nonce)
         request = replace(request, proof=proof)
-        return await self.gateway.post_message("/v1/visitor/token", request, Token)
+        return await self.gateway.call_method(request)
 
     async def _fetch_identity_token(self) -> str:
         if not callable(self._identity):

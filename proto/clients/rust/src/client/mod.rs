@@ -135,7 +135,7 @@ impl Client {
     }
 
     /// The current token, for the HTTP routes and for
-    /// [`connect_admin_client`](crate::connect_admin_client).
+    /// [`ApiClient`](crate::ApiClient).
     pub fn token(&self) -> String {
         self.0.status.borrow().token.clone()
     }

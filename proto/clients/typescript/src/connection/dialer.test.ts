@@ -1,6 +1,6 @@
 // Tests the choice of the transport, and the connection over HTTP.
 
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { ServerFrame } from "../generated/schema.js";
 import { JsonStore } from "../storage.js";
 import { acceptClient, FakeChatServer } from "../testing/fake-chat-server.js";
@@ -88,11 +88,6 @@ async function connectClient(options: ConnectionOptions = {}) {
 
 beforeEach(() => {
   vi.useFakeTimers();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 describe("the transport", () => {

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { ConnectionLostError, Refused } from "../errors.js";
 import type { ErrorCode, ServerFrame } from "../generated/schema.js";
 import type { ClientRequest } from "../wire/client-requests.js";
@@ -47,10 +47,6 @@ const runDueTimers = () => vi.advanceTimersByTimeAsync(0);
 
 beforeEach(() => {
   vi.useFakeTimers();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
 });
 
 describe("Outbox", () => {

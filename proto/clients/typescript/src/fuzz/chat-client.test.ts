@@ -1,7 +1,7 @@
 // Tests the chat client with any server messages in any order.
 
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { ChatClient } from "../connection/chat-client.js";
 import { OutboxStore } from "../connection/outbox-store.js";
 import { ConnectionLostError, Refused } from "../errors.js";
@@ -24,7 +24,6 @@ import {
 import { anySchemaMessage } from "../testing/schema-values.js";
 
 beforeEach(() => vi.useFakeTimers());
-afterEach(() => vi.useRealTimers());
 
 function createClient(followUnknown: boolean) {
   const server = new FakeChatServer();

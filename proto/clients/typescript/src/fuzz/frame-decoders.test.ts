@@ -29,7 +29,6 @@ describe("decodeServerBatch", () => {
       fc.property(anySchemaMessage("ServerBatch", ["id", "name", "minutes"]), (batch) => {
         expect(decodeServerBatch(batch)).toEqual(batch);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -55,7 +54,6 @@ describe("decodeServerBatch", () => {
         const once = decodeBatchText(JSON.stringify(batch));
         expect(decodeBatchText(JSON.stringify(once))).toEqual(once);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -66,7 +64,6 @@ describe("decodeServerBatch", () => {
         const frames = decodeServerBatch({ frames: [ping, other, ping] })?.frames ?? [];
         expect([frames[0], frames.at(-1)]).toEqual([ping, ping]);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -92,7 +89,6 @@ describe("decodeServerBatch", () => {
           ).toBeDefined();
         },
       ),
-      { numRuns: FUZZ_RUNS },
     );
   });
 });
@@ -104,7 +100,6 @@ describe("decodeToken", () => {
       fc.property(anyToken, (value) => {
         expect(decodeToken(value)).toEqual(value);
       }),
-      { numRuns: FUZZ_RUNS },
     );
     fc.assert(
       fc.property(anyDamagedValue(anyToken), (value) => {
@@ -113,7 +108,7 @@ describe("decodeToken", () => {
         expect(token.token).not.toBe("");
         expect(Date.parse(token.expiresAt)).not.toBeNaN();
       }),
-      { numRuns: FUZZ_RUNS, examples: toExamples<unknown>(...loadCorpus("token-responses")) },
+      { examples: toExamples<unknown>(...loadCorpus("token-responses")) },
     );
   });
 });
@@ -168,7 +163,7 @@ describe("mapDecoder", () => {
           text,
         );
       }),
-      { numRuns: FUZZ_RUNS, examples: toExamples('{"__proto__":"x"}') },
+      { examples: toExamples('{"__proto__":"x"}') },
     );
   });
 });

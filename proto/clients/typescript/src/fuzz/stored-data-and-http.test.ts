@@ -2,13 +2,14 @@
 // written the data, and another server may have sent the answers.
 
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { callApi } from "../api.js";
 import { Outbox, type OutboxRequest, type StoredOutboxEntry } from "../connection/outbox.js";
 import { OutboxStore } from "../connection/outbox-store.js";
 import { HttpError } from "../errors.js";
 import { Frontdesk } from "../frontdesk.js";
 import { FileTransfer } from "../http/file-transfer.js";
-import { requestStaffToken, requestVisitorToken } from "../http/http-api.js";
+import { requestVisitorToken } from "../http/http-api.js";
 import { createUuidV7, uuidV7TimeMs } from "../ids.js";
 import { JsonStore } from "../storage.js";
 import { loadCorpus, toExamples } from "../testing/corpus.js";
@@ -17,7 +18,6 @@ import {
   anyJson,
   anyJsonText,
   FEWER_FUZZ_RUNS,
-  FUZZ_RUNS,
 } from "../testing/hostile-values.js";
 import { anySchemaMessage } from "../testing/schema-values.js";
 import { clampTimerMs } from "../times.js";
@@ -26,11 +26,6 @@ const anyId = fc.stringMatching(/^[!-~]{1,20}$/);
 
 beforeEach(() => {
   vi.useFakeTimers();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 /** Members that the client always writes. */
@@ -70,7 +65,6 @@ describe("the outbox", () => {
         for (const entry of entries) store.putEntry(entry);
         expect(store.loadEntries()).toEqual(entries);
       }),
-      { numRuns: FUZZ_RUNS },
     );
   });
 
@@ -91,7 +85,7 @@ describe("the outbox", () => {
         expect(sendRequest).toHaveBeenCalledWith(request);
         expect([...storage.keys()]).toEqual([]);
       }),
-      { numRuns: FUZZ_RUNS, examples: toExamples(loadCorpus("outbox-entries")) },
+      { examples: toExamples(loadCorpus("outbox-entries")) },
     );
   });
 });
@@ -121,7 +115,6 @@ it("a visitor's client starts with any stored data", async () => {
         desk.close();
       },
     ),
-    { numRuns: FUZZ_RUNS },
   );
 });
 
@@ -132,7 +125,6 @@ it("times fit into timers and into ids", () => {
       expect(clampTimerMs(delayMs)).toBeLessThan(2 ** 31);
       expect(uuidV7TimeMs(createUuidV7(nowMs))).toBe(nowMs);
     }),
-    { numRuns: FUZZ_RUNS },
   );
 });
 
@@ -152,7 +144,7 @@ describe("an HTTP call", () => {
   const tokenSource = { getToken, renewToken: getToken, storeToken: () => {} };
   const CALLS: Record<string, () => Promise<unknown>> = {
     requestVisitorToken: () => requestVisitorToken("http://host", { siteKey: "pk" }),
-    requestStaffToken: () => requestStaffToken("http://host", { apiKey: "key" }),
+    signIn: () => callApi({ baseUrl: "http://host" }, "SignIn", { apiKey: "key" }),
     uploadAttachment: () => new FileTransfer("http://host", tokenSource).upload("c", file()),
   };
 

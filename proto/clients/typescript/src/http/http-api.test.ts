@@ -1,15 +1,10 @@
 // Tests how HTTP calls handle a refusal by a limit.
 
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { requestStaffToken } from "./http-api.js";
+import { beforeEach, expect, it, vi } from "vitest";
+import { callApi } from "../api.js";
 
 beforeEach(() => {
   vi.useFakeTimers();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
 });
 
 /** Signs in at a server that refuses so many times. Returns the outcome and the number of calls. */
@@ -20,7 +15,7 @@ async function signInWithRefusals(refusals: number, retryAfter: string) {
     if (calls > refusals) return Response.json({ token: "t", expiresAt: "2030-01-01T00:00:00Z" });
     return new Response("", { status: 429, headers: { "Retry-After": retryAfter } });
   });
-  const signIn = requestStaffToken("http://host", { apiKey: "key" }).catch((e) => e);
+  const signIn = callApi({ baseUrl: "http://host" }, "SignIn", { apiKey: "key" }).catch((e) => e);
   await vi.advanceTimersByTimeAsync(60_000);
   return { outcome: await signIn, calls };
 }

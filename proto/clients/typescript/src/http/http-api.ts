@@ -1,30 +1,48 @@
-// HTTP calls besides the live connection, and the calls that issue tokens.
+// HTTP calls besides the live connection: the API's methods, with time limits and retries.
 
 import { HttpError } from "../errors.js";
-import {
-  decodeOpenConversationLinkResponse,
-  decodeServerError,
-  decodeToken,
-  decodeVisitorChallenge,
-} from "../generated/decoders.js";
+import { decodeServerError } from "../generated/decoders.js";
+import * as methods from "../generated/methods.js";
 import type {
   IssueVisitorTokenRequest,
   OpenConversationLinkResponse,
-  SignInRequest,
+  ProofOfWork,
   Token,
 } from "../generated/schema.js";
 import { sleep } from "../times.js";
 import { type Decoder, decodeJson } from "../wire/decoder.js";
 import { solveChallenge } from "./proof-of-work.js";
 
-/** In characters. Answers contain only tokens and file descriptions. */
-const MAX_RESPONSE_LENGTH = 256 * 1024;
+/** In characters. The largest answer has a site's document of 4 MiB twice, with escapes. */
+const MAX_RESPONSE_LENGTH = 32 * 1024 * 1024;
 const HTTP_TIMEOUT_MS = 15_000;
 /** A person would rather read an error than wait longer than this for each retry. */
 const MAX_RETRY_WAIT_MS = 3_000;
 const MAX_ATTEMPTS = 4;
 /** The site requires a proof of work. */
 const HTTP_CONFLICT = 409;
+
+/** A method of the schema, as `scripts/generate.mjs` describes it. */
+export interface ApiMethod<Request, Response> {
+  verb: string;
+  /** `{name}` stands for a member of the request. */
+  path: string;
+  /** The other members are the body. Otherwise they are the query. */
+  hasBody: boolean;
+  /** How long the server may work on the call; 0 for a short one. */
+  serverSeconds: number;
+  decode: Decoder<Response>;
+  /** Never set. It carries the type. */
+  request?: Request;
+}
+
+/** The server to call, and the caller. */
+export interface ApiAccess {
+  /** The address of Frontdesk, such as `https://chat.example.com`. */
+  baseUrl: string | URL;
+  /** An API key, or the token from `SignIn`. Methods that anybody may call need none. */
+  token?: string;
+}
 
 /** Makes an address absolute and removes the slash at its end. */
 export function normalizeBaseUrl(url: string | URL): string {
@@ -102,10 +120,28 @@ export function fetchJson<T>(
   return fetchAndRead(url, init, read, timeoutMs);
 }
 
-function postJson<T>(url: string, body: unknown, decoder: Decoder<T>): Promise<T> {
-  const headers = { "Content-Type": "application/json" };
+/** Repeats the call only after a refusal with a short wait. Rejects with `HttpError`. */
+export async function callMethod<Request extends object, Response>(
+  { baseUrl, token }: ApiAccess,
+  method: ApiMethod<Request, Response>,
+  request: NoInfer<Request>,
+): Promise<Response> {
+  const members = { ...request } as Record<string, unknown>;
+  const path = method.path.replace(/\{(\w+)\}/g, (_, name: string) => {
+    const value = members[name] ?? "";
+    delete members[name];
+    return encodeURIComponent(`${value}`);
+  });
+  const url = new URL(normalizeBaseUrl(baseUrl) + path);
+  const headers: Record<string, string> = token ? { Authorization: `Bearer ${token}` } : {};
+  if (method.hasBody) headers["Content-Type"] = "application/json";
+  else
+    for (const [name, values] of Object.entries(members))
+      for (const value of [values ?? []].flat()) url.searchParams.append(name, `${value}`);
+  const body = method.hasBody ? JSON.stringify(members) : undefined;
+  const timeoutMs = method.serverSeconds * 1000 + HTTP_TIMEOUT_MS;
   return withRetries(() =>
-    fetchJson(url, { method: "POST", headers, body: JSON.stringify(body) }, decoder),
+    fetchJson(url.href, { method: method.verb, headers, body }, method.decode, timeoutMs),
   );
 }
 
@@ -114,28 +150,20 @@ export async function requestVisitorToken(
   baseUrl: string,
   request: IssueVisitorTokenRequest,
 ): Promise<Token> {
-  const url = `${baseUrl}/v1/visitor/`;
+  const issueToken = (proof?: ProofOfWork) =>
+    callMethod({ baseUrl }, methods.IssueVisitorToken, { ...request, proof });
   try {
-    return await postJson(`${url}token`, request, decodeToken);
+    return await issueToken();
   } catch (error) {
     if ((error as HttpError).status !== HTTP_CONFLICT) throw error;
-    const task = await postJson(
-      `${url}challenge`,
-      { siteKey: request.siteKey },
-      decodeVisitorChallenge,
-    );
+    const { siteKey } = request;
+    const task = await callMethod({ baseUrl }, methods.IssueVisitorChallenge, { siteKey });
     const nonce = await solveChallenge(task.seed, task.difficultyBits ?? 0);
-    const proof = { challenge: task.challenge, nonce };
-    return postJson(`${url}token`, { ...request, proof }, decodeToken).catch((last: HttpError) => {
+    return issueToken({ challenge: task.challenge, nonce }).catch((last: HttpError) => {
       // The challenge has expired, so the next attempt may succeed.
       throw last.status === HTTP_CONFLICT ? new HttpError(0) : last;
     });
   }
-}
-
-/** Signs in with a password or an API key. Rejects with `HttpError`. */
-export function requestStaffToken(baseUrl: string, request: SignInRequest): Promise<Token> {
-  return postJson(`${baseUrl}/v1/agent/sign-in`, request, decodeToken);
 }
 
 /**
@@ -143,12 +171,8 @@ export function requestStaffToken(baseUrl: string, request: SignInRequest): Prom
  * the link is unknown or has expired, and 403 on a page that Frontdesk does not serve.
  */
 export function openConversationLink(
-  url: string | URL,
+  baseUrl: string | URL,
   secret: string,
 ): Promise<OpenConversationLinkResponse> {
-  return postJson(
-    `${normalizeBaseUrl(url)}/v1/conversation-link`,
-    { secret },
-    decodeOpenConversationLinkResponse,
-  );
+  return callMethod({ baseUrl }, methods.OpenConversationLink, { secret });
 }

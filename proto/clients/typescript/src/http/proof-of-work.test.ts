@@ -1,11 +1,9 @@
 import { createHash } from "node:crypto";
-import { afterEach, expect, it, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { requestVisitorToken } from "./http-api.js";
 import { solveChallenge } from "./proof-of-work.js";
 
 const SEED = "0192f3a4-5b6c-7d8e-9f01-23456789abcd";
-
-afterEach(() => vi.unstubAllGlobals());
 
 it("finds the nonce of the schema's test vector", async () => {
   expect(await solveChallenge(SEED, 12)).toBe(1644);
@@ -25,7 +23,7 @@ it("refuses a task that would never end", async () => {
 
 it("is solved when the server asks for it", async () => {
   vi.stubGlobal("fetch", async (url: string, { body }: { body: string }) => {
-    if (url.endsWith("/challenge"))
+    if (url.endsWith(":issueVisitorChallenge"))
       return Response.json({ challenge: "c", seed: SEED, difficultyBits: 12 });
     if (!body.includes('"proof":{"challenge":"c","nonce":1644}'))
       return new Response("", { status: 409 });

@@ -17,6 +17,7 @@ export class FakeStorage {
   get length(): number {
     return this.items.size;
   }
+  clear = () => this.items.clear();
   key = (index: number) => [...this.items.keys()][index] ?? null;
   getItem = (key: string) => this.items.get(key) ?? null;
   setItem = (key: string, value: string) => void this.items.set(key, value);
@@ -152,9 +153,4 @@ export class FakeTab {
 export async function settle(): Promise<void> {
   await vi.advanceTimersByTimeAsync(0);
   await runPendingPromises();
-}
-
-export function removeFakeSite(): void {
-  vi.useRealTimers();
-  vi.unstubAllGlobals();
 }

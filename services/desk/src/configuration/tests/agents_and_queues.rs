@@ -1,10 +1,11 @@
 //! Tests documents with agents' queues, languages and limits.
 
+use crate::configuration::outcome::ApplySiteConfigResult;
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_core::matching::{AcceptanceMode, LanguageRequirement, SelectionPolicy};
 use frontdesk_core::site::language::Language;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ApplySiteConfigResult, Desk as _};
+use frontdesk_rpc::Desk as _;
 
 const VALID_DOCUMENT: &str = "
 away_after_missed: 3

@@ -1,10 +1,12 @@
 //! Tests versions, the history, and what stays when a document leaves it out.
 
 use super::{DEMO_MAIL, VALID_DOCUMENT, apply_document, supervisor_author};
+use crate::DeskError;
 use crate::DeskService;
+use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult};
 use crate::tests::{demo_site_id, start_desk};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ApplyOptions, ApplySiteConfigResult, Desk};
+use frontdesk_rpc::Desk;
 use tempfile::TempDir;
 
 async fn start_demo_desk() -> (DeskService, TempDir) {
@@ -18,7 +20,7 @@ async fn apply_without_prune(
     desk: &DeskService,
     text: &str,
     expected_version: Option<u32>,
-) -> Result<ApplySiteConfigResult, ApiError> {
+) -> Result<ApplySiteConfigResult, DeskError> {
     let options = ApplyOptions { prune: false, expected_version };
     desk.apply_site_config(&demo_site_id(), text, options, Some(supervisor_author())).await
 }
@@ -54,7 +56,7 @@ async fn one_of_concurrent_editors_succeeds() {
     let texts: Vec<_> = (0..4).map(|n| format!("agents: [{{ email: a{n}@b, name: A }}]")).collect();
     let edits = texts.iter().map(|text| apply_without_prune(&desk, text, Some(version)));
     let results = futures::future::join_all(edits).await;
-    let is_stale = |result: &&Result<_, _>| matches!(result, Err(ApiError::InvalidState(_)));
+    let is_stale = |result: &&Result<_, _>| matches!(result, Err(DeskError::StaleVersion { .. }));
     assert_eq!(results.iter().filter(is_stale).count(), 3, "{results:?}");
     assert_eq!(desk.list_accounts(&demo_site_id()).await.unwrap().len(), 3);
 
@@ -79,7 +81,7 @@ async fn account_change_without_a_document_is_a_version() {
     alex.profile.capacity = 9;
     desk.store.change_account(alex).await.unwrap();
     let stale = apply_without_prune(&desk, &first.json, Some(change.version)).await;
-    assert!(matches!(stale, Err(ApiError::InvalidState(_))), "{stale:?}");
+    assert!(matches!(stale, Err(DeskError::StaleVersion { .. })), "{stale:?}");
 }
 
 #[tokio::test]
@@ -92,10 +94,10 @@ async fn earlier_version_is_restored() {
         ["~ queues: order general, sales -> sales, general"]
     );
     apply_without_prune(&desk, "widget: { theme: dark }\norigins: ['*']", None).await.unwrap();
-    let first = desk.export_site_document_version(&demo_site_id(), 1).await.unwrap();
+    let first = desk.export_config_version(&demo_site_id(), 1).await.unwrap();
     assert_eq!(apply_document(&desk, &first.yaml, false).await.version, 4);
     assert_eq!(export(&desk, 0).await.json, first.json);
-    let history = desk.list_site_document_versions(&demo_site_id(), 5, 1).await.unwrap();
+    let history = desk.list_config_history(&demo_site_id(), 5, 1).await.unwrap();
     assert_eq!(
         history[0].changes,
         [

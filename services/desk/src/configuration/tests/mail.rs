@@ -2,9 +2,10 @@
 
 use super::{change_lines, check_text};
 use crate::configuration::export;
+use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::tests::{demo_site_id, operator_author, start_desk};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{ApplyOptions, Desk as _, SiteConfig, SiteConfigProblem};
+use frontdesk_rpc::SiteConfig;
 
 const REST: &str = "queues: [{ name: billing }]
 agents: [{ email: sue@shop.example, name: Sue, role: supervisor }]";

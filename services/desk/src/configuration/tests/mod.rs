@@ -14,6 +14,7 @@ mod webhooks;
 
 use super::change_lines::describe_changes;
 use super::export::export_json;
+use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult, SiteConfigProblem};
 use crate::tests::{demo_site_id, password_sign_in, start_desk};
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::AgentId;
@@ -21,7 +22,7 @@ use frontdesk_core::matching::SelectionPolicy;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApplyOptions, ApplySiteConfigResult, Desk, SiteConfig, SiteConfigProblem};
+use frontdesk_rpc::{Desk, SiteConfig};
 use uuid::Uuid;
 
 const VALID_DOCUMENT: &str = "

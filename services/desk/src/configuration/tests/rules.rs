@@ -2,9 +2,9 @@
 
 use super::{change_lines, check_text};
 use crate::configuration::export::{export_json, json_to_yaml};
+use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::SiteConfigProblem;
 use serde_json::json;
 
 const QUEUES: &str = "

@@ -2,7 +2,6 @@
 
 use super::{apply_document, check_text};
 use crate::tests::{demo_site_id, start_desk};
-use frontdesk_rpc::Desk;
 
 const TICKET_DOCUMENT: &str = "
 priorities: [{ name: urgent, title: Urgent, minutes: 240 }, { name: low, minutes: -60 }]

@@ -2,9 +2,10 @@
 
 use super::{change_lines, check_text};
 use crate::configuration::export::export_json;
+use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{MAX_WEBHOOKS, WebhookKey};
-use frontdesk_rpc::{SiteConfig, SiteConfigProblem};
+use frontdesk_rpc::SiteConfig;
 
 fn preview(webhooks: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
     check_text(&format!("queues: [{{name: general}}]\nwebhooks: [{webhooks}]"))

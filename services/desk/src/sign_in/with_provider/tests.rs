@@ -1,10 +1,11 @@
 //! Tests sign-ins through an identity provider, with the actual store.
 
 use super::*;
+use crate::test_api::TestApi;
 use crate::tests::{demo_site_id, start_desk};
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::audit::AuditQuery;
 use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
 use frontdesk_rpc::Desk as _;
 use futures::future::join_all;
 use tempfile::TempDir;
@@ -26,11 +27,6 @@ async fn read_actions_and_subjects(desk: &DeskService) -> Vec<(String, String)> 
 
 async fn read_audit_actions(desk: &DeskService) -> Vec<String> {
     read_actions_and_subjects(desk).await.into_iter().map(|(action, _)| action).collect()
-}
-
-/// An operator who acts at the time of the sign-ins.
-fn operator_author() -> AuditAuthor {
-    AuditAuthor { at: Timestamp::from_millis(7), ..crate::tests::operator_author() }
 }
 
 fn provider_identity(subject: &str) -> OidcIdentity {
@@ -136,43 +132,28 @@ async fn account_stays_bound_when_addresses_change() {
 
 #[tokio::test]
 async fn unbound_account_can_be_bound_to_another_person() {
-    let (desk, _temp) = start_desk_with_dev_site().await;
+    let api = TestApi::start().await;
+    let desk = &api.desk;
     let alex = desk.sign_in_with_provider(agent_sign_in("alex")).await.unwrap();
-    for id_or_email in ["nobody@demo.example".to_owned(), uuid::Uuid::now_v7().to_string()] {
-        let missing =
-            desk.unbind_provider_identities(&demo_site_id(), &id_or_email, operator_author()).await;
-        assert_eq!(missing, Err(ApiError::NotFound("account".into())));
+    let unlink = async |account: &str| -> Result<Vec<_>, ApiError> {
+        let unlinked = api.call(v1::UnlinkProviderRequest { account: account.into() }).await?;
+        Ok(unlinked.removed_identities.into_iter().map(|identity| identity.subject).collect())
+    };
+    let generation = async || desk.list_token_generations(&demo_site_id()).await.unwrap()[&alex.id];
+    for id_or_email in ["nobody@demo.example", &uuid::Uuid::now_v7().to_string()] {
+        assert_eq!(unlink(id_or_email).await, Err(ApiError::NotFound("account".into())));
     }
-    let unbound = desk
-        .unbind_provider_identities(&demo_site_id(), "Agent@demo.example", operator_author())
-        .await
-        .unwrap();
-    assert_eq!(
-        (unbound.agent, unbound.removed_identities),
-        (alex.id, vec![provider_identity("alex")])
-    );
-    assert_eq!(unbound.token_generation, 1);
-    assert_eq!(desk.list_token_generations(&demo_site_id()).await.unwrap()[&alex.id], 1);
+    assert_eq!(unlink("Agent@demo.example").await.unwrap(), ["alex"]);
+    assert_eq!(generation().await, 1);
     let successor = desk.sign_in_with_provider(agent_sign_in("heir")).await.unwrap();
     assert_eq!((successor.id, successor.token_generation), (alex.id, 1));
     assert!(
         desk.sign_in_with_provider(agent_sign_in("alex")).await.is_err(),
         "the account is linked to another person"
     );
-    let again = desk
-        .unbind_provider_identities(&demo_site_id(), &alex.id.to_string(), operator_author())
-        .await
-        .unwrap();
-    assert_eq!(again.removed_identities, [provider_identity("heir")]);
-    let unchanged = desk
-        .unbind_provider_identities(&demo_site_id(), &alex.id.to_string(), operator_author())
-        .await
-        .unwrap();
-    assert_eq!(
-        (unchanged.removed_identities.len(), unchanged.token_generation),
-        (0, 2),
-        "nothing was changed"
-    );
+    assert_eq!(unlink(&alex.id.to_string()).await.unwrap(), ["heir"]);
+    assert!(unlink(&alex.id.to_string()).await.unwrap().is_empty());
+    assert_eq!(generation().await, 2, "nothing was changed");
     let expected = [
         "link_provider",
         "sign_in",

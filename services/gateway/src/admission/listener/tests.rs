@@ -2,8 +2,8 @@
 
 use crate::testing::GatewayFixture;
 use frontdesk_proto::client_errors::grpc_retry_delay;
-use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
+use frontdesk_proto::v1::configuration_service_client::ConfigurationServiceClient;
 use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -108,7 +108,7 @@ async fn answers_that_the_client_does_not_accept_count_as_open_requests() {
 #[tokio::test]
 async fn large_request_bodies_draw_on_a_budget_before_the_caller_is_known() {
     let fixture = GatewayFixture::start_with_limit("network_incoming_bytes", 128 * 1024).await;
-    let mut client = AdminServiceClient::new(connect_channel(&fixture).await);
+    let mut client = ConfigurationServiceClient::new(connect_channel(&fixture).await);
     for (kib, code) in [(100, Code::Unauthenticated), (1_000, Code::ResourceExhausted)] {
         let document = "x".repeat(kib * 1024);
         let request = ApplyConfigurationRequest { document, ..Default::default() };

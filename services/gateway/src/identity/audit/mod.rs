@@ -10,7 +10,7 @@ use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::AuditId;
+use frontdesk_core::ids::{AuditId, SiteId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_rpc::ApiError;
 use metrics::counter;
@@ -32,19 +32,31 @@ pub(crate) async fn record_principal_action_if_supervisor(
     else {
         return Ok(());
     };
+    record_action(shared, &principal.site, author, act, subject.to_string(), details).await
+}
+
+/// Records what `author` is about to do, whatever their role.
+pub(crate) async fn record_action(
+    shared: &IdentityState,
+    site: &SiteId,
+    author: AuditAuthor,
+    action: AuditAction,
+    subject: String,
+    details: Value,
+) -> Result<(), ApiError> {
     let mut details = details.to_string();
     if details.len() > MAX_DETAILS_BYTES {
         details = json!({ "omitted_bytes": details.len() }).to_string();
     }
-    let (id, site) = (AuditId::from_uuid(Uuid::now_v7()), principal.site.clone());
-    let entry = AuditEntry { id, site, author, action: act, subject: subject.to_string(), details };
+    let (id, by) = (AuditId::from_uuid(Uuid::now_v7()), author.id);
+    let entry = AuditEntry { id, site: site.clone(), author, action, subject, details };
     let call = shared.deps.desk.record_audit_entry(entry);
     with_deadline(CALL_DEADLINE, "desk", call).await.map_err(|error| {
         counter!("frontdesk_gateway_audit_failures_total").increment(1);
         tracing::warn!(
             event = "gateway.audit_failed",
-            site = %principal.site,
-            by = %principal.id,
+            %site,
+            %by,
             %error,
             "failed to write audit log, refusing the request"
         );

@@ -3,10 +3,8 @@
 use crate::testing::{Fault, GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
 use frontdesk_core::audit::{AuditAction, AuditEntry};
 use frontdesk_core::principal::UserRole;
-use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
-use frontdesk_proto::v1::{
-    self, ErrorCode, ListAuditEntriesRequest, client_frame::Request, server_frame::Frame,
-};
+use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;
+use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use tonic::transport::Channel;
 
 async fn start_conversation(fixture: &GatewayFixture) -> (TestClient, String) {
@@ -28,9 +26,9 @@ fn recorded_acts(log: &[AuditEntry]) -> Vec<(AuditAction, &str)> {
     log.iter().map(|entry| (entry.action.clone(), entry.subject.as_str())).collect()
 }
 
-async fn admin_client(fixture: &GatewayFixture) -> AdminServiceClient<Channel> {
+async fn conversation_client(fixture: &GatewayFixture) -> ConversationServiceClient<Channel> {
     let address = format!("http://{}", fixture.gateway.local_addr());
-    AdminServiceClient::connect(address).await.unwrap()
+    ConversationServiceClient::connect(address).await.unwrap()
 }
 
 fn with_token<T>(token: &str, message: T) -> tonic::Request<T> {
@@ -116,7 +114,7 @@ async fn requests_fail_while_audit_log_is_unavailable() {
     );
     let token = fixture.supervisor_token();
     let get_request = v1::GetConversationRequest { conversation_id: id.clone() };
-    let refused = admin_client(&fixture)
+    let refused = conversation_client(&fixture)
         .await
         .get_conversation(with_token(&token, get_request))
         .await
@@ -128,47 +126,4 @@ async fn requests_fail_while_audit_log_is_unavailable() {
         supervisor.send_and_wait(subscribe_request(&id)).await,
         Frame::Conversation(_)
     ));
-}
-
-#[tokio::test]
-async fn supervisors_page_through_audit_log() {
-    let fixture = GatewayFixture::start().await;
-    let (_visitor, id) = start_conversation(&fixture).await;
-    let (token, mut admin) = (fixture.supervisor_token(), admin_client(&fixture).await);
-    for _ in 0..3 {
-        let request = v1::GetConversationRequest { conversation_id: id.clone() };
-        admin.get_conversation(with_token(&token, request)).await.unwrap();
-    }
-    let (mut records, mut page_token) = (Vec::new(), String::new());
-    loop {
-        let request =
-            ListAuditEntriesRequest { limit: 2, page_token, ..ListAuditEntriesRequest::default() };
-        let page =
-            admin.list_audit_entries(with_token(&token, request)).await.unwrap().into_inner();
-        records.extend(page.entries);
-        page_token = page.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    let ids: Vec<_> =
-        fixture.desk.audit_entries().iter().rev().map(|entry| entry.id.to_string()).collect();
-    assert_eq!(records.iter().map(|record| record.id.clone()).collect::<Vec<_>>(), ids);
-    let first = &records[0];
-    assert_eq!((first.action.as_str(), first.subject.as_str()), ("read_conversation", &*id));
-    assert_eq!(first.actor.as_ref().unwrap().kind(), v1::ParticipantKind::Supervisor);
-
-    for invalid_request in [
-        ListAuditEntriesRequest { action: "Watch!".into(), ..ListAuditEntriesRequest::default() },
-        ListAuditEntriesRequest { page_token: "1.x".into(), ..ListAuditEntriesRequest::default() },
-        ListAuditEntriesRequest { limit: 101, ..ListAuditEntriesRequest::default() },
-    ] {
-        let refused =
-            admin.list_audit_entries(with_token(&token, invalid_request)).await.unwrap_err();
-        assert_eq!(refused.code(), tonic::Code::InvalidArgument);
-    }
-    let refused = admin
-        .list_audit_entries(with_token(&fixture.agent_token(), ListAuditEntriesRequest::default()))
-        .await;
-    assert_eq!(refused.unwrap_err().code(), tonic::Code::PermissionDenied);
 }

@@ -11,7 +11,7 @@ use crate::live::frames::outbox::Outbox;
 use crate::live::metrics::TransportKind;
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::Principal;
-use frontdesk_proto::client_errors::error_to_client_grpc_status;
+use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
 use frontdesk_telemetry::tasks;
@@ -19,7 +19,6 @@ use prost::Message as _;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tonic::Status;
 use uuid::Uuid;
 
 /// Maximum number of events in `GetConversation` and in one page of a follower.
@@ -27,7 +26,7 @@ const MAX_PAGE_EVENTS: u32 = 200;
 /// Pause before a failed read of a page is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-pub(crate) type EventPushSender = mpsc::Sender<Result<v1::EventPush, Status>>;
+pub(crate) type EventPushSender = mpsc::Sender<Result<v1::EventPush, ApiError>>;
 
 /// Registers the caller as a connection that follows the conversation, and starts to send events.
 pub(crate) async fn start_conversation_follower(
@@ -81,32 +80,46 @@ struct ConversationFollower {
 impl ConversationFollower {
     async fn stream_events(self, id: ConversationId, events: EventPushSender) {
         let stopping = self.shared.stopping.clone();
-        let end_status = tokio::select! {
-            end_status = self.forward_events(id, &events) => end_status,
+        let end = tokio::select! {
+            end = self.forward_events(id, &events) => end,
             () = events.closed() => return,
-            () = stopping.cancelled() => Status::unavailable("the gateway is stopping"),
+            () = stopping.cancelled() => Err(ApiError::unavailable("the gateway is stopping")),
         };
-        // The follower is removed first, because a slow caller may read the status much later.
+        // The follower is removed first, because a slow caller may read the error much later.
         drop(self);
-        // Sending fails when the caller has disconnected, which is fine here.
-        let _ = events.send(Err(end_status)).await;
+        if let Err(error) = end {
+            // Sending fails when the caller has disconnected, which is fine here.
+            let _ = events.send(Err(error)).await;
+        }
     }
 
-    async fn forward_events(&self, id: ConversationId, events: &EventPushSender) -> Status {
+    /// Ends without an error when the caller no longer has access to the conversation.
+    async fn forward_events(
+        &self,
+        id: ConversationId,
+        events: &EventPushSender,
+    ) -> Result<(), ApiError> {
         loop {
             for frame in self.take_pushed_frames() {
                 match frame {
                     Frame::Event(push) => match events.send(Ok(push)).await {
                         Ok(()) => {}
-                        Err(_) => return Status::cancelled("the caller has disconnected"),
+                        Err(_) => return Err(ApiError::unavailable("the caller has disconnected")),
                     },
                     // The caller must follow the conversation again at another gateway.
-                    Frame::Reconnect(_) => return Status::unavailable("the gateway is stopping"),
+                    Frame::Reconnect(_) => {
+                        return Err(ApiError::unavailable("the gateway is stopping"));
+                    }
                     _ => {}
                 }
             }
             if let Some(code) = self.reader.outbox.close_code() {
-                return Status::aborted(code.metric_label());
+                return Err(match code {
+                    CloseCode::SignedOut | CloseCode::TokenRefused => {
+                        ApiError::Unauthenticated("the token was revoked".into())
+                    }
+                    _ => ApiError::unavailable(code.metric_label()),
+                });
             }
             let next = self.shared.registry.next_history_step(id, &self.reader);
             match next {
@@ -121,7 +134,7 @@ impl ConversationFollower {
                             }
                         }
                         Err(e) if e.is_retryable() => tokio::time::sleep(RETRY_PAUSE).await,
-                        Err(e) => return error_to_client_grpc_status(&e),
+                        Err(e) => return Err(e),
                     }
                 }
                 Some(HistoryReadStep::RetryLater) => tokio::time::sleep(RETRY_PAUSE).await,
@@ -131,12 +144,10 @@ impl ConversationFollower {
                         &self.reader,
                         id,
                     );
-                    return error_to_client_grpc_status(&error);
+                    return Err(error);
                 }
                 Some(HistoryReadStep::UpToDate) => self.wait_for_outbox_activity().await,
-                Some(HistoryReadStep::AccessEnded) | None => {
-                    return Status::ok("the caller no longer has access to the conversation");
-                }
+                Some(HistoryReadStep::AccessEnded) | None => return Ok(()),
             }
         }
     }
@@ -181,18 +192,25 @@ impl Drop for ConversationFollower {
 mod tests {
     use super::*;
     use crate::live::open_connections::drain::drain_clients;
-    use crate::testing::{
-        GatewayFixture, end_code, test_principal, test_supervisor_id, test_token_key,
-    };
+    use crate::testing::{GatewayFixture, test_principal, test_supervisor_id, test_token_key};
     use frontdesk_core::principal::UserRole;
     use tokio::time::Instant;
-    use tonic::Code;
+
+    async fn ends_as_unavailable(
+        mut stream: mpsc::Receiver<Result<v1::EventPush, ApiError>>,
+    ) -> bool {
+        let mut last = None;
+        while let Some(message) = stream.recv().await {
+            last = Some(message);
+        }
+        matches!(last, Some(Err(ApiError::Unavailable { .. })))
+    }
 
     /// Follows a new conversation. `capacity` is the number of events that may wait for the caller.
     async fn follow_new_conversation(
         fixture: &GatewayFixture,
         capacity: usize,
-    ) -> mpsc::Receiver<Result<v1::EventPush, Status>> {
+    ) -> mpsc::Receiver<Result<v1::EventPush, ApiError>> {
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let id = fixture.sessions.start_conversation(&visitor);
         let supervisor = test_principal(UserRole::Supervisor, test_supervisor_id().as_uuid());
@@ -218,7 +236,7 @@ mod tests {
         assert_eq!(stream.len(), 1, "the second event has no room");
         fixture.gateway.shared.live.stopping.cancel();
         tokio::time::sleep(RETRY_PAUSE).await;
-        assert_eq!(end_code(stream).await, Some(Code::Unavailable));
+        assert!(ends_as_unavailable(stream).await);
     }
 
     #[tokio::test(start_paused = true)]
@@ -228,6 +246,6 @@ mod tests {
         let started_at = Instant::now();
         drain_clients(&fixture.gateway.shared.live).await;
         assert!(started_at.elapsed() < Duration::from_secs(1), "{:?}", started_at.elapsed());
-        assert_eq!(end_code(stream).await, Some(Code::Unavailable));
+        assert!(ends_as_unavailable(stream).await);
     }
 }

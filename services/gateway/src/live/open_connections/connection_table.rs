@@ -154,7 +154,6 @@ impl ConnectionTable {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::identity::session_basis::ConversationScope;
     use crate::live::frames::codec::WireFormat;
     use crate::testing::test_token_key;
     use uuid::Uuid;
@@ -169,12 +168,8 @@ mod tests {
         for (kid, close_code) in
             [(test_token_key().kid, None), ("removed".into(), Some(CloseCode::TokenRefused))]
         {
-            let credentials = ConnectionCredentials {
-                kid: kid.into(),
-                account: None,
-                api_key: None,
-                conversation_scope: ConversationScope::Any,
-            };
+            let credentials =
+                ConnectionCredentials { kid: kid.into(), account: None, api_key: None };
             table.set_credentials(connection, credentials, &token_issuer);
             assert_eq!(outbox.close_code(), close_code);
         }

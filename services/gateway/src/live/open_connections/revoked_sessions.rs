@@ -3,6 +3,7 @@
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
+use frontdesk_core::ids::SiteId;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -28,14 +29,7 @@ async fn close_revoked_sessions(shared: &LiveState) {
         if shared.stopping.is_cancelled() {
             return;
         }
-        let call = shared.deps.desk.list_token_generations(&site);
-        match with_deadline(CALL_DEADLINE, "desk", call).await {
-            Ok(generations) => {
-                shared.connection_table.close_signed_out_accounts(&site, &generations)
-            }
-            // The next round asks again.
-            Err(error) => tracing::debug!(%error, "failed to load revoked sessions, retrying"),
-        }
+        close_signed_out_accounts(shared, &site).await;
     }
 }
 
@@ -44,13 +38,29 @@ async fn close_connections_of_revoked_keys(shared: &LiveState) {
         if shared.stopping.is_cancelled() {
             return;
         }
-        let call = shared.deps.desk.list_api_key_revocations(&site);
-        match with_deadline(CALL_DEADLINE, "desk", call).await {
-            Ok(revocations) => shared
-                .connection_table
-                .close_revoked_api_keys(&site, |id| revocations.is_revoked(id)),
-            Err(error) => tracing::debug!(%error, "failed to load revoked API keys, retrying"),
-        }
+        close_revoked_keys(shared, &site).await;
+    }
+}
+
+/// Does not wait for the next round, because a call to this gateway may have revoked something.
+pub(crate) async fn close_revoked_connections_now(shared: &LiveState, site: &SiteId) {
+    tokio::join!(close_signed_out_accounts(shared, site), close_revoked_keys(shared, site));
+}
+
+async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) {
+    let call = shared.deps.desk.list_token_generations(site);
+    match with_deadline(CALL_DEADLINE, "desk", call).await {
+        Ok(generations) => shared.connection_table.close_signed_out_accounts(site, &generations),
+        // The next round asks again.
+        Err(error) => tracing::debug!(%error, "failed to load revoked sessions, retrying"),
+    }
+}
+
+async fn close_revoked_keys(shared: &LiveState, site: &SiteId) {
+    let call = shared.deps.desk.list_api_key_revocations(site);
+    match with_deadline(CALL_DEADLINE, "desk", call).await {
+        Ok(keys) => shared.connection_table.close_revoked_api_keys(site, |id| keys.is_revoked(id)),
+        Err(error) => tracing::debug!(%error, "failed to load revoked API keys, retrying"),
     }
 }
 

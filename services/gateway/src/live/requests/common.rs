@@ -22,7 +22,7 @@ use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
     ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPage, EventPageEntry,
-    EventPageQuery,
+    EventPageQuery, resolve_page_limit,
 };
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use prost::Message as _;
@@ -365,13 +365,4 @@ fn fit_list_into_one_reply(conversations: &mut Vec<v1::ConversationState>) {
         used_bytes += json_bytes(state);
         used_bytes <= MAX_REPLY_BYTES
     });
-}
-
-/// Returns the default for 0, and an error above the maximum.
-pub(crate) fn resolve_page_limit(requested: u32, default: u32, max: u32) -> Result<u32, ApiError> {
-    match requested {
-        0 => Ok(default),
-        n if n <= max => Ok(n),
-        _ => Err(ApiError::InvalidArgument(format!("limit is at most {max}"))),
-    }
 }

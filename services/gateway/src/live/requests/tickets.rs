@@ -1,6 +1,6 @@
 //! Parking, fields, and the lists of parked, waiting and due conversations.
 
-use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common, supervisor};
+use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, supervisor};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
@@ -15,6 +15,7 @@ use frontdesk_proto::convert::{
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::resolve_page_limit;
 use serde_json::json;
 use std::sync::Arc;
 
@@ -82,7 +83,7 @@ async fn read_ticket_list(
     caller: AgentId,
     r: &v1::ListTickets,
 ) -> RequestAnswer {
-    let limit = common::resolve_page_limit(r.limit, DEFAULT_LISTED_TICKETS, MAX_LISTED_TICKETS)?;
+    let limit = resolve_page_limit(r.limit, DEFAULT_LISTED_TICKETS, MAX_LISTED_TICKETS)?;
     let after = (!r.page_token.is_empty()).then(|| parse_page_token(&r.page_token)).transpose()?;
     let agent = (r.only_mine || client.require_supervisor().is_err()).then_some(caller);
     let site = client.principal().site.clone();

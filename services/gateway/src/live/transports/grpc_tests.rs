@@ -2,10 +2,10 @@
 
 use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY};
-use frontdesk_proto::v1::admin_service_client::AdminServiceClient;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::chat_service_client::ChatServiceClient;
 use frontdesk_proto::v1::client_frame::Request as Ask;
+use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -89,10 +89,13 @@ async fn only_supervisors_may_follow_any_conversation() {
             break state.conversation_id;
         }
     };
-    let mut admin = AdminServiceClient::new(connect_channel(&fixture).await);
+    let mut admin = ConversationServiceClient::new(connect_channel(&fixture).await);
     let follow_request = |token: &str| {
-        let cursor = v1::Cursor { conversation_id: id.clone(), seq: 0, event_at: None };
-        let mut request = Request::new(v1::FollowConversationRequest { cursor: Some(cursor) });
+        let mut request = Request::new(v1::FollowConversationRequest {
+            conversation_id: id.clone(),
+            seq: 0,
+            event_at: None,
+        });
         let value = format!("Bearer {token}").parse().unwrap();
         request.metadata_mut().insert("authorization", value);
         request

@@ -1,4 +1,4 @@
-import { type AdminRequest, HttpError } from "@frontdesk/client/admin";
+import { type ApiRequest, HttpError } from "@frontdesk/client/api";
 import { expect, it, vi } from "vitest";
 import { DocumentStore, type DocumentStoreHost } from "./document-store";
 import type { SiteDocument } from "./site-document";
@@ -11,15 +11,16 @@ async function openStore(first: SiteDocument) {
       version: server.version + 1,
       document: { ...server.document, ...change },
     });
-  const apply = ({ document = "", expectedVersion }: AdminRequest<"ApplyConfiguration">) => {
+  const apply = ({ document = "", expectedVersion }: ApiRequest<"ApplyConfiguration">) => {
     server.whileApplying();
     if (expectedVersion !== server.version) throw new HttpError(409);
     const { theme, ...rest } = JSON.parse(document);
-    if (rest.title === "") return { problems: [{ field: "title", reason: "is empty" }] };
+    if (rest.title === "")
+      throw new HttpError(400, 0, { problems: [{ field: "title", reason: "is empty" }] });
     server.document = theme === "auto" ? rest : { ...rest, theme };
     return { version: ++server.version };
   };
-  const get = ({ knownVersion }: AdminRequest<"GetConfiguration">) => ({
+  const get = ({ knownVersion }: ApiRequest<"GetConfiguration">) => ({
     version: server.version,
     json: knownVersion === server.version ? undefined : JSON.stringify(server.document),
     change: { authorName: "Kim" },

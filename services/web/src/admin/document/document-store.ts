@@ -1,7 +1,7 @@
 // The site's document: the saved version, the draft on top of it, and what others save meanwhile.
 // It never replaces another person's change, or a change of the draft, without asking.
 
-import { type AdminRequest, type AdminResponse, HttpError } from "@frontdesk/client/admin";
+import { type ApiRequest, type ApiResponse, HttpError } from "@frontdesk/client/api";
 import { listChanges } from "./document-changes";
 import { type MergeConflict, type MergeSide, mergeDocuments } from "./document-merge";
 import {
@@ -20,8 +20,8 @@ type DocumentMethod = "GetConfiguration" | "ApplyConfiguration";
 export interface DocumentStoreHost {
   call<Method extends DocumentMethod>(
     method: Method,
-    request: AdminRequest<Method>,
-  ): Promise<AdminResponse<Method>>;
+    request: ApiRequest<Method>,
+  ): Promise<ApiResponse<Method>>;
   onChange(): void;
   /** Another version is in force, and this store did not save it. */
   onForeignVersion(author: VersionAuthor): void;
@@ -50,6 +50,11 @@ interface ServerVersion {
   version: number;
   document: SiteDocument;
   author: VersionAuthor;
+}
+
+interface ApplyOutcome {
+  version?: number;
+  problems: DocumentProblem[];
 }
 
 const HTTP_CONFLICT = 409;
@@ -171,10 +176,9 @@ export class DocumentStore {
    */
   replaceSaved(document: SiteDocument, expectedVersion: number): Promise<string[]> {
     return this.#inTurn(async () => {
-      const request = { document: JSON.stringify(document), prune: true, expectedVersion };
-      const { problems = [] } = await this.#host.call("ApplyConfiguration", request);
+      const { problems } = await this.#apply(document, expectedVersion);
       await this.#fetchVersion();
-      return problems.map(({ reason = "" }) => describeProblem(reason));
+      return problems.map(({ reason }) => reason);
     });
   }
 
@@ -185,23 +189,33 @@ export class DocumentStore {
     return result;
   }
 
+  async #apply(document: SiteDocument, expectedVersion: number): Promise<ApplyOutcome> {
+    const request = { document: JSON.stringify(document), prune: true, expectedVersion };
+    try {
+      return { ...(await this.#host.call("ApplyConfiguration", request)), problems: [] };
+    } catch (error) {
+      if (!(error instanceof HttpError) || error.problems.length === 0) throw error;
+      const problems = error.problems.map(({ field = "", reason = "" }) => ({
+        field,
+        reason: describeProblem(reason),
+      }));
+      return { problems };
+    }
+  }
+
   async #applyDraft(attempt = 1): Promise<boolean> {
     if (this.#conflicting) return false;
     const { draft, version } = this.#state;
-    const request = { document: JSON.stringify(draft), prune: true, expectedVersion: version };
-    let response: AdminResponse<"ApplyConfiguration">;
+    let response: ApplyOutcome;
     try {
-      response = await this.#host.call("ApplyConfiguration", request);
+      response = await this.#apply(draft, version);
     } catch (error) {
       const isStale = error instanceof HttpError && error.status === HTTP_CONFLICT;
       if (!isStale || attempt === MAX_SAVE_ATTEMPTS) throw error;
       await this.#fetchVersion();
       return this.#applyDraft(attempt + 1);
     }
-    this.problems = (response.problems ?? []).map(({ field = "", reason = "" }) => ({
-      field,
-      reason: describeProblem(reason),
-    }));
+    this.problems = response.problems;
     if (this.problems.length > 0) return false;
     this.#state = { version: response.version ?? version, saved: draft, draft: this.draft };
     this.#needsSavedForm = true;

@@ -1,6 +1,6 @@
 // The versions of the document: who changed what, and the way back to an earlier version.
 
-import type { ConfigurationVersion } from "@frontdesk/client/admin";
+import type { ConfigurationVersion } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
 import { ChevronDownIcon } from "../../ui/icons";
@@ -17,12 +17,11 @@ const PAGE_SIZE = 20;
 
 export function HistoryPage() {
   const { document } = useAdmin();
-  const [beforeVersion, setBeforeVersion] = useState(0);
-  const request = { beforeVersion, limit: PAGE_SIZE };
-  const list = useAdminCall("ListConfigurationVersions", request, [document.version]);
-  const versions = list.data?.versions ?? [];
-  const oldest = versions.at(-1)?.version ?? 0;
-  const hasOlder = versions.length === PAGE_SIZE && oldest > 1;
+  const [pageToken, setPageToken] = useState("");
+  const list = useAdminCall("ListConfigurationVersions", { pageToken, pageSize: PAGE_SIZE }, [
+    document.version,
+  ]);
+  const { versions = [], nextPageToken } = list.data ?? {};
   return (
     <Page title={t("page.history")} description={t("historyText")}>
       <LoadFailure {...list} />
@@ -33,7 +32,7 @@ export function HistoryPage() {
               <VersionEntry
                 key={entry.version}
                 entry={entry}
-                isOldest={index === versions.length - 1 && !hasOlder}
+                isOldest={index === versions.length - 1 && !nextPageToken}
                 opensAtFirst={index === 0}
               />
             ))}
@@ -41,13 +40,13 @@ export function HistoryPage() {
         </Card>
       )}
       <div class="actions">
-        {beforeVersion > 0 && (
-          <button type="button" class="secondary" onClick={() => setBeforeVersion(0)}>
+        {pageToken && (
+          <button type="button" class="secondary" onClick={() => setPageToken("")}>
             {t("newestChanges")}
           </button>
         )}
-        {hasOlder && (
-          <button type="button" class="secondary" onClick={() => setBeforeVersion(oldest)}>
+        {nextPageToken && (
+          <button type="button" class="secondary" onClick={() => setPageToken(nextPageToken)}>
             {t("olderChanges")}
           </button>
         )}

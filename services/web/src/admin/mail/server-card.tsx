@@ -1,6 +1,6 @@
 // Whether mail can leave, and a test mail.
 
-import type { AdminResponse } from "@frontdesk/client/admin";
+import type { ApiResponse } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { useAdmin } from "../admin-store";
@@ -9,7 +9,7 @@ import { useAdminCall } from "../use-admin-call";
 import { t } from "./texts";
 import { useMailSending } from "./use-mail-sending";
 
-type ServerStatus = AdminResponse<"GetMailServerStatus">;
+type ServerStatus = ApiResponse<"GetMailServerStatus">;
 
 export function ServerCard() {
   const { baseUrl } = useAdmin();

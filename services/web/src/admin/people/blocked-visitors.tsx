@@ -1,6 +1,6 @@
 // Lists the blocked visitors and lifts their blocks.
 
-import type { VisitorBlock } from "@frontdesk/client/admin";
+import type { VisitorBlock } from "@frontdesk/client/api";
 import { useAdmin } from "../admin-store";
 import { Card, LoadFailure } from "../kit";
 import { useAdminCall } from "../use-admin-call";
@@ -29,8 +29,7 @@ function BlockRow({ block, reload }: { block: VisitorBlock; reload(): void }) {
   const admin = useAdmin();
   const name = block.visitor?.name || t("unnamedVisitor");
   const lift = async () => {
-    const request = { visitorId: block.visitor?.id };
-    if (await admin.attempt(() => admin.call("LiftVisitorBlock", request)))
+    if (await admin.attempt(() => admin.call("LiftVisitorBlock", { visitorId: block.visitor?.id })))
       admin.showToast(t("lifted", { name }));
     reload();
   };

@@ -1,5 +1,6 @@
 // Adds a person to the team at once, and shows the link of the invitation.
 
+import { HttpError } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { type AdminStore, describeFailure, useAdmin } from "../admin-store";
 import type { DocumentAgent, SiteDocument } from "../document/site-document";
@@ -65,11 +66,12 @@ async function addAccount(admin: AdminStore, person: DocumentAgent): Promise<str
   const { agents = [], ...others } = JSON.parse(json) as SiteDocument;
   if (agents.some(({ email }) => email === person.email)) return t("emailTaken");
   const document = JSON.stringify({ ...others, agents: [...agents, person] });
-  const { problems } = await admin.call("ApplyConfiguration", {
-    document,
-    expectedVersion: version,
-  });
-  if (problems?.length) return problems.map(({ reason }) => reason).join(" ");
+  try {
+    await admin.call("ApplyConfiguration", { document, expectedVersion: version });
+  } catch (error) {
+    if (!(error instanceof HttpError) || error.problems.length === 0) throw error;
+    return error.problems.map(({ reason }) => reason).join(" ");
+  }
   // The page's next poll makes up for a failure.
   await admin.document.refresh().catch(() => undefined);
   return undefined;

@@ -1,7 +1,7 @@
 // The page People: the team, and the blocked visitors.
 
 import "./people.css";
-import type { PasswordLink } from "@frontdesk/client/admin";
+import type { PasswordLink } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
 import { InviteIcon } from "../../ui/icons";

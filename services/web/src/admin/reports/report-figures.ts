@@ -1,6 +1,6 @@
 // The figures of a report: where each is in a row of statistics, and how it is written.
 
-import type { StatisticsRow } from "@frontdesk/client/admin";
+import type { StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { t } from "./texts";
 

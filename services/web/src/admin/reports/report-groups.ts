@@ -1,6 +1,6 @@
 // Turns a breakdown of the statistics into named groups, in the order in which the page shows them.
 
-import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/admin";
+import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { FIGURES } from "./report-figures";
 import { listDays, type ReportPeriod } from "./report-period";

@@ -1,6 +1,6 @@
 // The page Reports: the totals of a period, and its figures by day, hour, queue, agent or tag.
 
-import type { StatisticsRow } from "@frontdesk/client/admin";
+import type { StatisticsRow } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { createIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";

@@ -1,6 +1,6 @@
 // The counts of a greeting, and what they say about its variants.
 
-import type { InvitationResult, InvitationVariantResult } from "@frontdesk/client/admin";
+import type { InvitationResult, InvitationVariantResult } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { Card } from "../kit";
 import { t } from "./texts";

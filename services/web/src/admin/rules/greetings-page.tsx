@@ -1,6 +1,6 @@
 // The invitations that the widget shows by itself: their list, and the form of one.
 
-import type { InvitationResult } from "@frontdesk/client/admin";
+import type { InvitationResult } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { Card, DurationField, EmptyState, FieldRow, NumberField, Page, SwitchField } from "../kit";

@@ -1,6 +1,6 @@
 // Shows how often the rules of the draft would have fired in the last 30 days.
 
-import type { TriedRule, TryRulesResponse } from "@frontdesk/client/admin";
+import { HttpError, type TriedRule, type TryRulesResponse } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { useAdmin } from "../admin-store";
@@ -19,6 +19,8 @@ const timeFormat = new Intl.DateTimeFormat(PAGE_LANGUAGE, {
 export interface RuleTrial {
   /** Absent if the call failed. */
   answer?: TryRulesResponse;
+  /** The call failed because the draft is invalid. */
+  hasProblems?: boolean;
   /** False while the draft is newer than the answer. */
   isCurrent: boolean;
 }
@@ -26,7 +28,7 @@ export interface RuleTrial {
 export function useRuleTrial(isNeeded: boolean): RuleTrial {
   const admin = useAdmin();
   const { draft } = admin.document;
-  const [outcome, setOutcome] = useState<{ draft: unknown; answer?: TryRulesResponse }>();
+  const [outcome, setOutcome] = useState<{ draft: unknown } & Omit<RuleTrial, "isCurrent">>();
   // The server allows each person only two long queries at once.
   const previousTrial = useRef(Promise.resolve());
   const isFirst = outcome === undefined;
@@ -35,9 +37,13 @@ export function useRuleTrial(isNeeded: boolean): RuleTrial {
     let isCurrent = true;
     const tryDraft = async () => {
       if (!isCurrent) return;
-      const request = { document: JSON.stringify(draft), prune: true };
-      const answer = await admin.call("TryRules", request).catch(() => undefined);
-      if (isCurrent) setOutcome({ draft, ...(answer && { answer }) });
+      const result = await admin
+        .call("TryRules", { document: JSON.stringify(draft), prune: true })
+        .then(
+          (answer) => ({ answer }),
+          (error) => ({ hasProblems: error instanceof HttpError && error.problems.length > 0 }),
+        );
+      if (isCurrent) setOutcome({ draft, ...result });
     };
     const start = () => {
       previousTrial.current = previousTrial.current.then(tryDraft);
@@ -48,10 +54,7 @@ export function useRuleTrial(isNeeded: boolean): RuleTrial {
       clearTimeout(timer);
     };
   }, [admin, draft, isNeeded]);
-  return {
-    ...(outcome?.answer && { answer: outcome.answer }),
-    isCurrent: outcome?.draft === draft,
-  };
+  return { ...outcome, isCurrent: outcome?.draft === draft };
 }
 
 function findTriedRule({ answer }: RuleTrial, rule: Rule): TriedRule | undefined {
@@ -68,10 +71,10 @@ export function describeFirings(trial: RuleTrial, rule: Rule): string | undefine
   return trial.answer?.isPartial ? t("firedInNewest", { count, chats }) : t("fired", { count });
 }
 
-function explainMissingFigure({ answer, isCurrent }: RuleTrial, rule: Rule): string {
+function explainMissingFigure({ hasProblems, isCurrent }: RuleTrial, rule: Rule): string {
   if (rule.disabled) return t("trialOff");
   if (!isCurrent) return t("trialRunning");
-  return answer?.problems?.length ? t("trialProblems") : t("trialFailed");
+  return hasProblems ? t("trialProblems") : t("trialFailed");
 }
 
 export function RuleTrialCard({ trial, rule }: { trial: RuleTrial; rule: Rule }) {

@@ -1,6 +1,6 @@
 // The keys with which bots and other programs sign in. Changes apply at once.
 
-import type { ApiKey, ApiKeyScope } from "@frontdesk/client/admin";
+import type { ApiKey, ApiKeyScope } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { Card, CheckboxGroup, ConfirmDialog, FormDialog, LoadFailure, TextField } from "../kit";

@@ -1,6 +1,6 @@
 // The secrets with which a shop vouches for its signed-in customers. Changes apply at once.
 
-import type { IdentitySecret } from "@frontdesk/client/admin";
+import type { IdentitySecret } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import { Badge, Card, ConfirmDialog, LoadFailure, SwitchField } from "../kit";

@@ -1,7 +1,7 @@
 // The live test of the script tag: the web sites that have loaded the widget.
 
 import "./sites.css";
-import type { SeenOrigin } from "@frontdesk/client/admin";
+import type { SeenOrigin } from "@frontdesk/client/api";
 import { useEffect } from "preact/hooks";
 import { AlertIcon, CheckIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";

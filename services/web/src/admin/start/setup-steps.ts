@@ -1,6 +1,6 @@
 // Decides which of the first steps are done. Pure.
 
-import type { SetupStatus } from "@frontdesk/client/admin";
+import type { SetupStatus } from "@frontdesk/client/api";
 import { getAtPath } from "../document/document-path";
 import type { SiteDocument } from "../document/site-document";
 

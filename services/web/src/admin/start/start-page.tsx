@@ -1,7 +1,7 @@
 // The five steps from the first start to the first chat.
 
 import "./start.css";
-import type { SetupStatus } from "@frontdesk/client/admin";
+import type { SetupStatus } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { CheckIcon, ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";

@@ -1,6 +1,6 @@
 // The actions on a saved webhook: test, retry, skip, replay and a new secret. They apply at once.
 
-import type { WebhookStatus } from "@frontdesk/client/admin";
+import type { WebhookStatus } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { CheckIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
@@ -29,8 +29,10 @@ export function WebhookActions({ status, reload }: { status: WebhookStatus; relo
     reload();
   };
   const createSecret = async (expirePreviousIn?: string) => {
-    const request = { name, expirePreviousIn };
-    setSecret((await admin.attempt(() => admin.call("CreateWebhookSecret", request)))?.secret);
+    setSecret(
+      (await admin.attempt(() => admin.call("CreateWebhookSecret", { name, expirePreviousIn })))
+        ?.secret,
+    );
     reload();
   };
   const sendTest = async () => {

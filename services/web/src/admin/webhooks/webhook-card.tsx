@@ -1,6 +1,6 @@
 // One webhook: how its deliveries are going, its actions, and its settings.
 
-import type { WebhookStatus } from "@frontdesk/client/admin";
+import type { WebhookStatus } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";

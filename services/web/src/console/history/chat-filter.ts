@@ -1,6 +1,6 @@
 // The conditions of a search, as the form, the page's address and the server need them.
 
-import type { AdminRequest } from "@frontdesk/client/admin";
+import type { ApiRequest } from "@frontdesk/client/api";
 
 export const FILTER_KEYS = [
   "q",
@@ -45,7 +45,7 @@ export function filterFromQuery(query: string): ChatFilter {
   return filter;
 }
 
-export function filterToRequest(filter: ChatFilter): AdminRequest<"SearchConversations"> {
+export function filterToRequest(filter: ChatFilter): ApiRequest<"SearchConversations"> {
   const state = Object.entries(SEARCHED_STATES).find(([name]) => name === filter.state)?.[1];
   const [startedFrom, startedBefore] = [startOfDay(filter.from, 0), startOfDay(filter.to, 1)];
   return {

@@ -1,6 +1,6 @@
 // A chat that a search has found.
 
-import type { AdminResponse } from "@frontdesk/client/admin";
+import type { ApiResponse } from "@frontdesk/client/api";
 import { parseTimestampMs } from "@frontdesk/client/staff";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { Avatar } from "../../ui/avatar";
@@ -9,7 +9,7 @@ import type { ConsoleStore } from "../console-store";
 import { chatLink } from "./history-location";
 import { t } from "./texts";
 
-export type ChatHit = NonNullable<AdminResponse<"SearchConversations">["hits"]>[number];
+export type ChatHit = NonNullable<ApiResponse<"SearchConversations">["hits"]>[number];
 
 interface ChatHitProps {
   store: ConsoleStore;

@@ -1,6 +1,6 @@
 // The list of customers, and the page of one customer.
 
-import type { AdminResponse } from "@frontdesk/client/admin";
+import type { ApiResponse } from "@frontdesk/client/api";
 import { Avatar } from "../../ui/avatar";
 import type { ConsoleStore } from "../console-store";
 import type { ChatFilter } from "./chat-filter";
@@ -11,7 +11,7 @@ import { ResultList } from "./result-list";
 import { SearchField } from "./search-field";
 import { t } from "./texts";
 
-type CustomerProfile = NonNullable<AdminResponse<"GetCustomer">["customer"]>;
+type CustomerProfile = NonNullable<ApiResponse<"GetCustomer">["customer"]>;
 
 function customerName({ name, addresses, customerId }: CustomerProfile): string {
   return name || addresses?.[0]?.address || customerId || t("visitor");

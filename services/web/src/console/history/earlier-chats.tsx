@@ -22,12 +22,11 @@ export function EarlierChats({ store, chat }: EarlierChatsProps) {
 }
 
 function VisitorChats({ store, chat, visitorId }: EarlierChatsProps & { visitorId: string }) {
-  const request = { visitorId, conversationId: chat.id, limit: MAX_LISTED_CHATS + 1 };
-  const { pages, status, isIncomplete, reload } = usePagedAnswer(
-    store.session,
-    "GetCustomer",
-    request,
-  );
+  const { pages, status, isIncomplete, reload } = usePagedAnswer(store.session, "GetCustomer", {
+    visitorId,
+    conversationId: chat.id,
+    pageSize: MAX_LISTED_CHATS + 1,
+  });
   const hits = (pages[0]?.hits ?? [])
     .filter((hit) => hit.conversation?.conversationId !== chat.id)
     .slice(0, MAX_LISTED_CHATS);

@@ -1,6 +1,6 @@
 // Loads the answers of a search page by page.
 
-import { type AdminRequest, type AdminResponse, callAdmin } from "@frontdesk/client/admin";
+import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { StaffSession } from "../../staff/staff-session";
 
@@ -25,9 +25,9 @@ let latestCall: Promise<unknown> = Promise.resolve();
 export function usePagedAnswer<Method extends SearchMethod>(
   session: StaffSession,
   method: Method,
-  request: AdminRequest<Method>,
-): PagedAnswer<AdminResponse<Method>> {
-  type Page = AdminResponse<Method>;
+  request: ApiRequest<Method>,
+): PagedAnswer<ApiResponse<Method>> {
+  type Page = ApiResponse<Method>;
   const [pages, setPages] = useState<Page[]>([]);
   const [status, setStatus] = useState<PagedAnswer<Page>["status"]>("loading");
   /** Only the newest load may call the server and show its answer. */
@@ -40,8 +40,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
     latestCall = latestCall
       .then(async () => {
         if (!isNewest()) return;
-        const access = { baseUrl: session.baseUrl, token: await session.getToken() };
-        const page = await callAdmin(access, method, { ...request, pageToken });
+        const page = await session.call(method, { ...request, pageToken });
         if (!isNewest()) return;
         setPages([...earlierPages, page]);
         setStatus("loaded");

@@ -3,7 +3,7 @@
 import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
 import { useState } from "preact/hooks";
 import { Dialog } from "../../staff/dialog";
-import { getBrowserStorage, readStoredJson, writeStoredJson } from "../../ui/browser-storage";
+import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
 import { CloseIcon } from "../../ui/icons";
 import type { ConsoleStore } from "../console-store";
 import { type ChatFilter, filterFromQuery, filterToQuery } from "./chat-filter";
@@ -20,15 +20,14 @@ interface SavedSearchesProps {
 }
 
 export function SavedSearches({ store, filter, onChange }: SavedSearchesProps) {
-  const storage = getBrowserStorage("localStorage");
   const key = `frontdesk:console:saved-searches:${store.me.id}`;
   const [searches, setSearches] = useState(
-    () => readStoredJson(storage, key, decodeSearches) ?? [],
+    () => readStoredJson("localStorage", key, decodeSearches) ?? [],
   );
   const [isNaming, setNaming] = useState(false);
   const currentQuery = filterToQuery(filter);
   const replaceSearches = (changed: typeof searches) => {
-    writeStoredJson(storage, key, changed);
+    writeStoredJson("localStorage", key, changed);
     setSearches(changed);
   };
   const without = (name: string) => searches.filter((search) => search.name !== name);

@@ -1,22 +1,13 @@
-// The HTTP calls about a person's own account and about blocks, and the texts for their failures.
+// What the forms about accounts and blocks share: calls, and the texts for their failures.
 
-import type { Decoder } from "@frontdesk/client/decode";
-import { fetchJson, HttpError } from "@frontdesk/client/staff";
+import { type ApiRequest, callApi, HttpError, type MethodName } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { getBaseUrl } from "../base-url";
 import { t } from "./texts";
 
-/** Posts JSON to a path below `/v1/`. Rejects with `HttpError`. */
-export function postToGateway<T>(
-  path: string,
-  body: object,
-  decoder: Decoder<T>,
-  token?: string,
-): Promise<T> {
-  const headers = new Headers({ "Content-Type": "application/json" });
-  if (token) headers.set("Authorization", `Bearer ${token}`);
-  const init = { method: "POST", headers, body: JSON.stringify(body) };
-  return fetchJson(`${getBaseUrl()}/v1/${path}`, init, decoder);
+/** Calls a method that needs no token. Rejects with `HttpError`. */
+export function callAnonymously<Name extends MethodName>(name: Name, request: ApiRequest<Name>) {
+  return callApi({ baseUrl: getBaseUrl() }, name, request);
 }
 
 export function accountErrorText(error: unknown): string {

@@ -1,12 +1,11 @@
 // The button and the dialog with which the staff blocks the visitor of a chat.
 
-import { messageDecoder } from "@frontdesk/client/decode";
 import { useState } from "preact/hooks";
 import { FormDialog } from "../dialog";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffChat } from "../staff-chat";
 import type { StaffStore } from "../staff-store";
-import { postToGateway, useSubmission } from "./account-calls";
+import { useSubmission } from "./account-calls";
 import { FieldWithHelp, FormProblem } from "./account-fields";
 import { t } from "./texts";
 
@@ -49,9 +48,11 @@ function BlockDialog({ store, chat: shownChat, close }: BlockVisitorProps & { cl
   const { problem, run } = useSubmission();
   const name = chat.visitorName;
   const block = async () => {
-    const request = { reason, duration: `${seconds}s` };
-    const token = await store.session.getToken();
-    await postToGateway(`conversations/${chat.id}/block`, request, messageDecoder({}), token);
+    await store.session.call("BlockVisitor", {
+      conversationId: chat.id,
+      reason,
+      duration: `${seconds}s`,
+    });
     store.showToast(t("blocked", { name }));
   };
   return (

@@ -1,10 +1,9 @@
 // Asks for a mail with a link to choose a new password. It never learns whether the account exists.
 
-import { messageDecoder } from "@frontdesk/client/decode";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../page-language";
-import { accountErrorText, postToGateway, useSubmission } from "./account-calls";
+import { accountErrorText, callAnonymously, useSubmission } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
@@ -22,7 +21,7 @@ export function ForgotPasswordForm({ email, back }: { email: string; back(): voi
   const submit = async (form: FormData) => {
     const body = { email: String(form.get("email")).trim(), language: PAGE_LANGUAGE };
     setRequested(false);
-    setRequested(await run(() => postToGateway("password-link/request", body, messageDecoder({}))));
+    setRequested(await run(() => callAnonymously("RequestPasswordReset", body)));
   };
   return (
     <SignInCard purpose={t("resetPurpose")} submit={submit}>

@@ -1,20 +1,14 @@
 // The page on which a person accepts an invitation or chooses a new password. The link's token is
 // in the address's fragment, which browsers send to no server.
 
-import { decodeString, messageDecoder } from "@frontdesk/client/decode";
+import type { ReadPasswordLinkResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import type { StaffSession } from "../staff-session";
-import { accountErrorText, postToGateway, useSubmission } from "./account-calls";
+import { accountErrorText, callAnonymously, useSubmission } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
-
-const decodeLink = messageDecoder(
-  { email: decodeString, name: decodeString, purpose: decodeString },
-  "email",
-);
-const decodeLinkDescription = messageDecoder({ link: decodeLink, siteTitle: decodeString }, "link");
 
 export function findPasswordLinkToken(): string | undefined {
   return /^#link=([\w-]+)/.exec(location.hash)?.[1];
@@ -28,13 +22,13 @@ interface PasswordLinkFormProps {
 }
 
 export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormProps) {
-  const [description, setDescription] = useState<ReturnType<typeof decodeLinkDescription>>();
+  const [description, setDescription] = useState<ReadPasswordLinkResponse>();
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   const { problem, isBusy, run } = useSubmission(linkErrorText);
   useEffect(() => {
     void run(async () => {
-      const found = await postToGateway("password-link", { token }, decodeLinkDescription);
+      const found = await callAnonymously("ReadPasswordLink", { token });
       setDescription(found);
       setName(found.link.name ?? "");
     });

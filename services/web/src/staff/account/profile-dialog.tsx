@@ -1,13 +1,13 @@
 // The dialogs in which people change their own name, picture and password.
 
-import { messageDecoder } from "@frontdesk/client/decode";
+import type { ApiRequest } from "@frontdesk/client/api";
 import { useRef, useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
 import { LockIcon } from "../../ui/icons";
 import { getPictureUrl } from "../agent-avatar";
 import { FormDialog } from "../dialog";
 import type { StaffStore } from "../staff-store";
-import { postToGateway, useSubmission } from "./account-calls";
+import { useSubmission } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { t } from "./texts";
 
@@ -37,11 +37,11 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
     setProblem(undefined);
   };
   const save = async () => {
-    const request = { name, picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined };
-    const token = await session.getToken();
-    await store.changeOwnAccount(() =>
-      postToGateway("agent/profile", request, messageDecoder({}), token),
-    );
+    const request: ApiRequest<"ChangeOwnProfile"> = {
+      name,
+      picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined,
+    };
+    await store.changeOwnAccount(() => session.call("ChangeOwnProfile", request));
     if (hasNewPicture) {
       store.ownPictureChangedAt = Date.now();
       // Replaces the browser's cached copy, which the page would show after a reload.

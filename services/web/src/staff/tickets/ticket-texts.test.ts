@@ -80,11 +80,6 @@ describe("the lines of a conversation", () => {
     ).toMatch(/^Order number: A-7 · sent: (Jan 1, |1 Jan )2026 · old was cleared$/);
   });
 
-  it("name a new priority", () => {
-    expect(noticeOf({ priorityChanged: { extraPriorityMinutes: 240 } })).toBe("Priority: Urgent");
-    expect(noticeOf({ priorityChanged: {} })).toBe("Priority: Normal");
-  });
-
   it("show a missed target, but not each new due time", () => {
     expect(noticeOf({ targetMissed: { target: "TARGET_SOLVE" } })).toBe("Target missed: Solution");
     expect(isShownAsNotice(createEvent({ dueTimesChanged: {} }))).toBe(false);

@@ -1,6 +1,7 @@
 // Watches the page and shows the site's invitations. The loader imports this file only for sites that
 // have some. It needs no token, and its counts name no visitor.
 
+import { type InvitationStep, methods } from "@frontdesk/client/api";
 import type { Inviter, InviterHost } from "../loader-contract";
 import { SiteStorage } from "../site-storage";
 import { chooseTranslation } from "../widget-texts";
@@ -76,7 +77,7 @@ class PageInviter implements Inviter {
   countStartedChat(): void {
     const history = this.#readHistory();
     const awaiting = history.showings.filter(({ awaitsChat }) => awaitsChat);
-    for (const { rule, variant } of awaiting) this.#count(rule, variant, "started");
+    for (const { rule, variant } of awaiting) this.#count(rule, variant, "INVITATION_STEP_STARTED");
     if (awaiting.length > 0) this.#writeHistory(settle(history));
   }
 
@@ -149,7 +150,7 @@ class PageInviter implements Inviter {
     if (!variant || this.#isPaused) return;
     this.#allowsVisitRules = false;
     for (const name of rule.event ?? []) this.#host.eventTimesMs.delete(name);
-    this.#count(rule.rule, variant.name, "shown");
+    this.#count(rule.rule, variant.name, "INVITATION_STEP_SHOWN");
     this.#shown = variant.text && { rule, variant };
     this.#bubble.show(this.#shownText);
   }
@@ -158,7 +159,7 @@ class PageInviter implements Inviter {
     const text = this.#shownText;
     if (!this.#shown || !text) return;
     const { rule, variant } = this.#shown;
-    this.#count(rule.rule, variant.name, "clicked");
+    this.#count(rule.rule, variant.name, "INVITATION_STEP_CLICKED");
     this.#host.invitation = { rule: rule.rule, variant: variant.name, text };
     this.#host.open();
   }
@@ -169,11 +170,12 @@ class PageInviter implements Inviter {
     this.update();
   }
 
-  #count(rule: string, variant: string, step: "shown" | "clicked" | "started"): void {
-    const body = JSON.stringify({ rule, variant, step });
-    // Unlike `sendBeacon`, this sends no cookies and no address of the page.
-    fetch(`${this.#host.baseUrl}/v1/widget/${this.#host.siteKey}/counts`, {
-      method: "POST",
+  #count(rule: string, variant: string, step: InvitationStep): void {
+    const body = JSON.stringify({ siteKey: this.#host.siteKey, rule, variant, step });
+    // Unlike `sendBeacon`, this sends no cookies and no address of the page. Unlike `callApi`, it
+    // needs no preflight request and outlives the page.
+    fetch(this.#host.baseUrl + methods.CountInvitation.path, {
+      method: methods.CountInvitation.verb,
       body,
       keepalive: true,
       credentials: "omit",

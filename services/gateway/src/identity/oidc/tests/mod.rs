@@ -26,13 +26,12 @@ async fn sign_in_works_across_gateways() {
     assert_eq!(token.body["subject"]["id"], test_agent_id().to_string());
     assert_eq!(token.headers["cache-control"], "no-store");
     assert!(browser.cookies.is_empty(), "the ticket was used");
-    let authenticated = crate::identity::auth::authenticate_token(
+    let authenticated = crate::identity::auth::authenticate_bearer(
         &two.gateway.shared,
         Default::default(),
         token.body["token"].as_str().unwrap(),
-        frontdesk_core::identity::sign_in_settings::ApiKeyScope::Read,
     );
-    assert_eq!(authenticated.await.unwrap().0.id, test_agent_id().as_uuid());
+    assert_eq!(authenticated.await.unwrap().principal.id, test_agent_id().as_uuid());
     assert_eq!(browser.fetch_token(&one).await.status, StatusCode::UNAUTHORIZED);
 }
 

@@ -1,0 +1,83 @@
+//! Makes any call of the API over gRPC. The type of the request selects the method.
+
+use crate::connection::ConnectError;
+use crate::gateway_address::GatewayAddress;
+use frontdesk_schema::method::{StreamRequest, UnaryRequest};
+use http::uri::PathAndQuery;
+use std::time::Duration;
+use tonic::client::Grpc;
+use tonic::metadata::{Ascii, MetadataValue};
+use tonic::transport::Channel;
+use tonic::{Request, Status, Streaming};
+use tonic_prost::ProstCodec;
+
+/// Enough for hashing a password on a busy server.
+pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(15);
+
+/// Calls the API. Clones share one connection.
+///
+/// ```no_run
+/// # use frontdesk_client::{ApiClient, v1};
+/// # async fn example(api_key: &str) -> Result<(), Box<dyn std::error::Error>> {
+/// let api = ApiClient::connect(&"https://chat.example".parse()?, api_key).await?;
+/// let queues = api.call(v1::ListQueuesRequest {}).await?.queues;
+/// # Ok(()) }
+/// ```
+#[derive(Debug, Clone)]
+pub struct ApiClient {
+    channel: Channel,
+    authorization: Option<MetadataValue<Ascii>>,
+    deadline: Duration,
+}
+
+impl ApiClient {
+    /// `token` is an API key, or the token of somebody who has signed in. It may be empty for
+    /// methods that anybody may call.
+    pub async fn connect(address: &GatewayAddress, token: &str) -> Result<Self, ConnectError> {
+        let bearer = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
+        let mut bearer = bearer.map_err(|_| ConnectError::Refused("not a token".to_owned()))?;
+        bearer.set_sensitive(true);
+        let channel = address.connect_grpc_channel().await?;
+        Ok(Self {
+            authorization: (!token.is_empty()).then_some(bearer),
+            ..Self::without_token(channel)
+        })
+    }
+
+    pub(crate) fn without_token(channel: Channel) -> Self {
+        Self { channel, authorization: None, deadline: CALL_DEADLINE }
+    }
+
+    /// A clone whose calls may take this long, instead of 15 s.
+    pub fn with_deadline(&self, deadline: Duration) -> Self {
+        Self { deadline, ..self.clone() }
+    }
+
+    /// Calls a method that has one answer.
+    pub async fn call<R: UnaryRequest>(&self, message: R) -> Result<R::Answer, Status> {
+        let (mut grpc, mut request) = self.prepare_call(message).await?;
+        request.set_timeout(self.deadline);
+        let path = PathAndQuery::from_static(R::PATH);
+        Ok(grpc.unary(request, path, ProstCodec::default()).await?.into_inner())
+    }
+
+    /// Calls a method that answers with a stream. It has no deadline: keep-alive detects a dead peer.
+    pub async fn stream<R: StreamRequest>(
+        &self,
+        message: R,
+    ) -> Result<Streaming<R::Answer>, Status> {
+        let (mut grpc, request) = self.prepare_call(message).await?;
+        let path = PathAndQuery::from_static(R::PATH);
+        Ok(grpc.server_streaming(request, path, ProstCodec::default()).await?.into_inner())
+    }
+
+    async fn prepare_call<R>(&self, message: R) -> Result<(Grpc<Channel>, Request<R>), Status> {
+        let mut grpc = Grpc::new(self.channel.clone());
+        grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
+        let mut request = Request::new(message);
+        if let Some(bearer) = &self.authorization {
+            request.metadata_mut().insert("authorization", bearer.clone());
+        }
+        Ok((grpc, request))
+    }
+}

@@ -1,0 +1,150 @@
+//! The calls about accounts and password links. The gateway answers those that issue a token.
+
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use crate::validate;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_core::identity::password_link::LinkPurpose;
+use frontdesk_core::principal::Participant;
+use frontdesk_proto::convert::participant_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::convert::password_link_to_proto;
+use frontdesk_rpc::{AgentAccount, ApiError, PasswordLinkWithAccount, hash_secret};
+use serde_json::json;
+use std::collections::HashMap;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(sign_out_account);
+    handlers.add(unlink_provider);
+    handlers.add(change_own_profile);
+    handlers.add(create_password_link);
+    handlers.add(list_password_links);
+}
+
+async fn sign_out_account(
+    call: Call,
+    request: v1::SignOutAccountRequest,
+) -> Result<v1::SignOutAccountResponse, DeskError> {
+    let account = call.desk.find_account_by_id_or_email(call.site(), &request.account).await?;
+    call.audit(account.id, json!({ "email": account.email })).await?;
+    call.desk.store.revoke_account_tokens(call.site(), account.id).await?;
+    call.desk.clear_caches();
+    Ok(v1::SignOutAccountResponse { agent_id: account.id.to_string(), email: account.email })
+}
+
+async fn unlink_provider(
+    call: Call,
+    request: v1::UnlinkProviderRequest,
+) -> Result<v1::UnlinkProviderResponse, DeskError> {
+    let (desk, site) = (&call.desk, call.site());
+    let account = desk.find_account_by_id_or_email(site, &request.account).await?;
+    let identities = desk.store.list_account_identities(site, account.id).await?;
+    if !identities.is_empty() {
+        let details = json!({ "email": account.email, "removed_identities": identities });
+        call.audit(account.id, details).await?;
+        desk.store.unbind_identities_and_revoke_tokens(site, account.id).await?;
+        desk.clear_caches();
+    }
+    let to_proto = |OidcIdentity { issuer, subject }| v1::ProviderIdentity { issuer, subject };
+    Ok(v1::UnlinkProviderResponse {
+        agent_id: account.id.to_string(),
+        email: account.email,
+        removed_identities: identities.into_iter().map(to_proto).collect(),
+    })
+}
+
+async fn change_own_profile(
+    call: Call,
+    request: v1::ChangeOwnProfileRequest,
+) -> Result<v1::Participant, DeskError> {
+    let mut account = call.desk.load_own_account(call.site(), &call.author).await?;
+    account.profile.name = validate::normalize_name(&request.name)?.into();
+    // The audit entry also stands for the picture, so it comes first.
+    call.desk.audit_and_store_own_profile(&account, call.author.clone()).await?;
+    if let Some(picture) = request.picture {
+        let picture = Some(picture).filter(|content| !content.is_empty());
+        call.desk.store_agent_picture(call.site(), account.id, picture).await?;
+    }
+    Ok(participant_to_proto(&Participant::from_agent_profile(account.id, &account.profile)))
+}
+
+async fn create_password_link(
+    call: Call,
+    request: v1::CreatePasswordLinkRequest,
+) -> Result<v1::CreatePasswordLinkResponse, DeskError> {
+    let purpose = match request.purpose() {
+        v1::PasswordLinkPurpose::Invitation => LinkPurpose::Invitation,
+        v1::PasswordLinkPurpose::Reset => LinkPurpose::Reset,
+        v1::PasswordLinkPurpose::Unspecified => {
+            return Err(ApiError::invalid_field("purpose", "is missing").into());
+        }
+    };
+    let token = URL_SAFE_NO_PAD.encode(call.random_bytes);
+    let (hash, author) = (hash_secret(&token), call.author.clone());
+    let link = call.desk.store_password_link(call.site(), &request.account, purpose, hash, author);
+    let link = Some(password_link_to_proto(&link.await?, call.author.at));
+    Ok(v1::CreatePasswordLinkResponse { token, link })
+}
+
+async fn list_password_links(
+    call: Call,
+    _: v1::ListPasswordLinksRequest,
+) -> Result<v1::ListPasswordLinksResponse, DeskError> {
+    let links = call.desk.store.list_password_links(call.site()).await?.into_iter();
+    let mut links: HashMap<_, _> = links.map(|link| (link.account, link)).collect();
+    let describe_link = |account: AgentAccount| {
+        let link = PasswordLinkWithAccount { link: links.remove(&account.id)?, account };
+        Some(password_link_to_proto(&link, call.author.at))
+    };
+    let accounts = call.desk.store.list_accounts(call.site()).await?.into_iter();
+    Ok(v1::ListPasswordLinksResponse { links: accounts.filter_map(describe_link).collect() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_api::TestApi;
+    use crate::tests::{demo_site_id, operator_author, sample_new_agent};
+    use frontdesk_rpc::Desk as _;
+
+    #[tokio::test]
+    async fn sign_out_and_new_password_end_earlier_tokens() {
+        let (api, site) = (TestApi::start().await, demo_site_id());
+        let kim =
+            api.desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
+        let sign_out = |account: &str| v1::SignOutAccountRequest { account: account.into() };
+        assert!(api.desk.list_token_generations(&site).await.unwrap().is_empty());
+        for (generation, account) in (1..).zip([&kim.id.to_string(), "Kim@demo.example"]) {
+            assert_eq!(api.call(sign_out(account)).await.unwrap().agent_id, kim.id.to_string());
+            let account = api.desk.find_agent_account(&site, kim.id).await.unwrap().unwrap();
+            assert_eq!(account.token_generation, generation);
+        }
+        api.desk.reset_password(&site, &kim.email, operator_author()).await.unwrap();
+        assert_eq!(api.desk.list_token_generations(&site).await.unwrap()[&kim.id], 3);
+        let log = api.call(v1::ListAuditEntriesRequest::default()).await.unwrap().entries;
+        let actions: Vec<_> = log.iter().map(|entry| &entry.action).collect();
+        assert_eq!(actions, ["change_password", "sign_out_account", "sign_out_account"]);
+        for unknown in [&uuid::Uuid::now_v7().to_string(), "nobody@demo.example", "x"] {
+            assert!(api.call(sign_out(unknown)).await.is_err(), "{unknown}");
+        }
+        let stranger = api.call_with(sign_out(&kim.id.to_string()), |call| {
+            call.caller.site = "other".parse().unwrap()
+        });
+        assert!(stranger.await.is_err());
+    }
+
+    #[tokio::test]
+    async fn link_ends_when_it_expires_or_its_account_is_signed_out() {
+        let (api, account) = (TestApi::start().await, "agent@demo.example".to_owned());
+        let purpose = v1::PasswordLinkPurpose::Reset.into();
+        let created = api.call(v1::CreatePasswordLinkRequest { account: account.clone(), purpose });
+        let (hash, now) = (hash_secret(&created.await.unwrap().token), operator_author().at);
+        let link = api.desk.read_password_link(hash, now).await.unwrap().link;
+        let no_link = Err(ApiError::NotFound("link".into()));
+        assert_eq!(api.desk.read_password_link(hash, link.expires_at).await, no_link);
+        api.call(v1::SignOutAccountRequest { account }).await.unwrap();
+        assert_eq!(api.desk.read_password_link(hash, now).await, no_link);
+    }
+}

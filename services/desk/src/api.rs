@@ -1,0 +1,137 @@
+//! Answers the methods of the public API that gateways forward. The gateway has already checked the
+//! caller, the budget and the form of the request. A call may be repeated, so each handler must be
+//! safe to run twice.
+
+use crate::audit::site_change_audit_entry;
+use crate::error::DeskError;
+use crate::{DeskService, StatisticsService, VisitorDataService};
+use async_trait::async_trait;
+use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::Principal;
+use frontdesk_rpc::{
+    ApiError, ApiHandlers, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall, Sessions,
+};
+use serde_json::Value;
+use std::ops::Deref;
+use std::str::FromStr;
+use std::sync::Arc;
+
+pub(crate) type Handlers = ApiHandlers<Call>;
+
+/// The parts of the desk and the other roles that handlers use.
+pub struct DeskApiDeps {
+    pub desk: Arc<DeskService>,
+    pub statistics: Arc<StatisticsService>,
+    pub visitor_data: Arc<VisitorDataService>,
+    pub sessions: Arc<dyn Sessions>,
+    pub courier: CourierCalls,
+}
+
+pub struct DeskApiService {
+    deps: Arc<DeskApiDeps>,
+    handlers: Handlers,
+}
+
+impl DeskApiService {
+    pub fn new(deps: DeskApiDeps) -> Self {
+        let mut handlers = Handlers::default();
+        crate::FEATURES.iter().for_each(|add_handlers| add_handlers(&mut handlers));
+        Self { deps: Arc::new(deps), handlers }
+    }
+}
+
+#[async_trait]
+impl DeskApi for DeskApiService {
+    async fn answer_forwarded_call(
+        &self,
+        forwarded: ForwardedCall,
+    ) -> Result<ForwardedAnswer, ApiError> {
+        let ForwardedCall { method, request, caller, author, audit_action, random_bytes, .. } =
+            forwarded;
+        let handler = self.handlers.find_handler(&method).ok_or(ApiError::Unimplemented(method))?;
+        let call = Call { deps: self.deps.clone(), caller, author, audit_action, random_bytes };
+        match handler(call, request).await {
+            Err(ApiError::InvalidFields(problems)) => Ok(ForwardedAnswer::InvalidFields(problems)),
+            answer => answer.map(ForwardedAnswer::Message),
+        }
+    }
+}
+
+/// One call of a method: who makes it, and what its handler may use.
+pub(crate) struct Call {
+    deps: Arc<DeskApiDeps>,
+    pub(crate) caller: Principal,
+    /// The caller as the audit log names them, with the time of the call.
+    pub(crate) author: AuditAuthor,
+    audit_action: Option<AuditAction>,
+    /// For a secret that the call creates. A repetition of the call has the same bytes.
+    pub(crate) random_bytes: [u8; 32],
+}
+
+impl Deref for Call {
+    type Target = DeskApiDeps;
+
+    fn deref(&self) -> &DeskApiDeps {
+        &self.deps
+    }
+}
+
+impl Call {
+    /// The only site that the call may read or change.
+    pub(crate) fn site(&self) -> &SiteId {
+        &self.caller.site
+    }
+
+    /// Writes the entry of a method whose audit rule has `by_handler`. Call it before the change.
+    pub(crate) async fn audit(
+        &self,
+        subject: impl ToString,
+        details: Value,
+    ) -> Result<(), DeskError> {
+        self.desk.write_audit_entry(self.audit_entry(subject, details)?).await
+    }
+
+    pub(crate) fn audit_entry(
+        &self,
+        subject: impl ToString,
+        details: Value,
+    ) -> Result<AuditEntry, DeskError> {
+        let no_rule = || DeskError::Internal("the method has no audit rule".into());
+        let action = self.audit_action.clone().ok_or_else(no_rule)?;
+        let entry = site_change_audit_entry(self.site(), action, self.author.clone(), &details);
+        Ok(AuditEntry { subject: subject.to_string(), ..entry })
+    }
+}
+
+/// Parses a field of a request that may be empty.
+pub(crate) fn parse_optional<T: FromStr>(field: &str, text: &str) -> Result<Option<T>, ApiError> {
+    let parse = || text.parse().map_err(|_| ApiError::invalid_field(field, "is not valid"));
+    (!text.is_empty()).then(parse).transpose()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::test_api::TestApi;
+    use frontdesk_proto::v1;
+    use frontdesk_rpc::{ApiError, ForwardedCall};
+
+    #[tokio::test]
+    async fn repeated_call_creates_no_second_secret() {
+        let api = TestApi::start().await;
+        let request = v1::CreateApiKeyRequest { bot: "Helper".into(), ..Default::default() };
+        let same_call = |call: &mut ForwardedCall| call.random_bytes = [7; 32];
+        let first = api.call_with(request.clone(), same_call).await.unwrap();
+        assert_eq!(api.call_with(request.clone(), same_call).await.unwrap(), first);
+        assert_ne!(api.call(request).await.unwrap().api_key, first.api_key);
+        assert_eq!(api.call(v1::ListApiKeysRequest {}).await.unwrap().keys.len(), 2);
+    }
+
+    #[tokio::test]
+    async fn invalid_document_is_an_error_with_its_line() {
+        let document = "title: Shop\nqueus: []\n".into();
+        let request = v1::ApplyConfigurationRequest { document, ..Default::default() };
+        let refusal = TestApi::start().await.call(request).await;
+        assert!(matches!(refusal, Err(ApiError::InvalidFields(problems)) if problems[0].line == 2));
+    }
+}

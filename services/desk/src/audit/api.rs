@@ -1,0 +1,60 @@
+//! Lists the audit log of the caller's site, page by page.
+
+use crate::api::parse_optional;
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use frontdesk_core::audit::{
+    AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery, MAX_PAGE_ENTRIES,
+};
+use frontdesk_core::principal::Principal;
+use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{resolve_page_limit, truncate_list_by_bytes};
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_audit_entries);
+}
+
+async fn list_audit_entries(
+    call: Call,
+    request: v1::ListAuditEntriesRequest,
+) -> Result<v1::ListAuditEntriesResponse, DeskError> {
+    let limit = resolve_page_limit(request.page_size, MAX_PAGE_ENTRIES, MAX_PAGE_ENTRIES)?;
+    let if_set = |text: String| Some(text).filter(|text| !text.is_empty());
+    let by_id_or_name = |actor: String| {
+        actor.parse().map_or(AuditActorFilter::ByName(actor), AuditActorFilter::ById)
+    };
+    let query = AuditQuery {
+        site: call.site().clone(),
+        from: request.from.as_ref().and_then(timestamp_from_proto),
+        to: request.to.as_ref().and_then(timestamp_from_proto),
+        actor: if_set(request.actor).map(by_id_or_name),
+        action: parse_optional("action", &request.action)?,
+        subject: if_set(request.subject),
+        before: parse_optional("page_token", &request.page_token)?,
+        limit: limit + 1,
+    };
+    let mut entries = call.desk.store.list_audit_entries(query).await?;
+    let is_full = entries.len() > limit as usize;
+    entries.truncate(limit as usize);
+    let has_more = truncate_list_by_bytes(&mut entries) || is_full;
+    let next_page = entries.last().filter(|_| has_more).map(AuditEntry::position);
+    Ok(v1::ListAuditEntriesResponse {
+        entries: entries.into_iter().map(audit_entry_to_proto).collect(),
+        next_page_token: next_page.map(|place| place.to_string()).unwrap_or_default(),
+    })
+}
+
+fn audit_entry_to_proto(entry: AuditEntry) -> v1::AuditEntry {
+    let AuditAuthor { at, id, name, role, network_address } = entry.author;
+    let actor = Principal { site: entry.site, role, id: id.as_uuid(), name, is_bot: false };
+    v1::AuditEntry {
+        id: entry.id.to_string(),
+        at: Some(timestamp_to_proto(at)),
+        actor: Some(participant_to_proto(&actor.to_participant())),
+        action: entry.action.to_string(),
+        subject: entry.subject,
+        details: entry.details,
+        network_address: network_address.to_string(),
+    }
+}

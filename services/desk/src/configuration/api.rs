@@ -1,0 +1,86 @@
+//! The calls about a site's document and its history.
+
+use crate::api::parse_optional;
+use crate::api::{Call, Handlers};
+use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
+use crate::error::DeskError;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, resolve_page_limit};
+
+const DEFAULT_HISTORY_PAGE: u32 = 20;
+const MAX_HISTORY_PAGE: u32 = 50;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(get_configuration);
+    handlers.add(apply_configuration);
+    handlers.add(list_configuration_versions);
+    handlers.add(get_configuration_version);
+}
+
+async fn get_configuration(
+    call: Call,
+    request: v1::GetConfigurationRequest,
+) -> Result<v1::Configuration, DeskError> {
+    call.desk.export_site_document(call.site(), request.known_version).await
+}
+
+async fn apply_configuration(
+    call: Call,
+    request: v1::ApplyConfigurationRequest,
+) -> Result<v1::ApplyConfigurationResponse, DeskError> {
+    let v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version } = request;
+    let author = (!dry_run).then(|| call.author.clone());
+    let options =
+        ApplyOptions { prune, expected_version: Some(expected_version).filter(|n| *n > 0) };
+    let applied = call.desk.apply_site_config(call.site(), &document, options, author).await?;
+    if !applied.problems.is_empty() {
+        return Err(invalid_document_error(applied.problems).into());
+    }
+    if !dry_run {
+        let changes = applied.change_lines.len();
+        tracing::info!(site = %call.site(), by = %call.caller.id, changes, "site configuration applied");
+    }
+    let accounts = applied.created_accounts.into_iter();
+    let accounts = accounts
+        .map(|account| v1::CreatedAccount { email: account.email, password: account.password });
+    Ok(v1::ApplyConfigurationResponse {
+        version: applied.version,
+        kept: applied.kept_parts,
+        changes: applied.change_lines,
+        created_accounts: accounts.collect(),
+    })
+}
+
+async fn list_configuration_versions(
+    call: Call,
+    request: v1::ListConfigurationVersionsRequest,
+) -> Result<v1::ListConfigurationVersionsResponse, DeskError> {
+    let limit = resolve_page_limit(request.page_size, DEFAULT_HISTORY_PAGE, MAX_HISTORY_PAGE)?;
+    let before = parse_optional("page_token", &request.page_token)?.unwrap_or(u32::MAX);
+    let mut versions = call.desk.list_config_history(call.site(), before, limit + 1).await?;
+    let has_more = versions.len() > limit as usize;
+    versions.truncate(limit as usize);
+    let next_page = versions.last().filter(|_| has_more).map(|last| last.version.to_string());
+    Ok(v1::ListConfigurationVersionsResponse {
+        versions,
+        next_page_token: next_page.unwrap_or_default(),
+    })
+}
+
+async fn get_configuration_version(
+    call: Call,
+    request: v1::GetConfigurationVersionRequest,
+) -> Result<v1::Configuration, DeskError> {
+    call.desk.export_config_version(call.site(), request.version).await
+}
+
+pub(crate) fn invalid_document_error(problems: Vec<SiteConfigProblem>) -> ApiError {
+    let to_u32 = |n: u64| u32::try_from(n).unwrap_or(u32::MAX);
+    let to_proto = |SiteConfigProblem { line, column, field, reason }| v1::FieldProblem {
+        line: to_u32(line),
+        column: to_u32(column),
+        reason,
+        field,
+    };
+    ApiError::InvalidFields(problems.into_iter().map(to_proto).collect())
+}

@@ -1,0 +1,17 @@
+//! Takes the images that a site uploads.
+
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use frontdesk_proto::v1;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(upload_image);
+}
+
+async fn upload_image(
+    call: Call,
+    request: v1::UploadImageRequest,
+) -> Result<v1::UploadImageResponse, DeskError> {
+    let id = call.desk.store_uploaded_image(call.site(), request.content).await?;
+    Ok(v1::UploadImageResponse { image_id: id.to_string() })
+}

@@ -1,0 +1,34 @@
+//! Shows what rules achieve. Gateways collect the counts, and `statistics` stores them.
+
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use crate::statistics::rule_counts::DEFAULT_PERIOD_DAYS;
+use frontdesk_proto::v1;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(get_rule_counts);
+    handlers.add(get_canned_reply_uses);
+    handlers.add(try_rules);
+}
+
+async fn get_rule_counts(
+    call: Call,
+    request: v1::GetRuleCountsRequest,
+) -> Result<v1::GetRuleCountsResponse, DeskError> {
+    Ok(call.statistics.summarize_rule_counts(call.site(), request.days).await?)
+}
+
+async fn get_canned_reply_uses(
+    call: Call,
+    _: v1::GetCannedReplyUsesRequest,
+) -> Result<v1::CannedReplyUses, DeskError> {
+    let counts = call.statistics.summarize_rule_counts(call.site(), DEFAULT_PERIOD_DAYS).await?;
+    Ok(v1::CannedReplyUses { uses: counts.canned_reply_uses })
+}
+
+async fn try_rules(
+    call: Call,
+    request: v1::TryRulesRequest,
+) -> Result<v1::TryRulesResponse, DeskError> {
+    Ok(call.statistics.replay_draft_rules(call.site(), &request).await?)
+}

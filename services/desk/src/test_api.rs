@@ -1,0 +1,66 @@
+//! Calls the desk's methods of the public API as a gateway would, for tests.
+
+use crate::tests::{operator_author, start_desk};
+use crate::{DeskApiDeps, DeskApiService, DeskService, StatisticsService, VisitorDataService};
+use frontdesk_core::principal::UserRole;
+use frontdesk_fakes::{FakeRoles, test_principal};
+use frontdesk_proto::api_methods::api_methods;
+use frontdesk_proto::method::UnaryRequest;
+use frontdesk_rpc::{ApiError, CourierCalls, DeskApi as _, ForwardedCall, SystemClock};
+use frontdesk_store::attachments::LocalAttachments;
+use prost::Message as _;
+use std::sync::Arc;
+use std::time::Duration;
+use tempfile::TempDir;
+
+/// A desk with the site `demo`, whose calls come from a supervisor.
+pub(crate) struct TestApi {
+    pub(crate) desk: Arc<DeskService>,
+    api: DeskApiService,
+    _folder: TempDir,
+}
+
+impl TestApi {
+    pub(crate) async fn start() -> Self {
+        let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(SystemClock));
+        let desk = Arc::new(start_desk(folder.path()).await);
+        desk.ensure_dev_site().await.unwrap();
+        let sessions = FakeRoles::new(clock.clone()).sessions;
+        let files = Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap());
+        let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
+        let visitor_data = VisitorDataService::new(desk.clone(), sessions.clone(), files, clock);
+        let api = DeskApiService::new(DeskApiDeps {
+            desk: desk.clone(),
+            statistics: Arc::new(statistics),
+            visitor_data: Arc::new(visitor_data),
+            sessions,
+            courier: CourierCalls::absent(),
+        });
+        Self { desk, api, _folder: folder }
+    }
+
+    pub(crate) async fn call<R: UnaryRequest>(&self, request: R) -> Result<R::Answer, ApiError> {
+        self.call_with(request, |_| {}).await
+    }
+
+    /// `change` may choose another caller, for example.
+    pub(crate) async fn call_with<R: UnaryRequest>(
+        &self,
+        request: R,
+        change: impl FnOnce(&mut ForwardedCall),
+    ) -> Result<R::Answer, ApiError> {
+        let method = api_methods().unwrap().iter().find(|method| method.grpc_path == R::PATH);
+        let mut call = ForwardedCall {
+            method: R::PATH.into(),
+            request: request.encode_to_vec(),
+            caller: test_principal(UserRole::Supervisor, operator_author().id.as_uuid()),
+            author: operator_author(),
+            audit_action: method.unwrap().audit_action.clone(),
+            random_bytes: rand::random(),
+            timeout: Duration::ZERO,
+        };
+        change(&mut call);
+        let answer = self.api.answer_forwarded_call(call).await?.into_result()?;
+        Ok(R::Answer::decode(answer.as_slice()).unwrap())
+    }
+}

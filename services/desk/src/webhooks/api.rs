@@ -1,0 +1,187 @@
+//! The calls about webhooks. Only the answer that creates a secret contains it.
+
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use frontdesk_core::ids::WebhookId;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::webhooks::{WebhookConfig, WebhookKey};
+use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_proto::v1::WebhookState;
+use frontdesk_rpc::{ApiError, WebhookBacklog};
+use serde_json::json;
+
+const SECRET_PREFIX: &str = "whsec_";
+const DEFAULT_OVERLAP_SECONDS: u64 = 24 * 3_600;
+const MAX_OVERLAP_SECONDS: u64 = 30 * 24 * 3_600;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_webhooks);
+    handlers.add(create_webhook_secret);
+    handlers.add(test_webhook);
+    handlers.add(retry_webhook);
+    handlers.add(replay_webhook);
+    handlers.add(skip_webhook);
+}
+
+async fn list_webhooks(
+    call: Call,
+    _: v1::ListWebhooksRequest,
+) -> Result<v1::ListWebhooksResponse, DeskError> {
+    let configs = load_webhooks(&call).await?;
+    let backlogs = match configs.iter().map(|config| config.id.clone()).collect::<Vec<_>>() {
+        ids if ids.is_empty() => Vec::new(),
+        // Without a courier the list is still useful, and its states are unknown.
+        ids => {
+            call.courier.webhooks.read_webhook_backlogs(call.site(), ids).await.unwrap_or_default()
+        }
+    };
+    let to_status = |(index, config)| webhook_status(config, backlogs.get(index), call.author.at);
+    Ok(v1::ListWebhooksResponse {
+        webhooks: configs.iter().enumerate().map(to_status).collect(),
+        event_types: v1::event::Body::TYPE_NAMES.iter().map(ToString::to_string).collect(),
+    })
+}
+
+async fn create_webhook_secret(
+    call: Call,
+    request: v1::CreateWebhookSecretRequest,
+) -> Result<v1::CreateWebhookSecretResponse, DeskError> {
+    let overlap = match request.expire_previous_in.map(|time| u64::try_from(time.seconds)) {
+        None => DEFAULT_OVERLAP_SECONDS,
+        Some(Ok(seconds @ 0..=MAX_OVERLAP_SECONDS)) => seconds,
+        Some(_) => {
+            return Err(ApiError::invalid_field("expire_previous_in", "is at most 30 days").into());
+        }
+    };
+    let id: WebhookId = request.name.parse()?;
+    let previous_expires_at = call.author.at + Millis::from_secs(overlap);
+    let rotation = call.desk.change_site_outside_document(call.site(), |config| {
+        let webhook = config.webhooks.iter_mut().find(|webhook| webhook.id == id);
+        let secrets = &mut webhook.ok_or(DeskError::NotFound("webhook"))?.secrets;
+        secrets.rotate(WebhookKey(call.random_bytes), call.author.at, previous_expires_at);
+        Ok(((), call.audit_entry(&id, json!({ "previous_expires_at": previous_expires_at }))?))
+    });
+    rotation.await?;
+    let secret = format!("{SECRET_PREFIX}{}", STANDARD.encode(call.random_bytes));
+    Ok(v1::CreateWebhookSecretResponse { secret })
+}
+
+async fn test_webhook(
+    call: Call,
+    request: v1::TestWebhookRequest,
+) -> Result<v1::TestWebhookResponse, DeskError> {
+    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    Ok(call.courier.webhooks.send_test_webhook(call.site(), webhook).await?)
+}
+
+async fn retry_webhook(
+    call: Call,
+    request: v1::RetryWebhookRequest,
+) -> Result<v1::RetryWebhookResponse, DeskError> {
+    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    let retried = call.courier.webhooks.retry_webhook(call.site(), webhook.id).await?;
+    Ok(v1::RetryWebhookResponse { conversations: count_to_proto(retried) })
+}
+
+async fn replay_webhook(
+    call: Call,
+    request: v1::ReplayWebhookRequest,
+) -> Result<v1::ReplayWebhookResponse, DeskError> {
+    let from = request.from.as_ref().and_then(timestamp_from_proto);
+    let from = from.filter(|from| *from <= call.author.at);
+    let from = from.ok_or_else(|| ApiError::invalid_field("from", "must be a past time"))?;
+    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    call.courier.webhooks.replay_webhook(call.site(), webhook.id, from).await?;
+    Ok(v1::ReplayWebhookResponse {})
+}
+
+async fn skip_webhook(
+    call: Call,
+    request: v1::SkipWebhookRequest,
+) -> Result<v1::SkipWebhookResponse, DeskError> {
+    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    let skipped =
+        call.courier.webhooks.skip_webhook_events(call.site(), webhook.id, request.all_events);
+    Ok(v1::SkipWebhookResponse { conversations: count_to_proto(skipped.await?) })
+}
+
+/// Not cached, because another desk may have changed them a moment ago.
+async fn load_webhooks(call: &Call) -> Result<Vec<WebhookConfig>, DeskError> {
+    let site = call.desk.store.find_site(call.site()).await?;
+    Ok(site.map(|site| site.value.webhooks).unwrap_or_default())
+}
+
+async fn find_webhook_with_secret(call: &Call, name: &str) -> Result<WebhookConfig, DeskError> {
+    let webhook =
+        load_webhooks(call).await?.into_iter().find(|webhook| webhook.id.as_str() == name);
+    let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
+    if webhook.secrets.oldest_created_at().is_none() {
+        return Err(
+            ApiError::InvalidState("the webhook has no secret; create one first".into()).into()
+        );
+    }
+    Ok(webhook)
+}
+
+fn webhook_status(
+    config: &WebhookConfig,
+    backlog: Option<&WebhookBacklog>,
+    now: Timestamp,
+) -> v1::WebhookStatus {
+    let secrets: Vec<_> = config.secrets.valid_at(now).collect();
+    let state = match backlog {
+        _ if secrets.is_empty() => WebhookState::NoSecret,
+        None => WebhookState::Unspecified,
+        Some(backlog) if backlog.stuck > 0 => WebhookState::Stuck,
+        Some(backlog) if backlog.failing > 0 => WebhookState::Failing,
+        Some(_) => WebhookState::Working,
+    };
+    let backlog = backlog.cloned().unwrap_or_default();
+    let previous_expires_at = secrets.first().and_then(|secret| secret.expires_at);
+    v1::WebhookStatus {
+        name: config.id.to_string(),
+        url: config.url.clone(),
+        state: state.into(),
+        pending: count_to_proto(backlog.pending),
+        failing: count_to_proto(backlog.failing),
+        stuck: count_to_proto(backlog.stuck),
+        failing_since: backlog.failing_since.map(timestamp_to_proto),
+        last_error: backlog.last_error.unwrap_or_default(),
+        secret_created_at: secrets.last().map(|secret| timestamp_to_proto(secret.created_at)),
+        previous_secret_expires_at: previous_expires_at.map(timestamp_to_proto),
+    }
+}
+
+fn count_to_proto(count: u64) -> u32 {
+    count.try_into().unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::principal::Audience;
+
+    #[test]
+    fn one_stuck_conversation_makes_the_webhook_stuck() {
+        let now = Timestamp::ZERO;
+        let mut config = WebhookConfig {
+            id: "crm".parse().unwrap(),
+            url: String::new(),
+            audience: Audience::Public,
+            events: Vec::new(),
+            only_from_rules: false,
+            secrets: Default::default(),
+        };
+        assert_eq!(webhook_status(&config, None, now).state(), WebhookState::NoSecret);
+        config.secrets.rotate(WebhookKey([0; 32]), now, now);
+        assert_eq!(webhook_status(&config, None, now).state(), WebhookState::Unspecified);
+        let states = [(0, 0), (5, 0), (5, 1)].map(|(failing, stuck)| {
+            let backlog = WebhookBacklog { pending: 9, failing, stuck, ..Default::default() };
+            webhook_status(&config, Some(&backlog), now).state()
+        });
+        assert_eq!(states, [WebhookState::Working, WebhookState::Failing, WebhookState::Stuck]);
+    }
+}

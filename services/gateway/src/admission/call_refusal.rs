@@ -1,0 +1,55 @@
+//! A refused request, with the reason by which clients tell its causes apart.
+
+use frontdesk_core::limits::LimitExceeded;
+use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use std::collections::BTreeMap;
+use tonic::Status;
+
+#[derive(Debug)]
+pub(crate) struct CallRefusal {
+    pub(crate) error: ApiError,
+    /// `Error.reason` of the schema.
+    pub(crate) reason: Option<&'static str>,
+    /// `Error.details` of the schema.
+    pub(crate) details: BTreeMap<String, String>,
+}
+
+impl CallRefusal {
+    pub(crate) fn with_reason(reason: &'static str, error: ApiError) -> Self {
+        Self { reason: Some(reason), ..error.into() }
+    }
+
+    pub(crate) fn to_client_error(&self) -> v1::Error {
+        if let ApiError::Internal(_) = self.error {
+            tracing::error!(
+                event = "gateway.http_request_failed",
+                error = %self.error,
+                "request failed with an internal error"
+            );
+        }
+        let mut error = error_to_client_error(&self.error);
+        error.reason = self.reason.map_or(error.reason, str::to_owned);
+        error.details.extend(self.details.clone());
+        error
+    }
+}
+
+impl From<ApiError> for CallRefusal {
+    fn from(error: ApiError) -> Self {
+        Self { error, reason: None, details: BTreeMap::new() }
+    }
+}
+
+impl From<LimitExceeded> for CallRefusal {
+    fn from(refusal: LimitExceeded) -> Self {
+        ApiError::from(refusal).into()
+    }
+}
+
+impl From<CallRefusal> for Status {
+    fn from(refusal: CallRefusal) -> Self {
+        grpc_status_with_body(&refusal.error, refusal.to_client_error())
+    }
+}

@@ -1,0 +1,238 @@
+//! The way of every call, whatever its transport: the caller, the budget, the form of the request,
+//! the audit log, and then the handler or the desk.
+
+use super::ApiState;
+use super::request_check::check_request;
+use super::streams::{AnswerStream, StreamPermit};
+use crate::admission::call_refusal::CallRefusal;
+use crate::admission::limiter::LimitPermit;
+use crate::admission::peer_address::PeerAddress;
+use crate::deps::with_deadline;
+use crate::identity::audit;
+use crate::identity::http_callers::authenticate_request;
+use crate::identity::page_origins::{CallingPage, page_refused_error};
+use crate::identity::tokens::VerifiedToken;
+use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
+use axum::http::HeaderMap;
+use frontdesk_core::audit::{AuditAuthor, MAX_SUBJECT_BYTES};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::Resource;
+use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::site::images::ImageKey;
+use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_proto::v1::{Budget, CallRules, Callers};
+use frontdesk_rpc::convert::scope_from_proto;
+use frontdesk_rpc::{ApiError, ForwardedCall};
+use prost_reflect::{DynamicMessage, SerializeOptions};
+use serde_json::{Value, json};
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Enough for two tokens.
+const MAX_PUBLIC_REQUEST_BYTES: usize = 32 * 1024;
+/// Enough for a site's document.
+const MAX_REQUEST_BYTES: usize = 4 * 1024 * 1024;
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(4);
+/// Lets the error of a remote desk arrive before the gateway gives up.
+const TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
+
+/// The messages are Protobuf.
+pub(super) enum Answer {
+    Message(Vec<u8>),
+    Stream(AnswerStream),
+}
+
+/// A call that needs no token. Its handler draws on the budgets, and checks `page` if the method
+/// has `cross_origin`.
+pub(super) struct PublicCall {
+    pub(super) gateway: Arc<ApiState>,
+    pub(super) peer: PeerAddress,
+    pub(super) page: Option<CallingPage>,
+}
+
+/// A call of the staff or of an API key that has passed its method's rules.
+pub(super) struct Call {
+    pub(super) gateway: Arc<ApiState>,
+    method: &'static ApiMethod,
+    pub(super) peer: PeerAddress,
+    pub(super) token: VerifiedToken,
+    /// The caller as the audit log names them.
+    pub(super) author: AuditAuthor,
+    _budget: Option<LimitPermit>,
+}
+
+pub(super) fn max_request_bytes(method: &ApiMethod) -> usize {
+    match method.rules.callers() {
+        Callers::Anybody => MAX_PUBLIC_REQUEST_BYTES,
+        _ => MAX_REQUEST_BYTES,
+    }
+}
+
+/// `encode_request` returns the request as Protobuf. Parsing a large body takes long and multiplies
+/// its size, so it runs only when the caller is admitted.
+pub(super) async fn answer_call(
+    gateway: &Arc<ApiState>,
+    method: &'static ApiMethod,
+    peer: PeerAddress,
+    headers: &HeaderMap,
+    encode_request: impl FnOnce() -> Result<Vec<u8>, ApiError>,
+) -> Result<Answer, CallRefusal> {
+    let (handlers, path) = (&gateway.handlers, method.grpc_path.as_str());
+    if let Some(handler) = handlers.public.find_handler(path) {
+        let call = PublicCall::admit(gateway, method, peer, headers)?;
+        let request = encode_request()?;
+        check_request(method, &request)?;
+        return Ok(Answer::Message(handler(call, request).await?));
+    }
+    let call = Call::admit(gateway, method, peer, headers).await?;
+    let request = encode_request()?;
+    let fields = check_request(method, &request)?;
+    if let Some(handler) = handlers.streams.get(path) {
+        let permit = StreamPermit::admit_stream(&call)?;
+        call.audit_by_rule(&fields).await?;
+        return Ok(Answer::Stream(permit.forward_until_token_ends(handler(call, request).await?)));
+    }
+    call.audit_by_rule(&fields).await?;
+    drop(fields);
+    Ok(Answer::Message(match handlers.signed_in.find_handler(path) {
+        Some(handler) => handler(call, request).await?,
+        None => call.forward_to_desk(request).await?,
+    }))
+}
+
+impl PublicCall {
+    fn admit(
+        gateway: &Arc<ApiState>,
+        method: &ApiMethod,
+        peer: PeerAddress,
+        headers: &HeaderMap,
+    ) -> Result<Self, ApiError> {
+        match CallingPage::from_headers(headers) {
+            // Such a page could use up the sign-in attempts of its visitors' networks.
+            Some(page) if !page.is_served_by_gateway() && !method.rules.cross_origin => {
+                Err(page_refused_error(&page.origin))
+            }
+            page => Ok(Self { gateway: gateway.clone(), peer, page }),
+        }
+    }
+}
+
+impl Call {
+    async fn admit(
+        gateway: &Arc<ApiState>,
+        method: &'static ApiMethod,
+        peer: PeerAddress,
+        headers: &HeaderMap,
+    ) -> Result<Self, ApiError> {
+        let token = authenticate_request(gateway, peer, headers).await?;
+        check_access(&method.rules, &token)?;
+        let author = audit::audit_author(gateway, &token.principal, peer);
+        let author = author.ok_or_else(|| forbidden("only the staff may do this"))?;
+        let (limiter, requester) = (&gateway.limiter, peer.signed_in_requester(&token.principal));
+        let _budget = match method.rules.budget() {
+            Budget::Unspecified => None,
+            Budget::ExpensiveQueries => {
+                Some(limiter.hold(Resource::ExpensiveQueries, &requester, 1)?)
+            }
+            Budget::ProfileChanges => {
+                limiter.spend(Resource::ProfileChanges, &requester, 1)?;
+                None
+            }
+        };
+        Ok(Self { gateway: gateway.clone(), method, peer, token, author, _budget })
+    }
+
+    pub(super) fn caller(&self) -> &Principal {
+        &self.token.principal
+    }
+
+    /// The only site that the call may read or change.
+    pub(super) fn site(&self) -> &SiteId {
+        &self.token.principal.site
+    }
+
+    /// Writes the entry of the method's audit rule. An action that cannot be recorded is refused.
+    pub(super) async fn audit(&self, subject: String, details: Value) -> Result<(), ApiError> {
+        let action = self.method.audit_action.clone();
+        let action =
+            action.ok_or_else(|| ApiError::Internal("the method has no audit rule".into()))?;
+        audit::record_action(self, self.site(), self.author.clone(), action, subject, details).await
+    }
+
+    async fn audit_by_rule(&self, request: &DynamicMessage) -> Result<(), ApiError> {
+        let Some(rule) = self.method.rules.audit.as_ref().filter(|rule| !rule.by_handler) else {
+            return Ok(());
+        };
+        let options = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
+        let fields = request.serialize_with_options(serde_json::value::Serializer, &options);
+        let fields = fields.map_err(|error| ApiError::InvalidArgument(error.to_string()))?;
+        let subject = match self.method.path_fields().next().map(|field| &fields[field.name()]) {
+            None => self.site().to_string(),
+            Some(Value::String(text)) => text.clone(),
+            Some(number) => number.to_string(),
+        };
+        if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
+            return Err(ApiError::NotFound("this name".into()));
+        }
+        let details = rule.details.iter().map(|name| (name.clone(), json!(fields[name])));
+        self.audit(subject, Value::Object(details.collect())).await
+    }
+
+    async fn forward_to_desk(&self, request: Vec<u8>) -> Result<Vec<u8>, ApiError> {
+        let timeout = match self.method.rules.timeout_seconds {
+            0 => DEFAULT_TIMEOUT,
+            seconds => Duration::from_secs(seconds.into()),
+        };
+        let call = self.deps.desk_api.answer_forwarded_call(ForwardedCall {
+            method: self.method.grpc_path.clone(),
+            request,
+            caller: self.caller().clone(),
+            author: self.author.clone(),
+            audit_action: self.method.audit_action.clone(),
+            random_bytes: rand::random(),
+            timeout,
+        });
+        let answer = with_deadline(timeout + TIMEOUT_MARGIN, "desk", call).await?.into_result()?;
+        // An audited call may have changed what this gateway remembers. Others notice in seconds.
+        if self.method.audit_action.is_some() {
+            self.images.remove_image(ImageKey::AgentPicture(self.author.id));
+            close_revoked_connections_now(self, self.site()).await;
+        }
+        Ok(answer)
+    }
+}
+
+/// A person passes by their role, and a bot by the scopes of its key.
+fn check_access(rules: &CallRules, token: &VerifiedToken) -> Result<(), ApiError> {
+    if token.basis.api_key_id().is_some() {
+        let scope = scope_from_proto(rules.scope());
+        return token.basis.check_scope(scope.ok_or_else(|| forbidden("no API key may do this"))?);
+    }
+    match (rules.callers(), token.principal.role) {
+        (Callers::Staff, UserRole::Agent | UserRole::Supervisor) => Ok(()),
+        (Callers::Supervisors, UserRole::Supervisor) => Ok(()),
+        (Callers::Staff, _) => Err(forbidden("only the staff may do this")),
+        _ => Err(forbidden("only a supervisor may do this")),
+    }
+}
+
+fn forbidden(reason: &str) -> ApiError {
+    ApiError::Forbidden(reason.into())
+}
+
+impl Deref for PublicCall {
+    type Target = ApiState;
+
+    fn deref(&self) -> &ApiState {
+        &self.gateway
+    }
+}
+
+impl Deref for Call {
+    type Target = ApiState;
+
+    fn deref(&self) -> &ApiState {
+        &self.gateway
+    }
+}

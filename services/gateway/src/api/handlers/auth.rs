@@ -1,0 +1,60 @@
+//! The calls that issue tokens to visitors, the staff and bots.
+
+use super::Handlers;
+use crate::admission::call_refusal::CallRefusal;
+use crate::api::calls::PublicCall;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::auth::{self, find_widget_site_checking_origin};
+use crate::identity::page_origins::{check_page_origin, page_refused_error};
+use crate::identity::proof_of_work::issue_challenge;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, SentApiKey};
+
+pub(super) fn add_handlers(handlers: &mut Handlers) {
+    handlers.public.add(issue_visitor_token);
+    handlers.public.add(issue_visitor_challenge);
+    handlers.public.add(sign_in);
+}
+
+async fn issue_visitor_token(
+    call: PublicCall,
+    request: v1::IssueVisitorTokenRequest,
+) -> Result<v1::Token, CallRefusal> {
+    let site =
+        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    auth::issue_visitor_token(&call, call.peer, &site, &request).await
+}
+
+async fn issue_visitor_challenge(
+    call: PublicCall,
+    request: v1::IssueVisitorChallengeRequest,
+) -> Result<v1::VisitorChallenge, ApiError> {
+    let site =
+        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    issue_challenge(&call.token_issuer, &site, call.now())
+}
+
+async fn sign_in(call: PublicCall, request: v1::SignInRequest) -> Result<v1::Token, CallRefusal> {
+    check_sign_in_origin(&call, &request).await?;
+    auth::sign_in_to_account(&call, call.peer.0, &request).await
+}
+
+/// Refuses pages of other sites before any password is checked. Otherwise such a page could use its
+/// visitors' browsers to guess passwords, or to use up their network's sign-in attempts. An unknown
+/// site allows no page.
+async fn check_sign_in_origin(
+    call: &PublicCall,
+    request: &v1::SignInRequest,
+) -> Result<(), ApiError> {
+    let Some(page) = call.page.as_ref().filter(|page| !page.is_served_by_gateway()) else {
+        return Ok(());
+    };
+    let site = match request.api_key.as_str() {
+        "" => request.site.parse().ok(),
+        key => SentApiKey::parse(key).map(|key| key.site),
+    };
+    let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
+    let site = with_deadline(CALL_DEADLINE, "desk", call.deps.desk.find_site_config(&site)).await?;
+    let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
+    check_page_origin(call, &site, Some(page))
+}

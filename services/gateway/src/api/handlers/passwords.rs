@@ -1,0 +1,152 @@
+//! Sets passwords of the staff: by a link, or with the old password. It also mails links, because
+//! only the gateway knows who must sign in with an OpenID provider instead.
+
+use super::Handlers;
+use super::routing::load_own_account;
+use crate::admission::call_refusal::CallRefusal;
+use crate::api::ApiState;
+use crate::api::calls::{Call, PublicCall};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::auth::{
+    MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed, issue_tokens_after_password,
+    sign_in_with_password,
+};
+use crate::pages::mailbox::parse_mail_address;
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_proto::v1;
+use frontdesk_rpc::convert::password_link_to_proto;
+use frontdesk_rpc::{
+    AgentAccount, ApiError, MAIL_CALL_DEADLINE, PasswordLinkMail, PasswordLinkUse,
+    PasswordLinkWithAccount, SignInTimeAndAddress, hash_secret,
+};
+
+pub(super) fn add_handlers(handlers: &mut Handlers) {
+    handlers.public.add(read_password_link);
+    handlers.public.add(use_password_link);
+    handlers.public.add(request_password_reset);
+    handlers.signed_in.add(mail_password_link);
+    handlers.signed_in.add(change_own_password);
+}
+
+async fn read_password_link(
+    call: PublicCall,
+    request: v1::ReadPasswordLinkRequest,
+) -> Result<v1::ReadPasswordLinkResponse, ApiError> {
+    call.limiter.spend(Resource::SignInAttempts, &Requester::from_address(call.peer.0), 1)?;
+    let found = load_usable_link(&call, &request.token).await?;
+    let asked = call.deps.desk.find_site_config(&found.account.site);
+    let site = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    Ok(v1::ReadPasswordLinkResponse {
+        link: Some(password_link_to_proto(&found, call.now())),
+        site_title: site.map(|site| site.title.clone()).unwrap_or_default(),
+    })
+}
+
+async fn use_password_link(
+    call: PublicCall,
+    request: v1::UsePasswordLinkRequest,
+) -> Result<v1::Token, ApiError> {
+    let address = call.peer.0;
+    check_new_password_fits_sign_in(&request.password)?;
+    let _check_permit = admit_password_check(&call, address)?;
+    // Nobody can guess a token, so a refusal need not delay the network's sign-ins.
+    call.login_throttle.forgive_attempt(address);
+    let link_use = PasswordLinkUse {
+        token_hash: load_usable_link(&call, &request.token).await?.link.token_hash,
+        password: request.password,
+        name: Some(request.name).filter(|name| !name.is_empty()),
+        origin: SignInTimeAndAddress { at: call.now(), client_address: address.to_string() },
+    };
+    let asked = call.deps.desk.use_password_link(link_use);
+    issue_tokens_for_new_password(&call, &with_deadline(CALL_DEADLINE, "desk", asked).await?)
+}
+
+/// The answer is the same whether or not an account has the address.
+async fn request_password_reset(
+    call: PublicCall,
+    request: v1::RequestPasswordResetRequest,
+) -> Result<v1::RequestPasswordResetResponse, ApiError> {
+    let address = call.peer.0;
+    let to = parse_mail_address(&request.email)?;
+    check_password_allowed(&call, to.as_str())?;
+    call.limiter.spend(Resource::MailRequests, &Requester::from_address(address), 1)?;
+    let origin = SignInTimeAndAddress { at: call.now(), client_address: address.to_string() };
+    let asked =
+        call.deps.courier.outgoing_mail.request_password_reset(to, &request.language, origin);
+    with_deadline(MAIL_CALL_DEADLINE, "courier", asked).await?;
+    Ok(v1::RequestPasswordResetResponse {})
+}
+
+async fn mail_password_link(
+    call: Call,
+    request: v1::MailPasswordLinkRequest,
+) -> Result<v1::MailPasswordLinkResponse, ApiError> {
+    let v1::MailPasswordLinkRequest { token, language } = request;
+    let (site, found) = (call.site(), load_usable_link(&call, &token).await?);
+    if found.link.site != *site {
+        return Err(ApiError::NotFound("link".into()));
+    }
+    let to = parse_mail_address(&found.account.email)?;
+    let mail = PasswordLinkMail { to, purpose: found.link.purpose, token, language };
+    let asked = call.deps.courier.outgoing_mail.mail_password_link(site, mail);
+    with_deadline(MAIL_CALL_DEADLINE, "courier", asked).await?;
+    Ok(v1::MailPasswordLinkResponse {})
+}
+
+/// The old password is checked by a sign-in, so all its throttles apply.
+async fn change_own_password(
+    call: Call,
+    request: v1::ChangeOwnPasswordRequest,
+) -> Result<v1::Token, CallRefusal> {
+    let account = load_own_account(&call).await?;
+    check_new_password_fits_sign_in(&request.new_password)?;
+    let sign_in = v1::SignInRequest {
+        site: account.site.to_string(),
+        email: account.email.clone(),
+        password: request.old_password,
+        ..Default::default()
+    };
+    sign_in_with_password(&call, call.peer.0, &sign_in).await.map_err(|refusal| {
+        match refusal.error {
+            // That code would tell the client that its token has ended.
+            ApiError::Unauthenticated(_) => {
+                let error = ApiError::Forbidden("the old password is wrong".into());
+                CallRefusal::with_reason("wrong_password", error)
+            }
+            _ => refusal,
+        }
+    })?;
+    let asked = call.deps.desk.change_own_password(
+        &account.site,
+        &request.new_password,
+        call.author.clone(),
+    );
+    Ok(issue_tokens_for_new_password(&call, &with_deadline(CALL_DEADLINE, "desk", asked).await?)?)
+}
+
+/// The browser token is for the sign-in form, which names no site.
+fn issue_tokens_for_new_password(
+    shared: &ApiState,
+    account: &AgentAccount,
+) -> Result<v1::Token, ApiError> {
+    let next_sign_in = v1::SignInRequest { email: account.email.clone(), ..Default::default() };
+    issue_tokens_after_password(shared, &next_sign_in, account)
+}
+
+fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {
+    if password.len() > MAX_PASSWORD_BYTES {
+        let problem = format!("the password is longer than {MAX_PASSWORD_BYTES} bytes");
+        return Err(ApiError::InvalidArgument(problem));
+    }
+    Ok(())
+}
+
+async fn load_usable_link(
+    shared: &ApiState,
+    token: &str,
+) -> Result<PasswordLinkWithAccount, ApiError> {
+    let call = shared.deps.desk.read_password_link(hash_secret(token), shared.now());
+    let found = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    check_password_allowed(shared, &found.account.email)?;
+    Ok(found)
+}

@@ -1,0 +1,108 @@
+//! Shows agents and queues, and explains why a conversation got its queue and its agent.
+
+use super::Handlers;
+use crate::api::calls::Call;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use frontdesk_core::queue::routes::{VisitContext, choose_route};
+use frontdesk_proto::convert::{
+    agent_view_to_agent_state, timestamp_from_proto, timestamp_to_proto,
+};
+use frontdesk_proto::v1;
+use frontdesk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
+use frontdesk_rpc::{AgentAccount, ApiError};
+use std::sync::Arc;
+
+pub(super) fn add_handlers(handlers: &mut Handlers) {
+    handlers.signed_in.add(list_agents);
+    handlers.signed_in.add(list_queues);
+    handlers.signed_in.add(get_waiting_count);
+    handlers.signed_in.add(explain_assignment);
+    handlers.signed_in.add(explain_queue_choice);
+}
+
+async fn list_agents(
+    call: Call,
+    _: v1::ListAgentsRequest,
+) -> Result<v1::ListAgentsResponse, ApiError> {
+    let agents = call.deps.presence.list_agents(Some(call.site()));
+    let agents = with_deadline(CALL_DEADLINE, "presence", agents).await?;
+    Ok(v1::ListAgentsResponse {
+        agents: agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect(),
+    })
+}
+
+async fn list_queues(
+    call: Call,
+    _: v1::ListQueuesRequest,
+) -> Result<v1::ListQueuesResponse, ApiError> {
+    let queues = call.deps.queueing.list_site_queues(call.site());
+    let queues = with_deadline(CALL_DEADLINE, "queueing", queues).await?;
+    Ok(v1::ListQueuesResponse { queues: queues.iter().map(queue_view_to_proto).collect() })
+}
+
+async fn get_waiting_count(
+    call: Call,
+    _: v1::GetWaitingCountRequest,
+) -> Result<v1::WaitingCount, ApiError> {
+    let account = load_own_account(&call).await?;
+    let queues = call.deps.queueing.list_site_queues(call.site());
+    let mut queues = with_deadline(CALL_DEADLINE, "queueing", queues).await?;
+    let own_queues = &account.profile.queues;
+    queues.retain(|view| own_queues.is_empty() || own_queues.contains(&view.queue.queue));
+    let longest_wait_since = queues.iter().filter_map(|view| view.longest_wait_since).min();
+    Ok(v1::WaitingCount {
+        waiting: queues.iter().map(|view| view.waiting).sum(),
+        longest_wait_since: longest_wait_since.map(timestamp_to_proto),
+    })
+}
+
+async fn explain_assignment(
+    call: Call,
+    request: v1::ExplainAssignmentRequest,
+) -> Result<v1::ExplainAssignmentResponse, ApiError> {
+    let explained =
+        call.deps.routing.explain_routing(call.site(), request.conversation_id.parse()?);
+    let explained = with_deadline(CALL_DEADLINE, "routing", explained).await?;
+    let explained = explained.ok_or_else(|| {
+        ApiError::NotFound("no routing decision is recorded for this conversation".into())
+    })?;
+    let agents = call.deps.presence.list_agents(Some(call.site()));
+    let agents = with_deadline(CALL_DEADLINE, "presence", agents).await?;
+    Ok(routing_explanation_to_proto(&explained, &agents))
+}
+
+async fn explain_queue_choice(
+    call: Call,
+    request: v1::ExplainQueueChoiceRequest,
+) -> Result<v1::ExplainQueueChoiceResponse, ApiError> {
+    let site =
+        with_deadline(CALL_DEADLINE, "desk", call.deps.desk.find_site_config(call.site())).await?;
+    let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let attributes = request.attributes.into_iter().map(|(k, v)| (k.into(), v.into())).collect();
+    let visit = VisitContext {
+        page: &request.page,
+        language: &request.language,
+        attributes: &attributes,
+        text: &request.first_message,
+        channel: &request.channel,
+        now: request.at.as_ref().and_then(timestamp_from_proto).unwrap_or_else(|| call.now()),
+        calendars: &site.calendars,
+    };
+    let routed = choose_route(&site.routes, &visit);
+    let missed = routed.rejected_routes.iter().map(|(route, condition)| v1::RejectedRoute {
+        route: route.name.clone(),
+        failed_condition: condition.to_string(),
+    });
+    Ok(v1::ExplainQueueChoiceResponse {
+        queue: routed.route.map_or(&site.default_queue, |route| &route.queue).to_string(),
+        route: routed.route.map_or_else(String::new, |route| route.name.clone()),
+        rejected_routes: missed.collect(),
+        extra_priority_minutes: routed.route.map_or(0, |route| route.priority_minutes),
+    })
+}
+
+pub(super) async fn load_own_account(call: &Call) -> Result<Arc<AgentAccount>, ApiError> {
+    let account = call.deps.desk.find_agent_account(call.site(), call.author.id);
+    let account = with_deadline(CALL_DEADLINE, "desk", account).await?;
+    account.ok_or_else(|| ApiError::NotFound("account".into()))
+}

@@ -1,0 +1,45 @@
+//! Shows how far a site's setup is. Whether an origin is allowed depends on the gateway's settings.
+
+use super::Handlers;
+use crate::api::calls::Call;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::page_origins::is_origin_allowed;
+use frontdesk_core::identity::page_origins::PageOrigin;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, ConversationFilter};
+
+/// An origin that has not loaded the widget for this long is no longer listed.
+const SEEN_ORIGIN_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);
+
+pub(super) fn add_handlers(handlers: &mut Handlers) {
+    handlers.signed_in.add(get_setup_status);
+}
+
+async fn get_setup_status(
+    call: Call,
+    _: v1::GetSetupStatusRequest,
+) -> Result<v1::SetupStatus, ApiError> {
+    let id = call.site();
+    let (desk, sessions) = (&call.deps.desk, &call.deps.sessions);
+    let site = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(id)).await?;
+    let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let mut origins = with_deadline(CALL_DEADLINE, "desk", desk.list_seen_origins(id)).await?;
+    origins.retain(|(_, seen_at)| call.now().since(*seen_at) < SEEN_ORIGIN_LIFETIME);
+    let to_seen_origin = |(origin, seen_at): (String, Timestamp)| v1::SeenOrigin {
+        allowed: is_origin_allowed(&call, &site, &PageOrigin::from_header(&origin)),
+        last_seen_at: Some(timestamp_to_proto(seen_at)),
+        origin,
+    };
+    let seen_origins = origins.into_iter().map(to_seen_origin).collect();
+    let asked =
+        sessions.list_conversation_summaries(Some(id.clone()), ConversationFilter::AllOfSite, 1);
+    let conversations = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
+    Ok(v1::SetupStatus {
+        site: id.to_string(),
+        widget_key: site.widget_key.clone(),
+        seen_origins,
+        has_conversations: !conversations.is_empty(),
+    })
+}

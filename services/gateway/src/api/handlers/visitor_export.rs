@@ -1,0 +1,130 @@
+//! Streams all stored data of a visitor.
+
+use super::Handlers;
+use crate::admission::file_transfers::{DownloadPlace, open_attachment};
+use crate::api::ApiState;
+use crate::api::calls::Call;
+use crate::api::streams::{AnswerStream, stopping_error};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::Audience;
+use frontdesk_proto::convert::summary_to_conversation_state;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord, resolve_visitor_selector};
+use frontdesk_telemetry::tasks;
+use futures::TryStreamExt as _;
+use serde_json::json;
+use tokio::sync::mpsc;
+
+/// Events per page, so that a page stays far below the gRPC message limit.
+const EVENTS_PER_PAGE: usize = 20;
+/// Pages that may wait for the caller.
+const MAX_QUEUED_PAGES: usize = 4;
+
+type ExportPageSender = mpsc::Sender<Result<v1::ExportVisitorPage, ApiError>>;
+
+pub(super) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add_stream(export_visitor);
+}
+
+async fn export_visitor(
+    call: Call,
+    request: v1::ExportVisitorRequest,
+) -> Result<AnswerStream<v1::ExportVisitorPage>, ApiError> {
+    let download = DownloadPlace::reserve(&call, &call.peer.signed_in_requester(call.caller()))?;
+    let visitor = resolve_visitor_selector(call.site(), &request.visitor);
+    let found = call.deps.visitor_data.find_visitor_conversations(call.site(), &visitor).await?;
+    for (visitor, conversations) in &found {
+        call.audit(visitor.to_string(), json!({ "conversations": conversations.len() })).await?;
+    }
+    let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
+    // The task ends when everything is sent, the caller disconnects or the gateway stops.
+    tasks::spawn_tracked(&call.tasks.clone(), "gateway.export", async move {
+        let send_all = async {
+            for summary in found.into_values().flatten() {
+                send_conversation_pages(&call, &summary, &pages).await?;
+            }
+            Ok(())
+        };
+        let result = tokio::select! {
+            result = send_all => result,
+            () = pages.closed() => return,
+            () = call.stopping.cancelled() => Err(stopping_error()),
+        };
+        if let Err(error) = result {
+            // Sending fails when the caller has disconnected, which is fine here.
+            let _ = pages.send(Err(error)).await;
+        }
+    });
+    Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
+}
+
+async fn send_conversation_pages(
+    shared: &ApiState,
+    summary: &ConversationSummary,
+    pages: &ExportPageSender,
+) -> Result<(), ApiError> {
+    let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
+    // Lists leave the attributes out.
+    let complete_summary = shared.deps.sessions.read_conversation_summary(summary.id, None);
+    let summary = &with_deadline(CALL_DEADLINE, "sessions", complete_summary).await?;
+    // The staff's own notes about a visitor are not part of the visitor's data.
+    let state = v1::ConversationState {
+        tags: Vec::new(),
+        alarms: Vec::new(),
+        due_times: Vec::new(),
+        extra_priority_minutes: 0,
+        ..summary_to_conversation_state(summary, Audience::Internal)
+    };
+    send(v1::ExportVisitorPage { conversation: Some(state), ..Default::default() }).await?;
+    let mut next_page = Some(Seq::ZERO);
+    while let Some(after) = next_page {
+        let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Public, after);
+        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        for events in page.events.chunks(EVENTS_PER_PAGE) {
+            send(v1::ExportVisitorPage { events: events.to_vec(), ..Default::default() }).await?;
+        }
+        next_page = page.next_page;
+    }
+    let filter = AttachmentFilter::InConversation(summary.id);
+    let files = shared.deps.desk.list_attachment_records(&summary.site, filter);
+    for file in with_deadline(CALL_DEADLINE, "desk", files).await? {
+        if file.state.is_available() {
+            send_file_pages(shared, file, pages).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Sends a file's description, and then one page for each chunk of the file store.
+async fn send_file_pages(
+    shared: &ApiState,
+    file: AttachmentRecord,
+    pages: &ExportPageSender,
+) -> Result<(), ApiError> {
+    let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
+    let chunks = open_attachment(shared, &file).await?;
+    let attachment = Some(attachment_to_proto(file));
+    send(v1::ExportVisitorPage { attachment, ..Default::default() }).await?;
+    let Some(mut chunks) = chunks else { return Ok(()) };
+    let unreadable = |_| ApiError::unavailable("the attachment store is unavailable");
+    while let Some(chunk) = chunks.try_next().await.map_err(unreadable)? {
+        let attachment_content = chunk.to_vec();
+        send(v1::ExportVisitorPage { attachment_content, ..Default::default() }).await?;
+    }
+    Ok(())
+}
+
+fn caller_disconnected_error() -> ApiError {
+    ApiError::unavailable("the caller has disconnected")
+}
+
+fn attachment_to_proto(file: AttachmentRecord) -> v1::Attachment {
+    v1::Attachment {
+        id: file.id.to_string(),
+        name: file.file_name,
+        media_type: file.media_type,
+        size: file.size_bytes,
+    }
+}

@@ -1,0 +1,74 @@
+//! Serves the methods of the schema over gRPC. This module allows nothing.
+
+use super::ApiState;
+use super::calls::{Answer, answer_call, max_request_bytes};
+use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_traces::trace_grpc_call;
+use crate::admission::http_error::HttpError;
+use crate::admission::peer_address::PeerAddress;
+use axum::Router;
+use axum::extract::Request;
+use axum::http::{StatusCode, header};
+use axum::middleware::from_fn;
+use axum::response::{IntoResponse, Response};
+use axum::routing::post;
+use bytes::Bytes;
+use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_proto::raw_codec::RawCodec;
+use frontdesk_rpc::ApiError;
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt as _, TryStreamExt as _};
+use std::sync::Arc;
+use tonic::Status;
+use tonic::server::Grpc;
+use tower::service_fn;
+
+pub(crate) fn grpc_routes(gateway: &Arc<ApiState>) -> Router {
+    let add_route = |router: Router, method: &'static ApiMethod| {
+        let gateway = gateway.clone();
+        router.route(&method.grpc_path, post(move |request| serve_method(gateway, method, request)))
+    };
+    gateway.methods.iter().fold(Router::new(), add_route).route_layer(from_fn(trace_grpc_call))
+}
+
+async fn serve_method(
+    gateway: Arc<ApiState>,
+    method: &'static ApiMethod,
+    request: Request,
+) -> Response {
+    // Any web page can send other media types, without asking the gateway first.
+    let content_type = request.headers().get(header::CONTENT_TYPE);
+    if !content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
+        let error = ApiError::InvalidArgument("the Content-Type must be application/grpc".into());
+        return HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error).into_response();
+    }
+    let service = service_fn(move |request| answer_message(gateway.clone(), method, request));
+    let mut grpc =
+        Grpc::new(RawCodec::default()).max_decoding_message_size(max_request_bytes(method));
+    // On the wire, a single answer is a stream of one message.
+    grpc.server_streaming(service, request).await.into_response()
+}
+
+async fn answer_message(
+    gateway: Arc<ApiState>,
+    method: &'static ApiMethod,
+    request: tonic::Request<Bytes>,
+) -> Result<tonic::Response<BoxStream<'static, Result<Bytes, Status>>>, Status> {
+    let (metadata, extensions, request) = request.into_parts();
+    let peer = extensions.get::<PeerAddress>().copied().unwrap_or_default();
+    let headers = metadata.into_headers();
+    match answer_call(&gateway, method, peer, &headers, || Ok(request.into())).await? {
+        Answer::Message(answer) => {
+            Ok(tonic::Response::new(stream::iter([Ok(answer.into())]).boxed()))
+        }
+        Answer::Stream(stream) => {
+            let messages = stream.messages.map_ok(Bytes::from);
+            let messages = messages.map_err(|error| Status::from(CallRefusal::from(error)));
+            let mut response = tonic::Response::new(messages.boxed());
+            if let Some(download) = stream.download {
+                response.extensions_mut().insert(download);
+            }
+            Ok(response)
+        }
+    }
+}

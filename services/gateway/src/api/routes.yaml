@@ -1,0 +1,263 @@
+# The frame of the OpenAPI document, and the routes that are not methods of the schema. openapi.rs
+# adds the methods, the schemas, the parameters in paths and the errors.
+openapi: 3.1.0
+info:
+  title: Frontdesk
+  version: "1"
+  license: {name: Apache-2.0, identifier: Apache-2.0}
+  description: >-
+    The HTTP routes of a gateway. Those with a tag are methods of the schema in proto/frontdesk/v1,
+    and also exist over gRPC. Their bodies use the ProtoJSON mapping, and they refuse unknown fields
+    and parameters.
+components:
+  securitySchemes:
+    bearer: {type: http, scheme: bearer, description: "A token, or an API key as it is."}
+  responses:
+    Error:
+      description: >-
+        The request is malformed (400), has no valid token (401), is not allowed (403), names
+        nothing that exists (404), has a body that made no progress for 10 s (408), does not fit the
+        present state (409) or is too large (413). After 429 and 503, wait for Retry-After seconds.
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/Error"}}
+paths:
+  /v1/ws:
+    get:
+      summary: Opens a WebSocket
+      description: The client sends its token in Hello, never in the URL.
+      parameters:
+        - name: Sec-WebSocket-Protocol
+          in: header
+          description: Binary messages with Protobuf, or text messages with JSON.
+          schema: {type: string, enum: [frontdesk.v1.proto, frontdesk.v1.json]}
+      responses:
+        "101": {description: The connection is now a WebSocket.}
+  /v1/frames:
+    post:
+      summary: Carries the chat protocol where WebSockets are blocked
+      description: >-
+        Each request is a connection of its own, so any gateway can serve it. Subscriptions end with
+        the request. Without parameters, the response ends when all requests are answered and all
+        missed events are sent. With `wait` it is a poll, and also waits until a frame follows the
+        Welcome. With `Accept: text/event-stream` it is a stream: it has pings that need no answer,
+        sends Reconnect after 300 s and ends 5 s later. Agents are online only while they poll or
+        stream. A poll subscribes an agent to all assigned conversations, from the start if Hello
+        has no cursor for them. If a web page calls, the site must allow its origin.
+      parameters:
+        - name: wait
+          in: query
+          description: "Seconds to wait for news: 1 to 30. For a stream: seconds until Reconnect, 1 to 300."
+          schema: {type: integer, minimum: 1, maximum: 300}
+        - name: known_offers
+          in: query
+          description: >-
+            For an agent's poll: the ids of the offers that the client has, separated by commas; at
+            most 100. The poll sends all other open offers, and OfferRemovedPush for those that have
+            ended.
+          schema: {type: string}
+      requestBody:
+        description: A batch that begins with Hello. Browsers send `text/plain` without a preflight.
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/ClientBatch"}}
+          text/plain: {schema: {type: string}}
+      responses:
+        "200":
+          description: >-
+            One ServerBatch a line, or an event. A refused Hello, a malformed batch and a draining
+            gateway also have this status: the last frame is then ConnectionClosing.
+          content:
+            application/x-ndjson: {schema: {$ref: "#/components/schemas/ServerBatch"}}
+            text/event-stream: {}
+  /v1/conversations/{id}/attachments:
+    post:
+      summary: Uploads a file to an open conversation
+      security: &bearer [{bearer: []}]
+      parameters:
+        - name: X-File-Name
+          in: header
+          description: The file name in percent-encoded UTF-8. Folders are removed.
+          schema: {type: string}
+      requestBody:
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "201":
+          description: The file is stored. Send its id in a message within an hour, or it is deleted.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Attachment"}}
+  /v1/attachments/{id}:
+    get:
+      summary: Downloads a file
+      security: *bearer
+      responses:
+        "200":
+          description: The file. Browsers save it and never display it.
+          content: {application/octet-stream: {}}
+  /v1/conversations/{id}/transcript:
+    get:
+      summary: Returns a whole conversation as the caller may see it
+      security: *bearer
+      parameters:
+        - {name: format, in: query, schema: {type: string, enum: [json, text], default: json}}
+        - name: time_zone
+          in: query
+          description: The time zone of the format `text`, such as Europe/Berlin.
+          schema: {type: string, default: UTC}
+      responses:
+        "200":
+          description: The conversation and all its events.
+          content:
+            text/plain: {}
+            application/json:
+              schema:
+                type: object
+                properties:
+                  conversation: {$ref: "#/components/schemas/ConversationState"}
+                  events: {type: array, items: {$ref: "#/components/schemas/Event"}}
+  /v1/widget/{key}:
+    get:
+      summary: Returns the public settings of a site's widget
+      description: >-
+        `key` is the site's public key. Any page may read the settings. The gateway notes the origin
+        of the page, and nothing about the visitor. Browsers may cache the answer for a minute.
+      responses:
+        "200":
+          description: At most 16 KiB. The handbook describes appearance, texts and invitations.
+          content: &json {application/json: {schema: {type: object}}}
+        "304": &unchanged {description: Nothing has changed since the given ETag.}
+  /v1/images/{image}:
+    get:
+      summary: Returns a site's logo or team picture
+      description: Any page may show it. The content of an id from UploadImage never changes.
+      responses:
+        "200": &image {description: "A PNG, JPEG or WebP file.", content: {image/*: {}}}
+  /v1/sites/{site}/agents/{agent}/picture:
+    get:
+      summary: Returns the picture of an agent
+      description: Browsers keep it for 5 minutes.
+      responses:
+        "200": *image
+        "204": {description: "The agent has no picture, is disabled, or does not exist."}
+  /v1/mail:
+    post:
+      summary: Hands one incoming mail to the site of the API key
+      description: >-
+        The key needs the scope `mail`. Repeating a request is harmless. Return the mail to its
+        sender after 413 and 422, and try again after any other error. Of a mail above 25 MiB, only
+        the beginning is read.
+      security: *bearer
+      requestBody:
+        content:
+          message/rfc822: {schema: {type: string, format: binary}}
+      responses:
+        "200": {description: The mail is handled. `outcome` says how., content: *json}
+  /v1/unsubscribe/{site}/{token}:
+    get:
+      summary: Asks the recipient of a mail whether to unsubscribe
+      responses:
+        "200": {description: A page with a button., content: {text/html: {}}}
+    post:
+      summary: Stops automatic mails to the address of the token (RFC 8058)
+      responses:
+        "200": {description: The confirmation., content: {text/html: {}}}
+  /mailbox/:
+    get:
+      summary: Shows the mails of `frontdesk dev` without an SMTP server
+      responses:
+        "200": {description: The mailbox., content: {text/html: {}}}
+    post:
+      summary: Takes a customer's mail from a form of the mailbox
+      responses:
+        "303": {description: The mail was received.}
+  /auth/methods:
+    get:
+      summary: Lists the ways in which agents and supervisors can sign in
+      responses:
+        "200": {description: "`password` is a boolean. `oidc` is null, or has `label` and `start`.", content: *json}
+  /auth/oidc/start:
+    get:
+      summary: Sends a browser to the OpenID provider
+      description: Starts the authorization code flow with PKCE. A cookie keeps its state for 10 minutes.
+      parameters:
+        - name: page
+          in: query
+          description: The page to which the browser returns after the sign-in.
+          schema: {type: string, enum: [console, supervisor, admin]}
+        - {name: site, in: query, description: Allows only this site., schema: {type: string}}
+      responses:
+        "303":
+          description: >-
+            Redirects to the provider. Redirects back to the page if the provider is unavailable or
+            this address has started too many sign-ins.
+  /auth/oidc/callback:
+    get:
+      summary: Receives browsers that return from the OpenID provider
+      parameters:
+        - {name: code, in: query, description: The authorization code., schema: {type: string}}
+        - {name: state, in: query, description: Must match the cookie., schema: {type: string}}
+        - {name: iss, in: query, description: The provider's issuer URL., schema: {type: string}}
+        - {name: error, in: query, description: Set if there is no code., schema: {type: string}}
+      responses:
+        "303":
+          description: >-
+            Redirects to the page that started the sign-in. The fragment is `#sign-in=ok`, or has
+            the reason for the refusal.
+  /auth/oidc/token:
+    post:
+      summary: Issues a token after a sign-in with the OpenID provider
+      description: >-
+        Works once, within one minute after the sign-in, and only for pages of the gateway. The
+        browser must send the sign-in ticket, which is a cookie.
+      responses:
+        "200":
+          description: The token.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Token"}}
+  /livez:
+    get:
+      summary: Reports whether the process is running
+      responses:
+        "200": {description: It is., content: {text/plain: {}}}
+  /readyz:
+    get:
+      summary: Reports whether the process can serve clients
+      responses:
+        "200": {description: It can., content: {text/plain: {}}}
+        "503": {description: The body names the part that cannot., content: {text/plain: {}}}
+  /openapi.json:
+    get:
+      summary: Returns this description
+      responses:
+        "200": {description: An OpenAPI 3.1 document., content: *json}
+  /:
+    get:
+      summary: Redirects to the demo shop if there is one, otherwise to the agent console
+      responses:
+        "307": {description: The header Location contains the address.}
+  /demo/config.json:
+    get:
+      summary: Returns the configuration of the demo shop's widget
+      responses:
+        "200": {description: The site's public key., content: *json}
+  /widget/{path}:
+    get: &page_file {summary: A file of a page, responses: {"200": {description: The file.}, "304": *unchanged}}
+  /console/:
+    get: {summary: The agent console, responses: &page {"200": {description: The page., content: {text/html: {}}}, "304": *unchanged}}
+  /console/{path}:
+    get: *page_file
+  /supervisor/:
+    get: {summary: The supervisor board, responses: *page}
+  /supervisor/{path}:
+    get: *page_file
+  /admin/:
+    get: {summary: The settings of a site, responses: *page}
+  /admin/{path}:
+    get: *page_file
+  /portal/:
+    get: {summary: The page that the link in a mail opens, responses: *page}
+  /portal/{path}:
+    get: *page_file
+  /demo/:
+    get: {summary: The demo shop, responses: *page}
+  /demo/{path}:
+    get: *page_file

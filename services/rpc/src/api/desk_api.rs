@@ -1,0 +1,119 @@
+//! The one call by which a gateway forwards any method of the public API to the desk, and the table
+//! in which a role finds the handler of a method.
+
+use super::desk::any_desk_route;
+use super::incoming_mail::{decode_base64, encode_base64};
+use crate::ApiError;
+use crate::calls::{CallRoute, role_calls};
+use crate::remote::RemoteDesk;
+use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::principal::Principal;
+use frontdesk_proto::method::UnaryRequest;
+use frontdesk_proto::v1;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use prost::Message as _;
+use serde::{Deserialize, Serialize};
+use std::collections::HashMap;
+use std::time::Duration;
+
+/// A call that has passed the rules of its method. It has no `Debug`, because it contains secrets.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct ForwardedCall {
+    /// The method's gRPC path.
+    pub method: String,
+    /// The request as Protobuf.
+    #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    pub request: Vec<u8>,
+    pub caller: Principal,
+    pub author: AuditAuthor,
+    /// The action that the method's rules name.
+    pub audit_action: Option<AuditAction>,
+    /// The same in each attempt of a call, so that a repetition creates no second secret.
+    pub random_bytes: [u8; 32],
+    pub timeout: Duration,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ForwardedAnswer {
+    /// The answer as Protobuf.
+    #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    Message(Vec<u8>),
+    /// Errors between roles travel in headers, where these would not fit.
+    InvalidFields(Vec<v1::FieldProblem>),
+}
+
+impl ForwardedAnswer {
+    pub fn into_result(self) -> Result<Vec<u8>, ApiError> {
+        match self {
+            Self::Message(answer) => Ok(answer),
+            Self::InvalidFields(problems) => Err(ApiError::InvalidFields(problems)),
+        }
+    }
+}
+
+fn forwarding_route(call: &ForwardedCall) -> CallRoute {
+    let route = any_desk_route().with_deadline(call.timeout);
+    if call.audit_action.is_some() { route.expiring_cached_answers() } else { route }
+}
+
+role_calls! {
+    "frontdesk.internal.v1.DeskApi", RemoteDesk;
+    pub trait DeskApi {
+        async fn answer_forwarded_call(call: ForwardedCall) -> ForwardedAnswer
+            => forwarding_route(&call);
+    }
+}
+
+type EncodedAnswer<Error> = BoxFuture<'static, Result<Vec<u8>, Error>>;
+type EncodedHandler<Call, Error> = dyn Fn(Call, Vec<u8>) -> EncodedAnswer<Error> + Send + Sync;
+
+/// The methods with a single answer that a role implements. `Call` is what a handler needs besides
+/// its request.
+pub struct ApiHandlers<Call, Error = ApiError>(
+    HashMap<&'static str, Box<EncodedHandler<Call, Error>>>,
+);
+
+impl<Call, Error> Default for ApiHandlers<Call, Error> {
+    fn default() -> Self {
+        Self(HashMap::new())
+    }
+}
+
+impl<Call: Send + 'static, Error: From<ApiError> + 'static> ApiHandlers<Call, Error> {
+    /// The type of the handler's request selects the method.
+    pub fn add<R, F, E>(&mut self, handler: fn(Call, R) -> F)
+    where
+        R: UnaryRequest,
+        F: Future<Output = Result<R::Answer, E>> + Send + 'static,
+        E: Into<Error>,
+    {
+        let answer = move |call, request: Vec<u8>| {
+            let answer = async move {
+                let request = decode_api_request(&request)?;
+                Ok(handler(call, request).await.map_err(Into::into)?.encode_to_vec())
+            };
+            answer.boxed()
+        };
+        self.0.insert(R::PATH, Box::new(answer));
+    }
+
+    /// `method` is a gRPC path.
+    pub fn find_handler(&self, method: &str) -> Option<&EncodedHandler<Call, Error>> {
+        self.0.get(method).map(Box::as_ref)
+    }
+}
+
+pub fn decode_api_request<R: prost::Message + Default>(request: &[u8]) -> Result<R, ApiError> {
+    R::decode(request).map_err(|error| ApiError::InvalidArgument(error.to_string()))
+}
+
+/// The number of entries that a page may have. A request for 0 gets `default`.
+pub fn resolve_page_limit(requested: u32, default: u32, max: u32) -> Result<u32, ApiError> {
+    match requested {
+        0 => Ok(default),
+        n if n <= max => Ok(n),
+        _ => Err(ApiError::InvalidArgument(format!("a page has at most {max} entries"))),
+    }
+}

@@ -1,0 +1,1 @@
+export default { test: { setupFiles: "../../proto/clients/typescript/src/testing/setup.ts" } };

@@ -1,0 +1,34 @@
+//! Tests that a call with a misspelt field or an invalid document is refused and changes nothing.
+
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::Error;
+use frontdesk_tests::server::TestServer;
+use frontdesk_tests::test_connection::{TestConnection, message_texts};
+use serde_json::json;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_call_names_its_field_and_changes_nothing() {
+    let server = TestServer::start().await;
+    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
+    let chat = visitor.start_conversation("Keep this").await;
+    let (supervisor, visitor_id) = (server.supervisor().await, chat.visitor.unwrap_or_default().id);
+    let configuration = supervisor.call_json("GetConfiguration", json!({})).await;
+    let invalid_document = "title: New\nqueues: [{ name: a, slots_per_chat: 500 }]";
+    for (method, request, field) in [
+        ("EraseVisitor", json!({ "visitor": visitor_id, "dryrun": true }), "dryrun"),
+        ("ApplyConfiguration", json!({ "document": "title: New", "dry-run": true }), "dry-run"),
+        ("ApplyConfiguration", json!({ "document": invalid_document }), "queues"),
+        ("TryRules", json!({ "document": invalid_document }), "queues"),
+        ("CreateApiKey", json!({ "bot": "Bot", "scope": ["API_KEY_SCOPE_READ"] }), "scope"),
+        ("CreateApiKey", json!({ "bot": "Bot", "scopes": ["READ"] }), "scopes"),
+        ("SearchConversations", json!({ "tags": "late" }), "tags"),
+    ] {
+        let answer = supervisor.call_over_http(method, request).await;
+        assert_eq!(answer.status, 400, "{method}: {}", answer.body_text());
+        let error: Error = answer.parse_json_body();
+        assert!(error.problems.iter().any(|problem| problem.field.starts_with(field)), "{error:?}");
+    }
+    assert_eq!(message_texts(&visitor.read_history(&chat.conversation_id).await), ["Keep this"]);
+    assert_eq!(supervisor.call_json("GetConfiguration", json!({})).await, configuration);
+    assert_eq!(supervisor.call_json("ListApiKeys", json!({})).await, json!({}));
+}

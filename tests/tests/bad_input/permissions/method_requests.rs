@@ -1,0 +1,122 @@
+//! Builds a request for any method of the schema, and sends it over gRPC.
+
+use super::permission_fixture::{PermissionFixture, STAFF_PASSWORD};
+use bytes::Bytes;
+use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_proto::raw_codec::RawCodec;
+use frontdesk_tests::caller::TestCaller;
+use frontdesk_tests::test_connection::new_uuid;
+use prost::Message as _;
+use prost_reflect::{DynamicMessage, FieldDescriptor};
+use serde_json::{Value, json};
+use tonic::transport::Endpoint;
+use tonic::{Request, Status};
+
+/// Its path names something that does not exist, and its other fields are empty.
+pub(super) fn request_about_nothing(method: &ApiMethod) -> Value {
+    let mut request = json!({});
+    for field in method.descriptor.input().fields() {
+        if method.http_path.contains(&format!("{{{}}}", field.name())) {
+            request[field.json_name()] = missing_id(field.name());
+        }
+    }
+    request
+}
+
+pub(super) fn missing_id(field: &str) -> Value {
+    match field {
+        "version" | "key_id" => json!("999"),
+        "name" => json!("missing"),
+        _ => json!(new_uuid()),
+    }
+}
+
+/// Creates in the first site what the method's fields can name. Returns each field with that id.
+pub(super) async fn create_subjects(
+    fixture: &mut PermissionFixture,
+    method: &ApiMethod,
+) -> Vec<(FieldDescriptor, Value)> {
+    let (auditor, mut subjects) = (fixture.auditor.clone(), Vec::new());
+    for field in method.descriptor.input().fields() {
+        let id = match field.name() {
+            "conversation_id" => json!(fixture.start_assigned_conversation().await),
+            "visitor" | "visitor_id" => {
+                let id = fixture.start_assigned_conversation().await;
+                let block = json!({ "conversationId": id, "reason": "rude", "duration": "60s" });
+                auditor.call_json("BlockVisitor", block).await["visitor"]["id"].take()
+            }
+            "account" => json!(fixture.colleague_id),
+            "token" => {
+                let link = json!({ "account": fixture.colleague_id, "purpose": RESET });
+                auditor.call_json("CreatePasswordLink", link).await["token"].take()
+            }
+            "key_id" => {
+                auditor.call_json("CreateApiKey", new_key_request()).await["key"]["id"].take()
+            }
+            "secret_id" => {
+                auditor.call_json("CreateIdentitySecret", json!({})).await["identitySecret"]["id"]
+                    .take()
+            }
+            "name" if method.http_path.starts_with("/v1/webhooks/") => {
+                let document = "webhooks: [{ name: crm, url: 'http://127.0.0.1:1' }]";
+                auditor.call_json("ApplyConfiguration", json!({ "document": document })).await;
+                json!("crm")
+            }
+            _ => continue,
+        };
+        subjects.push((field, id));
+    }
+    subjects
+}
+
+const RESET: &str = "PASSWORD_LINK_PURPOSE_RESET";
+
+fn new_key_request() -> Value {
+    json!({ "bot": "Helper", "scopes": ["API_KEY_SCOPE_READ"], "queues": ["sales"] })
+}
+
+/// A request that succeeds for a supervisor, if the method is audited.
+pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Value)]) -> Value {
+    let new_password = "another long password";
+    let mut request = match method.descriptor.name() {
+        "ApplyConfiguration" => json!({ "document": "title: Changed" }),
+        "BlockVisitor" => json!({ "reason": "rude", "duration": "60s" }),
+        "ChangeOwnPassword" => {
+            json!({ "oldPassword": STAFF_PASSWORD, "newPassword": new_password })
+        }
+        "ChangeOwnProfile" => json!({ "name": "Kim" }),
+        "CreateApiKey" => new_key_request(),
+        "CreatePasswordLink" => json!({ "purpose": RESET }),
+        "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
+        "UsePasswordLink" => json!({ "password": new_password }),
+        _ => request_about_nothing(method),
+    };
+    for (field, id) in subjects {
+        request[field.json_name()] = id.clone();
+    }
+    request
+}
+
+pub(super) fn encode_request(method: &ApiMethod, request: &Value) -> Vec<u8> {
+    let message = DynamicMessage::deserialize(method.descriptor.input(), request);
+    message.expect("the request does not fit the schema").encode_to_vec()
+}
+
+/// Waits for the first answer, also of a stream.
+pub(super) async fn call_over_grpc(
+    caller: &TestCaller,
+    method: &ApiMethod,
+    message: Vec<u8>,
+) -> Result<(), Status> {
+    let endpoint = Endpoint::from_shared(caller.gateway.to_string()).expect("invalid address");
+    let mut grpc = tonic::client::Grpc::new(endpoint.connect().await.expect("cannot connect"));
+    grpc.ready().await.expect("the connection has failed");
+    let mut request = Request::new(Bytes::from(message));
+    if !caller.token.is_empty() {
+        let bearer = format!("Bearer {}", caller.token).parse().expect("invalid header value");
+        request.metadata_mut().insert("authorization", bearer);
+    }
+    let path = method.grpc_path.parse().expect("invalid path");
+    let answers = grpc.server_streaming(request, path, RawCodec::default()).await?;
+    answers.into_inner().message().await.map(drop)
+}

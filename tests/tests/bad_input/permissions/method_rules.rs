@@ -1,0 +1,60 @@
+//! Reviews the rules in the schema. The other tests show that the server obeys them; these fail when
+//! a rule opens a method to more callers, or hides it from the audit log, without a decision here.
+
+use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_proto::v1::{ApiKeyScope, Callers};
+use frontdesk_tests::caller::all_methods;
+use http::Method;
+
+/// Fails if `is_selected` accepts a method that is not among the names, which spaces separate.
+#[track_caller]
+fn assert_only(names: &str, is_selected: impl Fn(&ApiMethod) -> bool) {
+    for method in all_methods().iter().filter(|method| is_selected(method)) {
+        let name = method.descriptor.name();
+        assert!(names.split(' ').any(|allowed| allowed == name), "review the rules of {name}");
+    }
+}
+
+#[test]
+fn few_methods_are_open_to_strangers_and_visitors() {
+    assert_only(
+        "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
+         RequestPasswordReset ReadPasswordLink UsePasswordLink",
+        |method| method.rules.callers() == Callers::Anybody,
+    );
+}
+
+#[test]
+fn few_methods_are_open_to_agents_and_their_bots() {
+    let reading =
+        "SearchConversations ListCustomers GetCustomer GetWaitingCount GetCannedReplyUses";
+    let sending = "BlockVisitor CountCannedReplyUse";
+    assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
+    assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
+    let all = format!("{reading} {sending} ChangeOwnProfile ChangeOwnPassword");
+    assert_only(&all, |method| method.rules.callers() == Callers::Staff);
+}
+
+#[test]
+fn keys_for_configuration_and_mail_reach_no_conversations_or_secrets() {
+    assert_only(
+        "GetConfiguration ApplyConfiguration ExplainQueueChoice ListAgents ListQueues",
+        |method| method.rules.scope() == ApiKeyScope::Configure,
+    );
+    assert_only("", |method| method.rules.scope() == ApiKeyScope::Mail);
+}
+
+#[test]
+fn changes_and_reads_of_messages_are_audited() {
+    let without_effect = "ExplainQueueChoice TryRules RebuildSearchIndex SendTestMail";
+    // An image counts once a document names it, a link has its own entry, and a count is anonymous.
+    let harmless = "UploadImage MailPasswordLink CountCannedReplyUse";
+    // Searched names could never be erased from the log. Opening a result is logged.
+    let searches = "SearchConversations";
+    let shows_messages = ["GetConversation", "FollowConversation", "ListRecordedArrivals"];
+    assert_only(&format!("{without_effect} {harmless} {searches}"), |method| {
+        let needs_entry =
+            method.verb != Method::GET || shows_messages.contains(&method.descriptor.name());
+        needs_entry && method.rules.callers() != Callers::Anybody && method.rules.audit.is_none()
+    });
+}

@@ -1,0 +1,158 @@
+//! Tests that every method of the API obeys its rules in the schema, for every kind of caller.
+
+use super::method_requests::{
+    call_over_grpc, create_subjects, encode_request, missing_id, request_about,
+    request_about_nothing,
+};
+use super::permission_fixture::PermissionFixture;
+use super::{CallerRole, ConversationScope, all_key_scopes};
+use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_proto::grpc_error::error_of_status;
+use frontdesk_proto::v1::{ApiKeyScope, Callers, Error, ErrorCode};
+use frontdesk_tests::caller::{TestCaller, all_methods};
+use serde_json::{Value, json};
+
+#[derive(Debug, Clone, Copy)]
+enum CallerKind {
+    Stranger,
+    Person(CallerRole),
+    Key(ApiKeyScope),
+}
+
+/// `None` if the caller may use the method.
+fn expected_refusal(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCode> {
+    let is_allowed = match (caller, method.rules.callers()) {
+        (_, Callers::Anybody) => true,
+        (CallerKind::Stranger, _) => return Some(ErrorCode::Unauthenticated),
+        (CallerKind::Person(role), Callers::Staff) => role != CallerRole::Visitor,
+        (CallerKind::Person(role), _) => role == CallerRole::Supervisor,
+        (CallerKind::Key(scope), _) => {
+            let needed = method.rules.scope();
+            scope == needed || (scope, needed) == (ApiKeyScope::Send, ApiKeyScope::Read)
+        }
+    };
+    (!is_allowed).then_some(ErrorCode::PermissionDenied)
+}
+
+/// `None` if the method's handler has answered, even if it has refused the request's content.
+fn actual_refusal(error: Option<Error>) -> Option<ErrorCode> {
+    let code = error.filter(|error| error.reason != "wrong_password")?.code();
+    let by_handler =
+        [ErrorCode::InvalidArgument, ErrorCode::NotFound, ErrorCode::FailedPrecondition];
+    (!by_handler.contains(&code)).then_some(code)
+}
+
+async fn error_over_http(caller: &TestCaller, method: &ApiMethod, request: Value) -> Option<Error> {
+    let answer = caller.call_over_http(method.descriptor.name(), request).await;
+    (answer.status != 200).then(|| answer.parse_json_body())
+}
+
+async fn error_over_grpc(
+    caller: &TestCaller,
+    method: &ApiMethod,
+    message: Vec<u8>,
+) -> Option<Error> {
+    let status = call_over_grpc(caller, method, message).await.err()?;
+    Some(error_of_status(&status).unwrap_or_else(|| panic!("{}: {status}", method.grpc_path)))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_method_admits_only_its_callers() {
+    let fixture = PermissionFixture::start().await;
+    let mut callers = Vec::new();
+    for role in [CallerRole::Visitor, CallerRole::Agent, CallerRole::Supervisor] {
+        let token = fixture.caller_token(role, ConversationScope::Own);
+        callers.push((CallerKind::Person(role), token.to_owned()));
+    }
+    for scope in all_key_scopes() {
+        let key = fixture.create_key(scope).await;
+        let tokens = [fixture.sign_in_with_key(&key).await, key];
+        callers.extend(tokens.map(|token| (CallerKind::Key(scope), token)));
+    }
+    let wrong_key = format!("{}0", fixture.create_key(ApiKeyScope::Send).await);
+    callers
+        .extend(["", "nonsense", &wrong_key].map(|token| (CallerKind::Stranger, token.to_owned())));
+
+    let mut mismatches = Vec::new();
+    for method in all_methods() {
+        for (kind, token) in &callers {
+            let (caller, request) = (fixture.server.caller(token), request_about_nothing(method));
+            let over_grpc =
+                error_over_grpc(&caller, method, encode_request(method, &request)).await;
+            let over_http = error_over_http(&caller, method, request).await;
+            let actual = [over_grpc, over_http].map(actual_refusal);
+            if actual != [expected_refusal(method, *kind); 2] {
+                mismatches.push(format!("{} for {kind:?}: {actual:?}", method.grpc_path));
+            }
+        }
+    }
+    assert!(mismatches.is_empty(), "{mismatches:#?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_sites_supervisor_is_answered_as_if_nothing_existed() {
+    let mut fixture = PermissionFixture::start().await;
+    let token = fixture.caller_token(CallerRole::Supervisor, ConversationScope::OtherSite);
+    let outsider = fixture.server.caller(token);
+    for method in all_methods().iter().filter(|m| m.rules.callers() != Callers::Anybody) {
+        let existing = create_subjects(&mut fixture, method).await;
+        let missing: Vec<_> =
+            existing.iter().map(|(field, _)| (field.clone(), missing_id(field.name()))).collect();
+        let mut answers = Vec::new();
+        for subjects in [&existing, &missing].into_iter().filter(|subjects| !subjects.is_empty()) {
+            let request = request_about(method, subjects);
+            let mut text =
+                outsider.call_over_http(method.descriptor.name(), request).await.body_text();
+            for (_, id) in missing.iter().chain(&existing) {
+                text = text.replace(id.as_str().expect("the id is no text"), "ID");
+            }
+            answers.push(text);
+        }
+        assert_eq!(answers.first(), answers.last(), "{}", method.grpc_path);
+    }
+    for list in ["ListApiKeys", "ListVisitorBlocks", "ListIdentitySecrets", "ListConversations"] {
+        assert_eq!(outsider.call_json(list, json!({})).await, json!({}), "{list}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_method_writes_the_audit_entry_that_it_declares() {
+    let mut fixture = PermissionFixture::start().await;
+    let token = fixture.caller_token(CallerRole::Supervisor, ConversationScope::SameSite);
+    let supervisor = fixture.server.caller(token);
+    let mut methods: Vec<_> = all_methods().iter().collect();
+    // A new password ends the caller's token.
+    methods.sort_by_key(|method| method.descriptor.name() == "ChangeOwnPassword");
+    for method in methods {
+        let request = request_about(method, &create_subjects(&mut fixture, method).await);
+        fixture.read_new_audit_actions().await;
+        let error = error_over_http(&supervisor, method, request).await;
+        let logged = fixture.read_new_audit_actions().await;
+        let is_as_declared = match &method.rules.audit {
+            Some(audit) => logged.contains(&audit.action),
+            None => logged.is_empty(),
+        };
+        assert!(is_as_declared, "{} has logged {logged:?}: {error:?}", method.grpc_path);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_method_refuses_an_unknown_field_and_names_it() {
+    /// Field 999 with the value 1.
+    const UNKNOWN_FIELD: [u8; 3] = [0xb8, 0x3e, 1];
+    let fixture = PermissionFixture::start().await;
+    for method in all_methods() {
+        let mut request = request_about_nothing(method);
+        let message = [encode_request(method, &request), UNKNOWN_FIELD.into()].concat();
+        request["misspelt"] = json!(true);
+        for (error, name) in [
+            (error_over_grpc(&fixture.auditor, method, message).await, "999"),
+            (error_over_http(&fixture.auditor, method, request).await, "misspelt"),
+        ] {
+            let error = error.unwrap_or_default();
+            let is_named =
+                error.code() == ErrorCode::InvalidArgument && error.message.contains(name);
+            assert!(is_named, "{}: {error:?}", method.grpc_path);
+        }
+    }
+}
