@@ -18,9 +18,10 @@ ENVIRONMENT = {name: text for name, text in os.environ.items() if not name.start
 ENVIRONMENT["FRONTDESK_GATEWAY__UNLIMITED_NETWORKS"] = '["127.0.0.1"]'
 OPTIONS = [
     *("--checks", "not_a_server_error,response_schema_conformance"),
-    *("--max-time", "60", "--max-examples", "25", "--request-timeout", "30"),
+    *("--max-time", "120", "--max-examples", "25", "--request-timeout", "30"),
     *("--generation-database", "none", "--suppress-health-check", "all"),
 ]
+schemathesis.serializer.alias("message/rfc822", "application/octet-stream")
 
 
 def sign_in(ready):
