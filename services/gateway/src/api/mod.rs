@@ -57,6 +57,7 @@ pub(crate) fn routes(shared: Arc<ApiState>) -> RouteList {
     let methods = Arc::new(HttpMethods::new(&shared));
     let mut routes = RouteList::untraced()
         .add_get_route("/openapi.json", openapi::serve_openapi)
+        .add_get_route("/schemas/site.json", openapi::serve_site_schema)
         .merge(RouteList::traced().add_post_route("/v1/mail", incoming_mail::serve_incoming_mail))
         .with_state(shared);
     // The router cannot tell `/{name}:test` from `/{name}:retry`, so `HttpMethods` chooses.

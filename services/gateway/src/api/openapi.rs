@@ -4,6 +4,7 @@
 use crate::admission::http_error::HttpError;
 use axum::http::header;
 use axum::response::IntoResponse;
+use frontdesk_core::site::schema::SITE_SCHEMA;
 use frontdesk_proto::api_methods::{ApiMethod, SchemaError, api_methods};
 use frontdesk_proto::v1::Callers;
 use frontdesk_rpc::ApiError;
@@ -25,6 +26,11 @@ pub fn openapi_document() -> Result<&'static str, SchemaError> {
 pub(super) async fn serve_openapi() -> Result<impl IntoResponse, HttpError> {
     let document = openapi_document().map_err(|error| ApiError::Internal(error.0))?;
     Ok(([(header::CONTENT_TYPE, "application/json")], document))
+}
+
+pub(super) async fn serve_site_schema() -> impl IntoResponse {
+    static JSON: LazyLock<String> = LazyLock::new(|| SITE_SCHEMA.to_string());
+    ([(header::CONTENT_TYPE, "application/json")], JSON.as_str())
 }
 
 fn build_document() -> Result<Value, SchemaError> {

@@ -122,7 +122,7 @@ paths:
         of the page, and nothing about the visitor. Browsers may cache the answer for a minute.
       responses:
         "200":
-          description: At most 16 KiB. The handbook describes appearance, texts and invitations.
+          description: At most 16 KiB. The section `widget` of the site's document, and its greetings.
           content: &json {application/json: {schema: {type: object}}}
         "304": &unchanged {description: Nothing has changed since the given ETag.}
   /v1/images/{image}:
@@ -229,6 +229,11 @@ paths:
       summary: Returns this description
       responses:
         "200": {description: An OpenAPI 3.1 document., content: *json}
+  /schemas/site.json:
+    get:
+      summary: Returns the schema of a site's document, with which editors complete it
+      responses:
+        "200": {description: A JSON Schema., content: *json}
   /:
     get:
       summary: Redirects to the demo shop if there is one, otherwise to the agent console

@@ -261,7 +261,7 @@ async fn transcript_is_complete_and_private() {
 #[tokio::test]
 async fn operator_routes_and_root_answer() {
     let fixture = GatewayFixture::start().await;
-    for path in ["/livez", "/readyz", "/openapi.json"] {
+    for path in ["/livez", "/readyz", "/openapi.json", "/schemas/site.json"] {
         assert_eq!(send_get(&fixture, path, &[]).await.status, StatusCode::OK, "{path}");
     }
     assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "console/");
