@@ -81,7 +81,9 @@ pub(crate) enum FrontdeskCommand {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ReferencePage {
+    SiteSettings,
     ServerSettings,
+    Api,
     Limits,
     Metrics,
     Commands,

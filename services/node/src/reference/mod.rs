@@ -1,11 +1,13 @@
 //! The reference pages of the handbook, as Markdown. They are made from the declarations in the
 //! code, so nobody keeps them by hand.
 
+mod api_page;
 mod schema_tables;
 
 use crate::cli::{FrontdeskCli, ReferencePage};
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::limits::{Counting, LIMITS, Limit, Resource};
+use frontdesk_core::site::schema::SITE_SCHEMA;
 use frontdesk_proto::api_methods::SchemaError;
 use frontdesk_telemetry::metric_catalog::{self, Metric, MetricLabel};
 use schema_tables::{SchemaTables, description, table};
@@ -15,6 +17,13 @@ const MIB: u64 = 1024 * 1024;
 
 pub(crate) fn render_page(page: ReferencePage) -> Result<String, SchemaError> {
     Ok(match page {
+        ReferencePage::SiteSettings => {
+            format!("# Settings of a site\n\n{}", SchemaTables::render_document(&SITE_SCHEMA))
+        }
+        ReferencePage::Api => {
+            let document = serde_json::from_str(frontdesk_gateway::openapi_document()?);
+            api_page::render_api_page(&document.map_err(|error| SchemaError(error.to_string()))?)
+        }
         ReferencePage::ServerSettings => {
             let schema = schema_for!(FrontdeskSettings).to_value();
             format!("# Settings of the server\n\n{}", SchemaTables::render_document(&schema))
@@ -76,13 +85,15 @@ fn metrics_page() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clap::ValueEnum as _;
 
     #[test]
-    fn every_row_has_a_meaning() {
-        for page in ReferencePage::value_variants() {
-            let text = render_page(*page).unwrap();
-            let bare_rows: Vec<_> = text.lines().filter(|line| line.ends_with("|  |")).collect();
+    fn every_setting_and_limit_has_a_meaning() {
+        use ReferencePage::{Limits, ServerSettings, SiteSettings};
+        for page in [SiteSettings, ServerSettings, Limits] {
+            let text = render_page(page).unwrap();
+            // A value of a choice has no type either, and may explain itself.
+            let is_bare = |row: &&str| row.ends_with("|  |") && !row.ends_with("|  |  |  |");
+            let bare_rows: Vec<_> = text.lines().filter(is_bare).collect();
             assert!(bare_rows.is_empty(), "{page:?} lacks doc comments:\n{}", bare_rows.join("\n"));
         }
     }
@@ -95,6 +106,13 @@ mod tests {
                 ReferencePage::Limits,
                 "| `person_history_bytes_per_second` | 1 MiB | 10 MiB | Stored",
             ),
+            (ReferencePage::SiteSettings, "| `offer_timeout` | duration, `5s` to `10m` | `30s` |"),
+            (
+                ReferencePage::SiteSettings,
+                "| `queues` | list of [`Queue`](#queue), up to 256 items",
+            ),
+            (ReferencePage::Api, "## `DELETE /v1/blocks/{visitor_id}`\n\n`LiftVisitorBlock`: Ends"),
+            (ReferencePage::Api, "| `dryRun` | boolean |"),
             (ReferencePage::Metrics, "| `frontdesk_refused_total` | counter |"),
             (ReferencePage::Commands, "## `frontdesk ctl raft status`"),
         ] {

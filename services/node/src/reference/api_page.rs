@@ -1,0 +1,41 @@
+//! Turns the OpenAPI document into Markdown: a section for each route, and one for each type.
+
+use super::schema_tables::{FIELD_COLUMNS, SchemaTables, description, entries, list, table};
+use serde_json::Value;
+
+pub(super) fn render_api_page(document: &Value) -> String {
+    let mut tables = SchemaTables::with_named_types(document, &document["components"]["schemas"]);
+    let mut page = "# API\n".to_owned();
+    for (path, operations) in entries(&document["paths"]) {
+        for (verb, operation) in entries(operations) {
+            page.extend(["\n## `", &verb.to_uppercase(), " ", path, "`\n\n"]);
+            page += &describe_operation(operation, &mut tables);
+        }
+    }
+    page + &tables.render_sections()
+}
+
+fn describe_operation<'a>(operation: &'a Value, tables: &mut SchemaTables<'a>) -> String {
+    let text = |value: &'a Value| value.as_str().unwrap_or_default();
+    let name = text(&operation["operationId"]);
+    let mut rows = Vec::new();
+    for parameter in list(&operation["parameters"]) {
+        let parameter = tables.resolve(parameter);
+        let place = format!("`{}` ({})", text(&parameter["name"]), text(&parameter["in"]));
+        let kind = tables.describe_type(&parameter["schema"], name);
+        rows.push([place, kind, String::new(), description(parameter)]);
+    }
+    let body = &operation["requestBody"]["content"]["application/json"]["schema"];
+    rows.extend(tables.field_rows(tables.resolve(body), name));
+    let meaning = text(operation.get("description").unwrap_or(&operation["summary"]));
+    let mut section = format!("`{name}`: {meaning}\n\n{}\n", table(FIELD_COLUMNS, rows));
+    for (status, answer) in entries(&operation["responses"]).filter(|(key, _)| *key != "default") {
+        section.extend(["- ", status, ": ", &description(tables.resolve(answer))]);
+        for (media_type, content) in entries(&answer["content"]) {
+            let kind = tables.describe_type(&content["schema"], &format!("{name}Answer"));
+            section.extend([" `", media_type, "` ", &kind]);
+        }
+        section.push('\n');
+    }
+    section
+}
