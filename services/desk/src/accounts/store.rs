@@ -6,7 +6,7 @@ use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord}
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::site::AgentAccount;
 use frontdesk_store::desk::{
-    DeskStoreError, Row, Statement, StoreResult, as_json, as_name, confirm_if_unanswered,
+    DeskStoreError, Row, Statement, StoreResult, as_json, as_list, as_name, confirm_if_unanswered,
 };
 use frontdesk_store::sql;
 use std::collections::BTreeMap;
@@ -64,14 +64,15 @@ impl DeskStore {
         account: AgentAccount,
         password_hash: String,
     ) -> StoreResult<()> {
-        let added = self.execute(add_account_statement(&account, &password_hash)).await;
+        let added = self.execute(add_accounts_statement(&[(account.clone(), password_hash)])).await;
         let is_stored =
             async { Ok(self.find_account(&account.site, account.id).await? == Some(account)) };
         confirm_if_unanswered(added, is_stored).await
     }
 
     pub(crate) async fn change_account(&self, account: AgentAccount) -> StoreResult<()> {
-        self.execute(change_account_statement(&account)).await
+        let update = change_accounts_statement(&account.site, std::slice::from_ref(&account));
+        self.execute(update.or_missing("account")).await
     }
 
     /// Replaces only the name. It can therefore not undo a supervisor's change that was stored
@@ -180,35 +181,38 @@ impl DeskStore {
     }
 }
 
-/// The token generation begins at 0.
-pub(crate) fn add_account_statement(account: &AgentAccount, password_hash: &str) -> Statement {
+/// Each account comes with the hash of its password. The token generation begins at 0.
+pub(crate) fn add_accounts_statement(accounts: &[(AgentAccount, String)]) -> Statement {
     let insert = sql!(
         "INSERT INTO accounts (id, site, email, role, profile, disabled, password_hash)
-        VALUES ($1, $2, $3, $4, $5, $6, $7)",
-        account.id,
-        account.site,
-        account.email,
-        as_name(&account.role),
-        as_json(&account.profile),
-        account.disabled,
-        password_hash,
+        SELECT unnest($1::uuid[]), unnest($2::text[]), unnest($3::text[]), unnest($4::text[]),
+            unnest($5::text[]), unnest($6::boolean[]), unnest($7::text[])",
+        as_list(accounts.iter().map(|(account, _)| account.id)),
+        as_list(accounts.iter().map(|(account, _)| &account.site)),
+        as_list(accounts.iter().map(|(account, _)| &account.email)),
+        as_list(accounts.iter().map(|(account, _)| as_name(&account.role))),
+        as_list(accounts.iter().map(|(account, _)| as_json(&account.profile))),
+        as_list(accounts.iter().map(|(account, _)| account.disabled)),
+        as_list(accounts.iter().map(|(_, password_hash)| password_hash)),
     );
     insert.or_taken("account")
 }
 
-/// The token generation rises if the account is disabled or gets another role.
-pub(crate) fn change_account_statement(account: &AgentAccount) -> Statement {
-    let update = sql!(
-        "UPDATE accounts SET role = $3, profile = $4, disabled = $5, generation = generation
-            + CASE WHEN role <> $3 OR ($5 AND NOT disabled) THEN 1 ELSE 0 END
-        WHERE site = $1 AND id = $2",
-        account.site,
-        account.id,
-        as_name(&account.role),
-        as_json(&account.profile),
-        account.disabled,
-    );
-    update.or_missing("account")
+/// The token generation rises if an account is disabled or gets another role.
+pub(crate) fn change_accounts_statement(site: &SiteId, accounts: &[AgentAccount]) -> Statement {
+    sql!(
+        "UPDATE accounts AS a SET role = u.role, profile = u.profile, disabled = u.disabled,
+            generation = a.generation
+                + CASE WHEN a.role <> u.role OR (u.disabled AND NOT a.disabled) THEN 1 ELSE 0 END
+        FROM (SELECT unnest($2::uuid[]) AS id, unnest($3::text[]) AS role,
+            unnest($4::text[]) AS profile, unnest($5::boolean[]) AS disabled) AS u
+        WHERE a.site = $1 AND a.id = u.id /*sqlite AND a.id = $2*/",
+        site,
+        as_list(accounts.iter().map(|account| account.id)),
+        as_list(accounts.iter().map(|account| as_name(&account.role))),
+        as_list(accounts.iter().map(|account| as_json(&account.profile))),
+        as_list(accounts.iter().map(|account| account.disabled)),
+    )
 }
 
 pub(crate) fn revoke_tokens_statement(site: &SiteId, id: AgentId) -> Statement {

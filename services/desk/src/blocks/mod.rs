@@ -3,7 +3,7 @@
 
 pub(crate) mod store;
 #[cfg(test)]
-mod store_tests;
+pub(crate) mod store_tests;
 
 use crate::api::{Call, Handlers};
 use crate::blocks::store::VisitorBlockRemoval;

@@ -13,7 +13,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     visitor_blocks_end_and_are_removed,
 );
 
-fn sample_block(visitor: u128, created_at: u64, ends_at: u64) -> VisitorBlockRecord {
+pub(crate) fn sample_block(visitor: u128, created_at: u64, ends_at: u64) -> VisitorBlockRecord {
     VisitorBlockRecord {
         site: site_id("one"),
         visitor: VisitorId::from_uuid(Uuid::from_u128(visitor)),

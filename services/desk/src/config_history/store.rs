@@ -1,6 +1,6 @@
 //! The table of versions, and the transaction that stores a new one.
 
-use crate::accounts::store::{add_account_statement, change_account_statement};
+use crate::accounts::store::{add_accounts_statement, change_accounts_statement};
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::history::ConfigVersion;
@@ -44,11 +44,11 @@ impl DeskStore {
             as_json(&entry.version),
             entry.document,
         );
-        let mut statements = vec![insert.or_taken("version")];
-        statements.extend(change.changed_accounts.iter().map(change_account_statement));
-        for (account, password_hash) in &change.new_accounts {
-            statements.push(add_account_statement(account, password_hash));
-        }
+        let statements = vec![
+            insert.or_taken("version"),
+            change_accounts_statement(&site.id, &change.changed_accounts),
+            add_accounts_statement(&change.new_accounts),
+        ];
         let written = self.put_site_together_with(site, change.site.version, statements).await;
         let is_stored = async {
             let stored = self.find_config_version(&site.id, Some(entry.version.number)).await?;

@@ -12,6 +12,7 @@ use frontdesk_store::desk::{DeskStoreError, Versioned};
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     config_change_is_stored_whole_or_not_at_all,
+    config_change_stores_each_of_many_accounts,
     config_history_is_limited_by_count_and_bytes,
 );
 
@@ -66,6 +67,19 @@ async fn config_change_is_stored_whole_or_not_at_all(desk: &mut TestStore) {
     assert_eq!(with_hash, Ok(Some((new, "hash".into()))));
     assert_eq!(desk.find_config_version(&one, Some(1)).await, Ok(Some(history_entry)));
     assert_eq!(desk.find_config_version(&site_id("two"), Some(1)).await, Ok(None));
+}
+
+async fn config_change_stores_each_of_many_accounts(desk: &mut TestStore) {
+    add_sites(desk, &["one"]).await;
+    let mut accounts =
+        [(1, "a@b"), (2, "c@d"), (3, "e@f")].map(|(n, at)| sample_account("one", n, at));
+    let new_accounts = accounts.iter().map(|account| (account.clone(), "hash".into())).collect();
+    let added = desk.commit_config_change(ConfigChange { new_accounts, ..sample_change(1) }).await;
+    accounts[0].profile.name = "Renamed".into();
+    (accounts[1].disabled, accounts[1].token_generation) = (true, 1);
+    let change = ConfigChange { changed_accounts: accounts[..2].to_vec(), ..sample_change(2) };
+    assert_eq!((added, desk.commit_config_change(change).await), (Ok(()), Ok(())));
+    assert_eq!(desk.list_accounts(&site_id("one")).await, Ok(accounts.to_vec()));
 }
 
 async fn config_history_is_limited_by_count_and_bytes(desk: &mut TestStore) {

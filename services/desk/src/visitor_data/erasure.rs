@@ -1,5 +1,6 @@
 //! Erases a visitor's data on request, and deletes files.
 
+use super::visitor_search::is_proven_selector;
 use super::{MAX_FAILURES, VisitorDataService};
 use crate::audit;
 use crate::blocks::store::VisitorBlockRemoval;
@@ -17,10 +18,10 @@ impl VisitorDataService {
     pub(super) async fn erase_or_count_visitor_data(
         &self,
         site: &SiteId,
-        visitor: &str,
+        selector: &str,
         author: Option<AuditAuthor>,
     ) -> Result<v1::EraseVisitorResponse, ApiError> {
-        let found = self.find_visitors_with_conversations(site, visitor).await?;
+        let found = self.find_visitors_with_conversations(site, selector).await?;
         let mut response = v1::EraseVisitorResponse {
             visitor_ids: found.keys().map(ToString::to_string).collect(),
             ..Default::default()
@@ -39,7 +40,10 @@ impl VisitorDataService {
                 conversations.len(),
             );
             self.desk.write_audit_entry(entry).await?;
-            self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(*visitor)).await?;
+            // Otherwise a blocked visitor could get free by typing another person's address.
+            if is_proven_selector(selector, conversations) {
+                self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(*visitor)).await?;
+            }
         }
         // Includes conversations that are erased already, because their erasure may be unfinished.
         let erasure = |summary| PendingErasure::of_conversation(summary, ErasedReason::Request);

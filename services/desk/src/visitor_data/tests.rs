@@ -2,14 +2,17 @@
 
 use super::VisitorDataService;
 use super::retention::RetentionProgress;
+use crate::blocks::store_tests::sample_block;
 use crate::service::DeskService;
 use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, start_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditQuery};
-use frontdesk_core::conversation::{Customer, EventBody};
+use frontdesk_core::conversation::{Activity, Command, Customer, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
+use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::at_minute;
 use frontdesk_rpc::Clock as _;
@@ -270,6 +273,8 @@ async fn visitors_are_found_by_id_and_email() {
     };
     assert_eq!(find_ids(" ada@shop.example ").await, Ok(vec![attribute, contact]));
     assert_eq!(find_ids(&visitors[2].to_string()).await, Ok(vec![other]));
+    sessions.provide_contact_email(other, visitors[2], "jürgen@shop.example");
+    assert_eq!(find_ids("jürgen@shop.example").await, Ok(vec![other]));
     let nobody = Err(ApiError::NotFound("visitor".into()));
     assert_eq!(find_ids("eve@shop.example").await, nobody);
     assert_eq!(find_ids(&new_visitor_id().to_string()).await, nobody);
@@ -280,7 +285,7 @@ async fn visitors_are_found_by_id_and_email() {
 async fn only_a_visitors_own_address_selects_conversations() {
     const ADA: &str = "ada@shop.example";
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, [ada, ben, cem, shared]) =
+    let (sessions, [at_home, ada, ben, shared]) =
         (&fixture.sessions, [(); 4].map(|()| new_visitor_id()));
     let signed_in = |visitor, email: &str| {
         let customer = Some(Arc::new(Customer { email: email.into(), ..Customer::default() }));
@@ -289,9 +294,19 @@ async fn only_a_visitors_own_address_selects_conversations() {
     sessions.start_conversation_with(ben, |start| {
         start.attributes.insert("referred_by".into(), ADA.into());
     });
-    sessions.provide_contact_email(signed_in(cem, "cem@shop.example"), cem, ADA);
+    let corrected = sessions.start_conversation(ben, ADA);
+    sessions.provide_contact_email(corrected, ben, ADA);
+    sessions.provide_contact_email(corrected, ben, "ben@shop.example");
+    let with_transcript = sessions.start_conversation(ben, "");
+    let id = "transcript:0".parse().unwrap();
+    let request = Activity::for_staff(id, "transcript_requested", &[("email", ADA)], "requested");
+    let request = Command::RecordActivity(Box::new(request));
+    sessions.role.apply_command(with_transcript, &Origin::System, &request).unwrap();
+    let [with_contact, _] = [(); 2].map(|()| signed_in(at_home, "ada@home.example"));
+    sessions.provide_contact_email(with_contact, at_home, ADA);
     sessions.start_conversation(shared, "dora@shop.example");
     let expected = [
+        with_contact,
         signed_in(ada, "ada@former.example"),
         signed_in(ada, ADA),
         sessions.start_conversation(shared, ADA),
@@ -299,6 +314,28 @@ async fn only_a_visitors_own_address_selects_conversations() {
     ];
     let found = fixture.service.find_visitor_conversations(&demo_site_id(), ADA).await.unwrap();
     assert_eq!(Vec::from_iter(found.values().flatten().map(|summary| summary.id)), expected);
+}
+
+#[tokio::test]
+async fn erasure_by_a_claimed_address_lifts_no_block() {
+    const ADA: &str = "ada@shop.example";
+    let fixture = VisitorDataFixture::new().await;
+    let (store, site) = (&fixture.desk.store, demo_site_id());
+    let [ada, ben] = [(); 2].map(|()| new_visitor_id());
+    let customer = Some(Arc::new(Customer { email: ADA.into(), ..Customer::default() }));
+    fixture.sessions.start_conversation_with(ada, |start| start.customer = customer);
+    fixture.sessions.start_conversation(ben, ADA);
+    for visitor in [ada, ben] {
+        let block = VisitorBlockRecord { site: site.clone(), visitor, ..sample_block(0, 0, 1) };
+        store.put_visitor_block(block).await.unwrap();
+    }
+    let is_blocked =
+        async |id| store.find_visitor_block(&site, id, Timestamp::ZERO).await.unwrap().is_some();
+    for (selector, expected) in [(ADA, [false, true]), (&*ben.to_string(), [false, false])] {
+        let author = Some(operator_author());
+        fixture.service.erase_or_count_visitor_data(&site, selector, author).await.unwrap();
+        assert_eq!([is_blocked(ada).await, is_blocked(ben).await], expected);
+    }
 }
 
 #[tokio::test]

@@ -1,17 +1,18 @@
-//! Finds visitors by id or by e-mail address. Only a visitor's own address selects them, and only a
-//! proven address selects conversations that name another one.
+//! Finds visitors by id or by e-mail address. Only a conversation's current address selects it,
+//! and only a proven address selects conversations that name another one.
 
 use super::VisitorDataService;
 use frontdesk_core::conversation::{
     ContactStatus, ConversationSummary, EMAIL_ATTRIBUTE, EventBody,
 };
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
-use frontdesk_core::mail::transcript::transcript_recipient;
-use frontdesk_core::principal::{Audience, ParticipantKind};
+use frontdesk_core::mail::MailAddress;
+use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// Maximum number of conversations of one visitor: 20 MiB at about 1 KiB each.
 const MAX_VISITOR_CONVERSATIONS: usize = 20_000;
@@ -23,8 +24,6 @@ const FIRST_PAGE: ConversationPageStart =
 /// What a conversation says about an address, from the weakest to the strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum AddressEvidence {
-    /// The visitor gave no address, and had the transcript sent to this one. Selects nothing else.
-    Recipient,
     /// The visitor has typed it. Also selects the visitor's conversations without an address.
     Claimed,
     /// Selects all conversations of the visitor.
@@ -124,39 +123,49 @@ impl VisitorDataService {
         summary: &ConversationSummary,
         email: &str,
     ) -> Result<Option<AddressEvidence>, ApiError> {
-        let signed = summary.customer.as_ref().map(|c| &c.email).filter(|own| !own.is_empty());
-        let proven = summary.mail_address.as_ref().filter(|_| summary.is_address_proven);
-        // A person with a proven address does not become another by typing that one's.
-        if let Some(own) = signed.or(proven) {
-            return Ok(is_same_email(own, email).then_some(AddressEvidence::Proven));
+        if has_proven_address(summary, email) {
+            return Ok(Some(AddressEvidence::Proven));
         }
-        if summary.attributes.get(EMAIL_ATTRIBUTE).is_some_and(|own| is_same_email(own, email)) {
-            return Ok(Some(AddressEvidence::Claimed));
-        }
-        let counts_recipients = summary.has_activities && summary.mail_address.is_none();
-        let has_contact = summary.contact_status == ContactStatus::Provided;
-        let reads_events = (has_contact || counts_recipients) && !summary.erased;
-        let (mut evidence, mut next_page) = (None, reads_events.then_some(Seq::ZERO));
+        // A summary names only an address to which Frontdesk can send.
+        let current = match email.parse::<MailAddress>() {
+            Ok(_) => summary.mail_address.clone(),
+            Err(_) => self.find_last_typed_address(summary).await?,
+        };
+        Ok(current.filter(|own| is_same_email(own, email)).map(|_| AddressEvidence::Claimed))
+    }
+
+    async fn find_last_typed_address(
+        &self,
+        summary: &ConversationSummary,
+    ) -> Result<Option<Arc<str>>, ApiError> {
+        let mut address = summary.attributes.get(EMAIL_ATTRIBUTE).cloned();
+        let has_contact = summary.contact_status == ContactStatus::Provided && !summary.erased;
+        let mut next_page = has_contact.then_some(Seq::ZERO);
         while let Some(after) = next_page {
             let page = self.sessions.scan_event_page(summary.id, Audience::Internal, after).await?;
             for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
-                if let EventBody::ContactProvided(contact) = &event.body
-                    && is_same_email(&contact.email, email)
+                if let EventBody::ContactProvided(contact) = event.body
+                    && !contact.email.is_empty()
                 {
-                    return Ok(Some(AddressEvidence::Claimed));
-                }
-                // The system is the author of a visitor's request.
-                if counts_recipients
-                    && event.by.kind == ParticipantKind::System
-                    && transcript_recipient(&event).is_some_and(|to| is_same_email(to, email))
-                {
-                    evidence = Some(AddressEvidence::Recipient);
+                    address = Some(contact.email);
                 }
             }
             next_page = page.next_page;
         }
-        Ok(evidence)
+        Ok(address)
     }
+}
+
+/// Whether `selector` certainly means the visitor of these conversations.
+pub(super) fn is_proven_selector(selector: &str, conversations: &[ConversationSummary]) -> bool {
+    selector.parse::<VisitorId>().is_ok()
+        || conversations.iter().any(|summary| has_proven_address(summary, selector.trim()))
+}
+
+fn has_proven_address(summary: &ConversationSummary, email: &str) -> bool {
+    let signed = summary.customer.as_ref().map(|customer| &customer.email);
+    let proven = summary.mail_address.as_ref().filter(|_| summary.is_address_proven);
+    signed.into_iter().chain(proven).any(|own| is_same_email(own, email))
 }
 
 fn is_same_email(value: &str, email: &str) -> bool {

@@ -89,13 +89,9 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
     assert_eq!(transcript.header("Reply-To"), "");
     assert_eq!(transcript.header("Auto-Submitted"), "auto-generated");
-    let found = server.run_ctl_json(&["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
-    assert_eq!(found["conversationCount"], 1);
-    // This visitor has an address, so the recipient of the transcript is somebody else.
-    let (mut bob, bob_id) = start_chat(&server, &mut agent, "bob@customer.test", "").await;
-    bob.request_or_panic(request(&bob_id, 5)).await;
-    let found = server.run_ctl_json(&["visitor", "erase", "eve+5@customer.test", "--dry-run"]);
-    assert_eq!(found["conversationCount"], 1);
+    let erase = ["visitor", "erase", "eve+5@customer.test", "--dry-run"];
+    let found = server.try_ctl(&server.supervisor_account(), &erase);
+    found.expect_err("the recipient of a transcript is not the visitor");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,43 +5,70 @@ use super::mail_identity::link_id_of_sender;
 use super::receiver::MailReceiver;
 use super::store::IncomingMailRecord;
 use super::thread_search::FoundThread;
-use super::threads::ThreadEvidence;
+use super::threads::{MailSender, ThreadEvidence};
 use crate::context::store_error_to_api_error;
 use crate::mail::record_activity;
 use frontdesk_core::conversation::{Activity, ConversationSummary};
-use frontdesk_core::ids::ConversationId;
-use frontdesk_core::mail::MailAddress;
+use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_rpc::ApiError;
 
+/// The way from a claimed conversation to the one in which a sender continues it.
+pub(super) struct Link<'a> {
+    pub(super) claimed: &'a ConversationSummary,
+    /// Its record names the linked conversation, and is appended once both show the link.
+    key: ClientMsgId,
+    /// `None` until the link is complete.
+    pub(super) thread: Option<FoundThread>,
+}
+
 impl MailReceiver {
-    /// The evidence is never signed: the claimant may have got our mails at another address before.
-    pub(super) async fn find_linked_threads(
+    pub(super) async fn find_link<'a>(
         &self,
-        claimed: &ConversationSummary,
-        from: &MailAddress,
-    ) -> Result<Vec<FoundThread>, ApiError> {
-        let key = link_id_of_sender(from.as_str(), claimed.id);
-        let record = self.context.store.find_incoming_mail(&claimed.site, &key).await;
-        let linked = record.map_err(store_error_to_api_error)?.map(|record| record.conversation);
-        self.load_threads(Vec::from_iter(linked), ThreadEvidence::Unsigned).await
+        claimed: &'a ConversationSummary,
+        sender: &MailSender<'_>,
+    ) -> Result<Link<'a>, ApiError> {
+        let mut previous = claimed.id;
+        loop {
+            let key = link_id_of_sender(sender.address, previous);
+            let record = self.context.store.find_incoming_mail(&claimed.site, &key).await;
+            let Some(record) = record.map_err(store_error_to_api_error)? else {
+                return Ok(Link { claimed, key, thread: None });
+            };
+            // Never signed: the claimant may have got our mails at another address before.
+            let threads = self.load_threads(vec![record.conversation], ThreadEvidence::Unsigned);
+            let thread = threads.await?.pop();
+            if thread.iter().all(|t| sender.check_for_continuing(&t.as_candidate()).is_some()) {
+                return Ok(Link { claimed, key, thread: thread.filter(|_| record.is_appended) });
+            }
+            // A record never changes its conversation, so an erased one passes the link on.
+            previous = record.conversation;
+        }
+    }
+
+    /// Returns the first conversation that any mail has proposed for the link.
+    pub(super) async fn record_link(
+        &self,
+        link: &Link<'_>,
+        record: IncomingMailRecord,
+    ) -> Result<ConversationId, ApiError> {
+        let (store, now) = (&self.context.store, self.context.clock.now());
+        let stored = store.record_incoming_mail(&link.claimed.site, &link.key, record, now).await;
+        stored.map(|record| record.conversation).map_err(store_error_to_api_error)
     }
 
     /// May be repeated.
-    pub(super) async fn link_conversations(
+    pub(super) async fn complete_link(
         &self,
-        claimed: &ConversationSummary,
-        from: &MailAddress,
+        link: &Link<'_>,
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
         let Some(linked) = self.find_summary(conversation).await? else { return Ok(()) };
-        let context = &self.context;
+        let (context, claimed) = (&self.context, link.claimed);
         record_activity(context, claimed.id, link_activity("continued_in", &linked)).await?;
         record_activity(context, linked.id, link_activity("continued_from", claimed)).await?;
-        let key = link_id_of_sender(from.as_str(), claimed.id);
-        let record = IncomingMailRecord { conversation, is_appended: true };
-        let stored =
-            context.store.record_incoming_mail(&claimed.site, &key, record, context.clock.now());
-        stored.await.map(drop).map_err(store_error_to_api_error)
+        self.record_link(link, IncomingMailRecord { conversation, is_appended: true })
+            .await
+            .map(drop)
     }
 }
 

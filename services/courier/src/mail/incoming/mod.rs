@@ -5,6 +5,8 @@ mod automatic_mail;
 mod html_text;
 mod imap_account;
 mod imap_connection;
+#[cfg(test)]
+mod link_tests;
 mod linked_conversations;
 mod mail_append;
 mod mail_budgets;

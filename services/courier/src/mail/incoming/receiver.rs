@@ -181,33 +181,37 @@ impl MailReceiver {
             threads.extend(self.find_unsigned_threads(&site.id, mail, from).await?);
         }
         let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
-        let claimed = threads.iter().find(is_claimed).map(|thread| &thread.summary);
-        let linked_threads = match claimed {
-            Some(claimed) => self.find_linked_threads(claimed, from).await?,
-            None => Vec::new(),
+        let link = match threads.iter().find(is_claimed) {
+            Some(claimed) => Some(self.find_link(&claimed.summary, &sender).await?),
+            None => None,
         };
-        let own_thread = threads.iter().chain(&linked_threads).find(|t| check_of(t).is_some());
-        let claimed = claimed.filter(|_| own_thread.is_none());
+        let linked_thread = link.as_ref().and_then(|link| link.thread.as_ref());
+        let own_thread = threads.iter().find(|t| check_of(t).is_some()).or(linked_thread);
+        let new_link = link.as_ref().filter(|_| own_thread.is_none());
         if known.is_none()
             && let Some(refusal) = self.find_refusal(&personal, own_thread).await?
         {
             return Ok(refusal);
         }
-        if own_thread.is_none() && claimed.is_none() {
+        if own_thread.is_none() && new_link.is_none() {
             let foreign_thread = threads[..signed_count].first().map(|thread| &thread.summary);
             self.record_refusal(mail, foreign_thread, MailProblem::OtherSender).await?;
         }
         // The conversation is chosen for good before the append, so a repetition finds the same.
         let new_id = || ConversationId::from_uuid(Uuid::now_v7());
         let conversation = own_thread.map_or_else(new_id, |thread| thread.summary.id);
-        let (record, now) =
-            (IncomingMailRecord { conversation, is_appended: false }, self.context.clock.now());
+        let mut record = IncomingMailRecord { conversation, is_appended: false };
+        if let Some(link) = new_link {
+            record.conversation = self.record_link(link, record).await?;
+        }
+        let now = self.context.clock.now();
         let record = store.record_incoming_mail(&site.id, &mail_id, record, now).await;
         let record = record.map_err(store_error_to_api_error)?;
         personal.sender.check = own_thread.and_then(check_of).unwrap_or(sender.check);
+        let claimed = new_link.map(|link| link.claimed);
         let receipt = self.append_mail(&personal, record.conversation, claimed).await?;
-        if let Some(claimed) = claimed {
-            self.link_conversations(claimed, from, record.conversation).await?;
+        if let Some(link) = new_link {
+            self.complete_link(link, record.conversation).await?;
         }
         let appended = IncomingMailRecord { is_appended: true, ..record };
         let stored = store.record_incoming_mail(&site.id, &mail_id, appended, now).await;

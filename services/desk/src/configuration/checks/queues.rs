@@ -48,6 +48,10 @@ pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &S
             if let Some(reason) = ineffectiveness_reason(action, alarm.kind) {
                 problems.refuse("", format!("{name} is not possible: {reason}"));
             }
+            // Only a rule or a question may send several messages.
+            let is_message = |action: &RuleAction| matches!(action, RuleAction::Message(_));
+            let is_repeated = is_message(action) && earlier.iter().any(is_message);
+            problems.refuse_if(is_repeated, "", "message is listed twice");
             check_action(problems, action, earlier, site);
         });
     });

@@ -276,6 +276,7 @@ async fn invalid_documents_are_refused_with_line() {
         (1, "after close", document_with_alarm("on: visitor-lost, after: 1m, do: [close, notify]")),
         (1, "do needs at least one", document_with_alarm("on: visitor-lost, after: 1m, do: []")),
         (1, "notify is listed twice", document_with_alarm("on: visitor-lost, after: 1m, do: [notify, notify]")),
+        (1, "message is listed twice", document_with_alarm("on: long-wait, after: 1m, do: [{ message: { en: x } }, { message: { en: z } }]")),
         (1, "after 1s", document_with_alarm("on: visitor-lost, after: 1s, do: [notify]")),
         (1, "after 0s", document_with_alarm("on: unanswered, after: 0s, do: [notify]")),
         (1, "after 1month", document_with_alarm("on: long-wait, after: 1month, do: [notify]")),

@@ -1,0 +1,79 @@
+//! Tests that all replies to a chat with a claimed address meet in one linked conversation.
+
+use super::IncomingMailService;
+use super::mail_identity::mail_id_of_sender;
+use super::store::IncomingMailRecord;
+use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
+use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::*;
+use frontdesk_rpc::{
+    ApiError, Desk, IncomingMail as _, MailReceipt, RawMail, ShardOwnership, SiteConfig,
+};
+use frontdesk_store::attachments::LocalAttachments;
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::sqlite::DataFolder;
+use std::sync::Arc;
+use uuid::Uuid;
+
+const ADA: &str = "ada@customer.test";
+
+struct DeskWithoutBlocks;
+
+#[async_trait::async_trait]
+impl Desk for DeskWithoutBlocks {
+    async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        Ok(Some(Arc::new(TestSite::default().config)))
+    }
+
+    async fn is_visitor_blocked(
+        &self,
+        _: &SiteId,
+        _: VisitorId,
+        _: Timestamp,
+    ) -> Result<bool, ApiError> {
+        Ok(false)
+    }
+}
+
+#[tokio::test]
+async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasure() {
+    let (temp, clock) = (tempfile::tempdir().unwrap(), TestClock::stopped_at(Timestamp::ZERO));
+    let (roles, folder) = (FakeRoles::new(clock.clone()), DataFolder::lock(temp.path()).unwrap());
+    let deps = CourierDeps {
+        sessions: roles.sessions.clone(),
+        desk: Arc::new(DeskWithoutBlocks),
+        store: DeskDatabase::open_sqlite(&folder, COURIER_SCHEMAS).unwrap(),
+        files: Arc::new(LocalAttachments::open(temp.path().join("files")).unwrap()),
+        clock,
+        owned_shards: ShardOwnership::owning_all_shards(),
+    };
+    let (context, site) = (CourierContext::new(deps, CourierSettings::default()), demo_site());
+    context.store.put_site_if_unchanged(TestSite::default().config, 0).await.unwrap();
+    let (chat, mut start) = (ConversationId::from_uuid(Uuid::now_v7()), start_request("sales"));
+    start.attributes.insert("email".into(), ADA.into());
+    let claimant = Origin::Client(test_principal(UserRole::Visitor, Uuid::now_v7()));
+    roles.sessions.apply_command(chat, &claimant, &Command::Start(start)).unwrap();
+    // The simplest way for a mail to refer to the chat.
+    let record = IncomingMailRecord { conversation: chat, is_appended: true };
+    let answered = mail_id_of_sender(ADA, b"0@x");
+    context.store.record_incoming_mail(&site, &answered, record, Timestamp::ZERO).await.unwrap();
+    let service = IncomingMailService::new(&context).unwrap();
+    let reply = async |number: u32| {
+        let mail = format!("From: {ADA}\nMessage-ID: <{number}@x>\nIn-Reply-To: <0@x>\n\nHello");
+        service.receive_mail(&site, RawMail::from_bytes(mail.into_bytes())).await
+    };
+
+    roles.calls.inject("submit_command", Fault::Unavailable);
+    reply(1).await.unwrap_err();
+    roles.calls.heal();
+    let Ok(MailReceipt::Started(linked)) = reply(2).await else { panic!("nothing was started") };
+    assert_eq!(reply(1).await, Ok(MailReceipt::Continued(linked)));
+
+    let erase = Command::Erase { reason: ErasedReason::Request };
+    roles.sessions.apply_command(linked, &Origin::System, &erase).unwrap();
+    let Ok(MailReceipt::Started(next)) = reply(3).await else { panic!("nothing was started") };
+    assert_eq!(reply(4).await, Ok(MailReceipt::Continued(next)));
+}
