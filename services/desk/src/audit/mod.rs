@@ -277,7 +277,7 @@ mod tests {
         desk.ensure_dev_site().await.unwrap();
         let text = "title: New\nqueues: [{ name: general }]\n";
         let options =
-            crate::configuration::outcome::ApplyOptions { prune: true, expected_version: None };
+            crate::configuration::outcome::ApplyOptions { prune: true, ..Default::default() };
         let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..author_at(1) };
         assert!(
             desk.apply_site_config(&demo_site_id(), text, options, Some(unwritable)).await.is_err()

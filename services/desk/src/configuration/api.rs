@@ -30,8 +30,8 @@ async fn apply_configuration(
 ) -> Result<v1::ApplyConfigurationResponse, DeskError> {
     let v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version } = request;
     let author = (!dry_run).then(|| call.author.clone());
-    let options =
-        ApplyOptions { prune, expected_version: Some(expected_version).filter(|n| *n > 0) };
+    let expected_version = Some(expected_version).filter(|n| *n > 0);
+    let options = ApplyOptions { prune, expected_version, is_by_api_key: call.caller.is_bot };
     let applied = call.desk.apply_site_config(call.site(), &document, options, author).await?;
     if !applied.problems.is_empty() {
         return Err(invalid_document_error(applied.problems).into());
@@ -83,4 +83,35 @@ pub(crate) fn invalid_document_error(problems: Vec<SiteConfigProblem>) -> ApiErr
         field,
     };
     ApiError::InvalidFields(problems.into_iter().map(to_proto).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_api::TestApi;
+
+    #[tokio::test]
+    async fn api_key_gives_no_account_more_access() {
+        let api = TestApi::start().await;
+        let listing = |agents: &str| v1::ApplyConfigurationRequest {
+            document: format!("agents: [{agents}]"),
+            ..Default::default()
+        };
+        let accounts = "{ email: off@a.example, name: A, disabled: true }, \
+                        { email: bot@a.example, name: A, bot: true }";
+        api.call(listing(accounts)).await.unwrap();
+        for (agent, is_refused) in [
+            ("email: new@a.example", true),
+            ("email: new@a.example, bot: true", true),
+            ("email: off@a.example, disabled: false", true),
+            ("email: bot@a.example, bot: false", true),
+            ("email: agent@demo.example, role: supervisor", true),
+            ("email: agent@demo.example, disabled: true", false),
+        ] {
+            let request = listing(&format!("{{ name: A, {agent} }}"));
+            let refusal = api.call_with(request, |call| call.caller.is_bot = true).await.err();
+            let is_forbidden = refusal.map(|error| matches!(error, ApiError::Forbidden(_)));
+            assert_eq!(is_forbidden, is_refused.then_some(true), "{agent}");
+        }
+    }
 }

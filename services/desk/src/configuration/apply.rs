@@ -16,8 +16,9 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteDocument;
-use frontdesk_rpc::{AgentAccount, Clock as _, SiteConfig, SystemClock};
+use frontdesk_rpc::{AgentAccount, ApiError, Clock as _, SiteConfig, SystemClock};
 use frontdesk_store::desk::Versioned;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -61,6 +62,9 @@ impl DeskService {
                 }
                 Err(problems) => return Ok(ApplySiteConfigResult { problems, ..result }),
             };
+            if options.is_by_api_key {
+                refuse_wider_access(&plan, &current.accounts)?;
+            }
             result.change_lines.clone_from(&plan.change_lines);
             let Some(author) = author.as_ref().filter(|_| !plan.change_lines.is_empty()) else {
                 return Ok(result);
@@ -139,6 +143,24 @@ impl DeskService {
         let is_stored = self.commit_unless_outdated(change).await;
         self.clear_caches();
         Ok(is_stored?.then_some(passwords))
+    }
+}
+
+/// A key must never do more than its scopes say. A new bot is refused too, because it has a password.
+fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Result<(), ApiError> {
+    let old_accounts: BTreeMap<_, _> = accounts.iter().map(|old| (&old.email, old)).collect();
+    let gains_access = |new: &&AgentAccount| {
+        old_accounts.get(&new.email).is_none_or(|old| {
+            old.disabled && !new.disabled
+                || old.profile.bot && !new.profile.bot
+                || old.role != new.role && new.role == UserRole::Supervisor
+        })
+    };
+    match plan.new_accounts.iter().chain(&plan.changed_accounts).find(gains_access) {
+        None => Ok(()),
+        Some(AgentAccount { email, .. }) => Err(ApiError::Forbidden(format!(
+            "an API key may not create, enable or promote the account {email}"
+        ))),
     }
 }
 

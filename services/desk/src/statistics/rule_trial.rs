@@ -70,7 +70,7 @@ impl StatisticsService {
             Some(from) => self.parse_statistics_period(Some(from), None)?.0,
             None => self.clock.now() - DEFAULT_PERIOD,
         };
-        let options = ApplyOptions { prune: request.prune, expected_version: None };
+        let options = ApplyOptions { prune: request.prune, ..Default::default() };
         let draft = self.desk.check_draft_site(site, &request.document, options).await?;
         let draft = draft.map_err(invalid_document_error)?;
         let deadline = Instant::now() + MAX_READING_TIME;

@@ -89,7 +89,7 @@ impl VisitorDataFixture {
             .apply_site_config(
                 &demo_site_id(),
                 &text,
-                crate::configuration::outcome::ApplyOptions { prune: true, expected_version: None },
+                crate::configuration::outcome::ApplyOptions { prune: true, ..Default::default() },
                 Some(operator_author()),
             )
             .await

@@ -11,7 +11,7 @@ use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::WebhookState;
 use frontdesk_rpc::{ApiError, WebhookBacklog};
-use serde_json::json;
+use serde_json::{Value, json};
 
 const SECRET_PREFIX: &str = "whsec_";
 const DEFAULT_OVERLAP_SECONDS: u64 = 24 * 3_600;
@@ -73,7 +73,7 @@ async fn test_webhook(
     call: Call,
     request: v1::TestWebhookRequest,
 ) -> Result<v1::TestWebhookResponse, DeskError> {
-    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    let webhook = find_and_audit_webhook(&call, &request.name, json!({})).await?;
     Ok(call.courier.webhooks.send_test_webhook(call.site(), webhook).await?)
 }
 
@@ -81,7 +81,7 @@ async fn retry_webhook(
     call: Call,
     request: v1::RetryWebhookRequest,
 ) -> Result<v1::RetryWebhookResponse, DeskError> {
-    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    let webhook = find_and_audit_webhook(&call, &request.name, json!({})).await?;
     let retried = call.courier.webhooks.retry_webhook(call.site(), webhook.id).await?;
     Ok(v1::RetryWebhookResponse { conversations: count_to_proto(retried) })
 }
@@ -93,7 +93,8 @@ async fn replay_webhook(
     let from = request.from.as_ref().and_then(timestamp_from_proto);
     let from = from.filter(|from| *from <= call.author.at);
     let from = from.ok_or_else(|| ApiError::invalid_field("from", "must be a past time"))?;
-    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    let webhook =
+        find_and_audit_webhook(&call, &request.name, json!({ "from": request.from })).await?;
     call.courier.webhooks.replay_webhook(call.site(), webhook.id, from).await?;
     Ok(v1::ReplayWebhookResponse {})
 }
@@ -102,7 +103,8 @@ async fn skip_webhook(
     call: Call,
     request: v1::SkipWebhookRequest,
 ) -> Result<v1::SkipWebhookResponse, DeskError> {
-    let webhook = find_webhook_with_secret(&call, &request.name).await?;
+    let details = json!({ "all_events": request.all_events });
+    let webhook = find_and_audit_webhook(&call, &request.name, details).await?;
     let skipped =
         call.courier.webhooks.skip_webhook_events(call.site(), webhook.id, request.all_events);
     Ok(v1::SkipWebhookResponse { conversations: count_to_proto(skipped.await?) })
@@ -114,10 +116,16 @@ async fn load_webhooks(call: &Call) -> Result<Vec<WebhookConfig>, DeskError> {
     Ok(site.map(|site| site.value.webhooks).unwrap_or_default())
 }
 
-async fn find_webhook_with_secret(call: &Call, name: &str) -> Result<WebhookConfig, DeskError> {
+/// Only the name of a webhook that exists may reach the audit log, which cannot be erased.
+async fn find_and_audit_webhook(
+    call: &Call,
+    name: &str,
+    details: Value,
+) -> Result<WebhookConfig, DeskError> {
     let webhook =
         load_webhooks(call).await?.into_iter().find(|webhook| webhook.id.as_str() == name);
     let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
+    call.audit(&webhook.id, details).await?;
     if webhook.secrets.oldest_created_at().is_none() {
         return Err(
             ApiError::InvalidState("the webhook has no secret; create one first".into()).into()
@@ -162,7 +170,23 @@ fn count_to_proto(count: u64) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::test_api::TestApi;
     use frontdesk_core::principal::Audience;
+
+    #[tokio::test]
+    async fn only_an_existing_webhook_reaches_the_audit_log() {
+        let api = TestApi::start().await;
+        let document = "webhooks: [{ name: crm, url: 'https://crm.example' }]".into();
+        api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
+        for name in ["kim@example.com", "crm"] {
+            let request = v1::SkipWebhookRequest { name: name.into(), all_events: true };
+            api.call(request).await.unwrap_err();
+        }
+        let query =
+            v1::ListAuditEntriesRequest { action: "skip_webhook".into(), ..Default::default() };
+        let entries = api.call(query).await.unwrap().entries;
+        assert_eq!(entries.iter().map(|entry| &entry.subject).collect::<Vec<_>>(), ["crm"]);
+    }
 
     #[test]
     fn one_stuck_conversation_makes_the_webhook_stuck() {

@@ -14,7 +14,7 @@ use crate::identity::page_origins::{CallingPage, page_refused_error};
 use crate::identity::tokens::VerifiedToken;
 use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
 use axum::http::HeaderMap;
-use frontdesk_core::audit::{AuditAuthor, MAX_SUBJECT_BYTES};
+use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
@@ -29,10 +29,6 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Enough for two tokens.
-const MAX_PUBLIC_REQUEST_BYTES: usize = 32 * 1024;
-/// Enough for a site's document.
-const MAX_REQUEST_BYTES: usize = 4 * 1024 * 1024;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Lets the error of a remote desk arrive before the gateway gives up.
 const TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
@@ -62,32 +58,43 @@ pub(super) struct Call {
     _budget: Option<LimitPermit>,
 }
 
-pub(super) fn max_request_bytes(method: &ApiMethod) -> usize {
-    match method.rules.callers() {
-        Callers::Anybody => MAX_PUBLIC_REQUEST_BYTES,
-        _ => MAX_REQUEST_BYTES,
-    }
+pub(super) enum AdmittedCall {
+    Public(PublicCall),
+    SignedIn(Call),
 }
 
-/// `encode_request` returns the request as Protobuf. Parsing a large body takes long and multiplies
-/// its size, so it runs only when the caller is admitted.
-pub(super) async fn answer_call(
+/// Needs only the headers, so that a stranger cannot make the gateway read a large body.
+pub(super) async fn admit_call(
     gateway: &Arc<ApiState>,
     method: &'static ApiMethod,
     peer: PeerAddress,
     headers: &HeaderMap,
-    encode_request: impl FnOnce() -> Result<Vec<u8>, ApiError>,
+) -> Result<AdmittedCall, CallRefusal> {
+    Ok(match method.rules.callers() {
+        Callers::Anybody => {
+            AdmittedCall::Public(PublicCall::admit(gateway, method, peer, headers)?)
+        }
+        _ => AdmittedCall::SignedIn(Call::admit(gateway, method, peer, headers).await?),
+    })
+}
+
+/// `request` is Protobuf.
+pub(super) async fn answer_call(
+    gateway: &ApiState,
+    method: &ApiMethod,
+    call: AdmittedCall,
+    request: Vec<u8>,
 ) -> Result<Answer, CallRefusal> {
     let (handlers, path) = (&gateway.handlers, method.grpc_path.as_str());
-    if let Some(handler) = handlers.public.find_handler(path) {
-        let call = PublicCall::admit(gateway, method, peer, headers)?;
-        let request = encode_request()?;
-        check_request(method, &request)?;
-        return Ok(Answer::Message(handler(call, request).await?));
-    }
-    let call = Call::admit(gateway, method, peer, headers).await?;
-    let request = encode_request()?;
     let fields = check_request(method, &request)?;
+    let call = match call {
+        AdmittedCall::SignedIn(call) => call,
+        AdmittedCall::Public(call) => {
+            let handler = handlers.public.find_handler(path);
+            let handler = handler.ok_or_else(|| ApiError::Unimplemented(path.into()))?;
+            return Ok(Answer::Message(handler(call, request).await?));
+        }
+    };
     if let Some(handler) = handlers.streams.get(path) {
         let permit = StreamPermit::admit_stream(&call)?;
         call.audit_by_rule(&fields).await?;
@@ -167,16 +174,8 @@ impl Call {
         let options = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
         let fields = request.serialize_with_options(serde_json::value::Serializer, &options);
         let fields = fields.map_err(|error| ApiError::InvalidArgument(error.to_string()))?;
-        let subject = match self.method.path_fields().next().map(|field| &fields[field.name()]) {
-            None => self.site().to_string(),
-            Some(Value::String(text)) => text.clone(),
-            Some(number) => number.to_string(),
-        };
-        if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
-            return Err(ApiError::NotFound("this name".into()));
-        }
         let details = rule.details.iter().map(|name| (name.clone(), json!(fields[name])));
-        self.audit(subject, Value::Object(details.collect())).await
+        self.audit(self.site().to_string(), Value::Object(details.collect())).await
     }
 
     async fn forward_to_desk(&self, request: Vec<u8>) -> Result<Vec<u8>, ApiError> {
@@ -203,11 +202,13 @@ impl Call {
     }
 }
 
-/// A person passes by their role, and a bot by the scopes of its key.
+/// A person passes by their role, and a key by its scopes. A method without a scope is for people.
 fn check_access(rules: &CallRules, token: &VerifiedToken) -> Result<(), ApiError> {
-    if token.basis.api_key_id().is_some() {
-        let scope = scope_from_proto(rules.scope());
-        return token.basis.check_scope(scope.ok_or_else(|| forbidden("no API key may do this"))?);
+    let has_key = token.basis.api_key_id().is_some();
+    match scope_from_proto(rules.scope()) {
+        Some(scope) if has_key => return token.basis.check_scope(scope),
+        None if has_key || token.principal.is_bot => return Err(forbidden("no bot may do this")),
+        _ => {}
     }
     match (rules.callers(), token.principal.role) {
         (Callers::Staff, UserRole::Agent | UserRole::Supervisor) => Ok(()),

@@ -1,6 +1,7 @@
 //! Turns the path, the query and the JSON body of an HTTP request into its method's Protobuf
 //! request. Each error names the field at fault.
 
+use super::request_check::check_bytes_outside_texts;
 use crate::admission::client_json::parse_client_json;
 use axum::extract::Query;
 use axum::http::Uri;
@@ -35,6 +36,9 @@ pub(crate) fn encode_http_request(
     uri: &Uri,
     body: &[u8],
 ) -> Result<Vec<u8>, ApiError> {
+    if !method.has_body() && !body.is_empty() {
+        return Err(ApiError::InvalidArgument("this method has no body".into()));
+    }
     let (request, mut encoded, mut seen) = (method.descriptor.input(), Vec::new(), HashSet::new());
     let mut add_once = |field: FieldDescriptor, name: &str, value| {
         if !seen.insert(field.number()) && !field.is_list() {
@@ -54,22 +58,19 @@ pub(crate) fn encode_http_request(
         }
     }
     for (name, value) in parse_body(body)? {
-        if !method.has_body() {
-            return Err(ApiError::invalid_field(&name, "this method has no body"));
-        }
         add_once(find_field(&request, &name)?, &name, value)?;
     }
-    // Protobuf keeps the last value of a field, so the path wins.
     let parameters = match_path(method, uri.path()).unwrap_or_default();
     for (field, text) in method.path_fields().zip(parameters) {
         let text = percent_decode_str(text).decode_utf8_lossy().into_owned();
-        encode_field(&field, field.name(), parameter_to_json(&field, text), &mut encoded)?;
+        add_once(field.clone(), field.json_name(), parameter_to_json(&field, text))?;
     }
     Ok(encoded)
 }
 
 /// An empty body stands for a request without fields.
 fn parse_body(body: &[u8]) -> Result<Map<String, Value>, ApiError> {
+    check_bytes_outside_texts(count_bytes_outside_strings(body))?;
     match std::str::from_utf8(body) {
         Ok("") => Ok(Map::new()),
         Ok(text) => parse_client_json(text).map_err(|error| {
@@ -77,6 +78,19 @@ fn parse_body(body: &[u8]) -> Result<Map<String, Value>, ApiError> {
         }),
         Err(_) => Err(ApiError::InvalidArgument("the body is not UTF-8".into())),
     }
+}
+
+fn count_bytes_outside_strings(json: &[u8]) -> usize {
+    let (mut bytes, mut is_in_string, mut count) = (json.iter(), false, 0);
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'"' => is_in_string = !is_in_string,
+            _ if !is_in_string => count += 1,
+            b'\\' => _ = bytes.next(),
+            _ => {}
+        }
+    }
+    count
 }
 
 fn find_field(request: &MessageDescriptor, name: &str) -> Result<FieldDescriptor, ApiError> {

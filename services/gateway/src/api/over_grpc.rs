@@ -1,7 +1,8 @@
 //! Serves the methods of the schema over gRPC. This module allows nothing.
 
 use super::ApiState;
-use super::calls::{Answer, answer_call, max_request_bytes};
+use super::calls::{Answer, admit_call, answer_call};
+use super::request_check::max_request_bytes;
 use crate::admission::call_refusal::CallRefusal;
 use crate::admission::call_traces::trace_grpc_call;
 use crate::admission::http_error::HttpError;
@@ -19,8 +20,8 @@ use frontdesk_rpc::ApiError;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use std::sync::Arc;
-use tonic::Status;
 use tonic::server::Grpc;
+use tonic::{Status, Streaming};
 use tower::service_fn;
 
 pub(crate) fn grpc_routes(gateway: &Arc<ApiState>) -> Router {
@@ -45,19 +46,21 @@ async fn serve_method(
     let service = service_fn(move |request| answer_message(gateway.clone(), method, request));
     let mut grpc =
         Grpc::new(RawCodec::default()).max_decoding_message_size(max_request_bytes(method));
-    // On the wire, a single answer is a stream of one message.
-    grpc.server_streaming(service, request).await.into_response()
+    // On the wire, a single request or answer is a stream of one message.
+    grpc.streaming(service, request).await.into_response()
 }
 
 async fn answer_message(
     gateway: Arc<ApiState>,
     method: &'static ApiMethod,
-    request: tonic::Request<Bytes>,
+    request: tonic::Request<Streaming<Bytes>>,
 ) -> Result<tonic::Response<BoxStream<'static, Result<Bytes, Status>>>, Status> {
-    let (metadata, extensions, request) = request.into_parts();
+    let (metadata, extensions, mut requests) = request.into_parts();
     let peer = extensions.get::<PeerAddress>().copied().unwrap_or_default();
-    let headers = metadata.into_headers();
-    match answer_call(&gateway, method, peer, &headers, || Ok(request.into())).await? {
+    let call = admit_call(&gateway, method, peer, &metadata.into_headers()).await?;
+    let missing = || CallRefusal::from(ApiError::InvalidArgument("the request is missing".into()));
+    let request = requests.message().await?.ok_or_else(missing)?;
+    match answer_call(&gateway, method, call, request.into()).await? {
         Answer::Message(answer) => {
             Ok(tonic::Response::new(stream::iter([Ok(answer.into())]).boxed()))
         }

@@ -1,8 +1,9 @@
 //! Serves the methods of the schema as HTTP routes with JSON. This module allows nothing.
 
 use super::ApiState;
-use super::calls::{Answer, answer_call, max_request_bytes};
+use super::calls::{Answer, admit_call, answer_call};
 use super::json_requests::{encode_http_request, match_path};
+use super::request_check::max_request_bytes;
 use super::streams::AnswerStream;
 use crate::admission::call_refusal::CallRefusal;
 use crate::admission::call_traces::trace_http_call;
@@ -70,9 +71,11 @@ async fn serve_method(
 ) -> Result<Response, HttpError> {
     let (head, body) = request.into_parts();
     let peer = head.extensions.get::<PeerAddress>().copied().unwrap_or_default();
+    let call = admit_call(&gateway, method, peer, &head.headers).await?;
     let body = read_limited_body(body, max_request_bytes(method)).await?;
-    let encode_request = move || encode_http_request(method, &head.uri, &body);
-    Ok(match answer_call(&gateway, method, peer, &head.headers, encode_request).await? {
+    let request = encode_http_request(method, &head.uri, &body)?;
+    drop(body);
+    Ok(match answer_call(&gateway, method, call, request).await? {
         Answer::Message(answer) => json_response(StatusCode::OK, &decode_answer(method, &answer)?),
         Answer::Stream(stream) => stream_json_lines(method, stream),
     })

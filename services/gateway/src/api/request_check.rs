@@ -4,18 +4,50 @@
 use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_rpc::ApiError;
+use prost::DecodeError;
+use prost::encoding::{DecodeContext, decode_key, skip_field};
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, ReflectMessage as _, Value};
 
 /// The end of the year 9999.
 const MAX_TIMESTAMP_SECONDS: i64 = 253_402_300_799;
 const NANOS_PER_SECOND: i32 = 1_000_000_000;
+/// Enough for two tokens.
+const MAX_REQUEST_BYTES: usize = 32 * 1024;
+/// Enough for a site's document.
+const MAX_LARGE_REQUEST_BYTES: usize = 4 * 1024 * 1024;
+
+pub(super) fn max_request_bytes(method: &ApiMethod) -> usize {
+    if method.rules.large_request { MAX_LARGE_REQUEST_BYTES } else { MAX_REQUEST_BYTES }
+}
+
+/// Only texts may make a request large, because parsing multiplies the size of everything else.
+pub(super) fn check_bytes_outside_texts(bytes: usize) -> Result<(), ApiError> {
+    if bytes > MAX_REQUEST_BYTES {
+        return Err(ApiError::InvalidArgument("the request has too many values".into()));
+    }
+    Ok(())
+}
+
+fn count_bytes_outside_texts(method: &ApiMethod, mut rest: &[u8]) -> Result<usize, DecodeError> {
+    let (request, mut count) = (method.descriptor.input(), 0);
+    let is_text = |field: FieldDescriptor| matches!(field.kind(), Kind::String | Kind::Bytes);
+    while !rest.is_empty() && count <= MAX_REQUEST_BYTES {
+        let before = rest.len();
+        let (number, wire_type) = decode_key(&mut rest)?;
+        skip_field(wire_type, number, &mut rest, DecodeContext::default())?;
+        count +=
+            if request.get_field(number).is_some_and(is_text) { 1 } else { before - rest.len() };
+    }
+    Ok(count)
+}
 
 pub(crate) fn check_request(
     method: &ApiMethod,
     request: &[u8],
 ) -> Result<DynamicMessage, ApiError> {
-    let request = DynamicMessage::decode(method.descriptor.input(), request);
-    let request = request.map_err(|error| ApiError::InvalidArgument(error.to_string()))?;
+    let malformed = |error: DecodeError| ApiError::InvalidArgument(error.to_string());
+    check_bytes_outside_texts(count_bytes_outside_texts(method, request).map_err(malformed)?)?;
+    let request = DynamicMessage::decode(method.descriptor.input(), request).map_err(malformed)?;
     check_fields(&request)?;
     Ok(request)
 }

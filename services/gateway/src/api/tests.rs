@@ -1,7 +1,9 @@
 //! Tests the way of a call: its rules, the form of its request, its errors and its streams.
 
 use super::handlers::Handlers;
+use super::request_check::check_request;
 use crate::admission::peer_address::PeerAddress;
+use crate::identity::auth::issue_staff_token;
 use crate::testing::{GatewayFixture, HttpAnswer, SITE_KEY, send_request, test_principal};
 use crate::testing::{test_agent_id, test_supervisor_id};
 use axum::body::{Body, BodyDataStream};
@@ -96,16 +98,34 @@ fn method_for_anybody_is_never_forwarded() {
 }
 
 #[tokio::test]
-async fn request_is_parsed_only_for_an_admitted_caller() {
+async fn request_is_read_only_for_an_admitted_caller() {
     let fixture = GatewayFixture::start().await;
     for (token, status) in [
         ("nonsense".to_owned(), 401),
         (fixture.new_visitor_token(), 403),
         (fixture.agent_token(), 403),
-        (fixture.supervisor_token(), 400),
+        (fixture.supervisor_token(), 413),
     ] {
-        assert_eq!(call(&fixture, &token, "POST /v1/apiKeys", "{").await.status, status);
+        let answer = call(&fixture, &token, "POST /v1/apiKeys", &" ".repeat(40_000)).await;
+        assert_eq!(answer.status, status);
     }
+}
+
+#[tokio::test]
+async fn only_texts_make_a_request_large() {
+    let fixture = GatewayFixture::start().await;
+    let (token, route) = (fixture.supervisor_token(), "POST /v1/configuration:apply");
+    let long_text = json!({ "document": "\"[0],".repeat(40_000) }).to_string();
+    assert_eq!(call(&fixture, &token, route, &long_text).await.status, 200);
+    let tree = json!({ "document": vec![""; 40_000] }).to_string();
+    let refusal = call(&fixture, &token, route, &tree).await.json();
+    assert!(refusal["message"].as_str().unwrap().contains("too many values"));
+    assert_eq!(call(&fixture, &token, "GET /v1/apiKeys", "{}").await.status, 400);
+
+    let is_apply = |method: &&ApiMethod| method.grpc_path == v1::ApplyConfigurationRequest::PATH;
+    let method = api_methods().unwrap().iter().find(is_apply).unwrap();
+    let refusal = check_request(method, &[9_u8 << 3, 1].repeat(40_000)).unwrap_err();
+    assert!(refusal.to_string().contains("too many values"));
 }
 
 #[tokio::test]
@@ -119,7 +139,7 @@ async fn path_query_and_body_become_the_forwarded_request() {
     assert_eq!(request.group_by, ["queue", "a b"]);
     assert_eq!((request.business_hours, request.to.unwrap().seconds), (true, 1));
 
-    let body = r#"{"name": "other", "allEvents": true}"#;
+    let body = r#"{"allEvents": true}"#;
     call(&fixture, &token, "POST /v1/webhooks/a%3Ab:skip", body).await;
     let expected = v1::SkipWebhookRequest { name: "a:b".into(), all_events: true };
     assert_eq!(last_forwarded_request::<v1::SkipWebhookRequest>(&fixture), expected);
@@ -143,7 +163,8 @@ async fn faulty_field_is_refused_by_name() {
         ("GET /v1/auditEntries?pageSize=-1", "", "pageSize"),
         ("GET /v1/auditEntries?from=1969-01-01T00:00:00Z", "", "from"),
         ("GET /v1/configuration/versions/first", "", "version"),
-        ("DELETE /v1/apiKeys/1", r#"{"keyId": "2"}"#, "keyId"),
+        ("GET /v1/configuration/versions/0?version=5", "", "version"),
+        ("POST /v1/webhooks/crm:skip", r#"{"name": "other"}"#, "name"),
     ] {
         let answer = call(&fixture, &fixture.supervisor_token(), route, body).await;
         assert_eq!(answer.status, 400, "{route} {body}");
@@ -173,21 +194,30 @@ async fn grpc_refuses_unknown_fields_and_other_media_types() {
 async fn audit_rule_is_carried_out_before_the_call() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.supervisor_token();
-    call(&fixture, &token, "POST /v1/webhooks/crm:skip", "").await;
+    let route = "GET /v1/recordedArrivals?from=1970-01-01T00:00:01Z";
+    call(&fixture, &token, route, "").await;
     let entry = fixture.desk.audit_entries().remove(0);
-    assert_eq!((entry.action.as_str(), &*entry.subject), ("skip_webhook", "crm"));
-    assert_eq!(
-        (entry.author.id, &*entry.details),
-        (test_supervisor_id(), r#"{"all_events":false}"#)
-    );
+    assert_eq!((entry.action.as_str(), entry.author.id), ("read_arrivals", test_supervisor_id()));
+    assert_eq!(&*entry.details, r#"{"from":"1970-01-01T00:00:01Z","to":null}"#);
     fixture.calls.inject("record_audit_entry", Fault::Unavailable);
-    assert_eq!(call(&fixture, &token, "POST /v1/webhooks/crm:skip", "").await.status, 503);
-    assert_eq!(fixture.desk.forwarded_calls.lock().len(), 1);
+    assert_eq!(call(&fixture, &token, route, "").await.status, 503);
 }
 
 #[tokio::test]
-async fn api_key_is_a_bearer_token_within_its_scopes() {
+async fn bot_with_a_password_cannot_call_methods_for_people() {
     let fixture = GatewayFixture::start().await;
+    fixture.desk.change_accounts(|account| account.profile.bot = true);
+    let state = &fixture.gateway.shared;
+    let site = test_principal(UserRole::Agent, Uuid::nil()).site;
+    let bot = state.deps.desk.find_agent_account(&site, test_agent_id()).await.unwrap().unwrap();
+    let token = issue_staff_token(state, &bot).unwrap().token;
+    assert_eq!(call(&fixture, &token, "PATCH /v1/profile", "").await.status, 403);
+    assert_eq!(call(&fixture, &token, "GET /v1/customers", "").await.status, 200);
+}
+
+#[tokio::test(start_paused = true)]
+async fn api_key_works_within_its_scopes_and_wrong_keys_are_limited() {
+    let fixture = GatewayFixture::start_with_limit("network_sign_in_attempts_per_minute", 2).await;
     fixture.desk.change_accounts(|account| account.profile.bot = true);
     let key = ApiKeyRecord {
         id: ApiKeyId(1),
@@ -203,6 +233,8 @@ async fn api_key_is_a_bearer_token_within_its_scopes() {
         ("fdk_demo_1_secret", "POST /v1/apiKeys", 403),
         ("fdk_demo_1_guess", "GET /v1/configuration", 401),
         ("fdk_demo", "GET /v1/configuration", 401),
+        ("fdk_demo_2_guess", "GET /v1/configuration", 401),
+        ("fdk_demo_3_guess", "GET /v1/configuration", 429),
     ] {
         assert_eq!(call(&fixture, key, route, "").await.status, status, "{key} {route}");
     }

@@ -20,13 +20,20 @@ fn parse_api_key(key: &str) -> Result<SentApiKey, ApiError> {
     SentApiKey::parse(key).ok_or_else(|| ApiError::Unauthenticated(problem.into()))
 }
 
-/// Treats a key that is sent as the bearer token like the token of a sign-in with it.
+/// Treats a key that is sent as the bearer token like the token of a sign-in with it. A wrong key
+/// counts among the network's sign-in attempts, because no cache spares the database its lookup.
 pub(crate) async fn verify_api_key(
     shared: &IdentityState,
+    address: IpAddr,
     key: &str,
 ) -> Result<VerifiedToken, ApiError> {
-    let call = shared.deps.desk.find_api_key(parse_api_key(key)?);
-    let ApiKeyWithAccount { key, account } = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let (key, requester) = (parse_api_key(key)?, Requester::from_address(address));
+    shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
+    let found = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_api_key(key)).await;
+    if !matches!(found, Err(ApiError::Unauthenticated(_))) {
+        shared.limiter.correct_spending(Resource::SignInAttempts, &requester, 1, 0);
+    }
+    let ApiKeyWithAccount { key, account } = found?;
     Ok(VerifiedToken {
         principal: principal_of_account(&account),
         expires_at: shared.now() + token_lifetime(&shared.settings, account.role),

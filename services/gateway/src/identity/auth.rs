@@ -251,24 +251,24 @@ pub(crate) async fn authenticate_bearer(
     bearer: &str,
 ) -> Result<VerifiedToken, ApiError> {
     let mut token = if bearer.starts_with(API_KEY_PREFIX) {
-        verify_api_key(shared, bearer).await?
+        verify_api_key(shared, peer.0, bearer).await?
     } else {
         let verified = shared.token_issuer.verify(bearer, shared.now());
         verified.map_err(|e| ApiError::Unauthenticated(e.to_string()))?
     };
-    // A token keeps the name from the time of the sign-in.
-    token.principal.name = check_not_revoked(shared, &token).await?;
+    // A token keeps the name from the time of the sign-in, and knows a bot only by its key.
+    token.principal = check_not_revoked(shared, &token).await?;
     // Only now, so that a revoked token cannot use up the budget of its owner.
     shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&token.principal), 1)?;
     Ok(token)
 }
 
-/// Returns the caller's present name.
+/// Returns the caller as their account describes them now.
 pub(crate) async fn check_not_revoked(
     shared: &IdentityState,
     VerifiedToken { principal, generation, basis, .. }: &VerifiedToken,
-) -> Result<Arc<str>, ApiError> {
-    let Some(agent) = principal.agent_id() else { return Ok(principal.name.clone()) };
+) -> Result<Principal, ApiError> {
+    let Some(agent) = principal.agent_id() else { return Ok(principal.clone()) };
     let call = shared.deps.desk.find_agent_account(&principal.site, agent);
     let account = with_deadline(CALL_DEADLINE, "desk", call)
         .await?
@@ -277,7 +277,7 @@ pub(crate) async fn check_not_revoked(
     if is_api_key_revoked(shared, &principal.site, basis).await? {
         return Err(ApiError::Unauthenticated("the API key was revoked".into()));
     }
-    Ok(account.profile.name.clone())
+    Ok(principal_of_account(&account))
 }
 
 /// Whether the account still accepts a token of this generation. A bot's token ends when the

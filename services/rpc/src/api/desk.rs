@@ -80,7 +80,7 @@ role_calls! {
         /// the address belongs to another identity of the same provider, `Unauthenticated` when the
         /// account is disabled.
         async fn sign_in_with_provider(sign_in: ProviderSignIn) -> AgentAccount
-            => any_desk_route().expiring_cached_answers();
+            => any_desk_route().changing_site(&sign_in.site);
 
         async fn find_agent_account(&site: SiteId, agent: AgentId) -> Option<Arc<AgentAccount>>
             => any_desk_route();
@@ -130,13 +130,13 @@ role_calls! {
 
         /// Sets the password and signs the person in, after writing both to the audit log.
         async fn use_password_link(link_use: PasswordLinkUse) -> AgentAccount
-            => any_desk_route().expiring_cached_answers();
+            => any_desk_route().changing_site_of_answer();
 
         /// Sets the password of `by`, after writing it to the audit log. The caller must have
         /// checked the old password.
         async fn change_own_password(&site: SiteId, &password: str, by: AuditAuthor)
             -> AgentAccount
-            => any_desk_route().expiring_cached_answers();
+            => any_desk_route().changing_site(site);
 
         /// Not cached. Gateways ask when a conversation is opened, never for a message.
         async fn is_visitor_blocked(&site: SiteId, visitor: VisitorId, now: Timestamp) -> bool
@@ -169,12 +169,12 @@ role_calls! {
             others_expire_at: Option<Timestamp>,
             by: AuditAuthor,
         ) -> ()
-            => any_desk_route().expiring_cached_answers();
+            => any_desk_route().changing_site(site);
 
         /// Removes a secret after writing `by` to the audit log.
         async fn remove_identity_secret(&site: SiteId, &id: str, by: AuditAuthor)
             -> IdentitySecretRecord
-            => any_desk_route().expiring_cached_answers();
+            => any_desk_route().changing_site(site);
 
         /// Adds an entry to the audit log. Must be called before the recorded action is carried
         /// out. Repeating an entry is harmless.

@@ -55,7 +55,7 @@ impl ForwardedAnswer {
 
 fn forwarding_route(call: &ForwardedCall) -> CallRoute {
     let route = any_desk_route().with_deadline(call.timeout);
-    if call.audit_action.is_some() { route.expiring_cached_answers() } else { route }
+    if call.audit_action.is_some() { route.changing_site(&call.caller.site) } else { route }
 }
 
 role_calls! {

@@ -20,17 +20,23 @@ pub(crate) enum CallTarget {
     ConnectedProcess,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(crate) struct CallRoute {
     pub(crate) target: CallTarget,
     pub(crate) deadline: Duration,
-    /// The call may change a site or an account, and the caller must see that at once.
-    pub(crate) expires_cached_answers: bool,
+    pub(crate) changed_site: Option<ChangedSite>,
+}
+
+/// The site whose settings or accounts a call may change. The caller must see that at once.
+#[derive(Debug, Clone)]
+pub(crate) enum ChangedSite {
+    Named(SiteId),
+    OfAnswer,
 }
 
 impl CallRoute {
     pub(crate) fn from_target(target: CallTarget) -> Self {
-        Self { target, deadline: DEFAULT_CALL_DEADLINE, expires_cached_answers: false }
+        Self { target, deadline: DEFAULT_CALL_DEADLINE, changed_site: None }
     }
 
     pub(crate) fn to_site_owner(role: NodeRole, site_id: &SiteId) -> Self {
@@ -48,7 +54,11 @@ impl CallRoute {
         Self { deadline, ..self }
     }
 
-    pub(crate) fn expiring_cached_answers(self) -> Self {
-        Self { expires_cached_answers: true, ..self }
+    pub(crate) fn changing_site(self, site: &SiteId) -> Self {
+        Self { changed_site: Some(ChangedSite::Named(site.clone())), ..self }
+    }
+
+    pub(crate) fn changing_site_of_answer(self) -> Self {
+        Self { changed_site: Some(ChangedSite::OfAnswer), ..self }
     }
 }

@@ -21,7 +21,7 @@ async fn apply_without_prune(
     text: &str,
     expected_version: Option<u32>,
 ) -> Result<ApplySiteConfigResult, DeskError> {
-    let options = ApplyOptions { prune: false, expected_version };
+    let options = ApplyOptions { expected_version, ..Default::default() };
     desk.apply_site_config(&demo_site_id(), text, options, Some(supervisor_author())).await
 }
 

@@ -44,7 +44,7 @@ async fn address_of_another_site_is_refused_until_it_is_released() {
     }
     let apply_mail = async |site: &SiteId, mail: &str| {
         let text = format!("queues: [{{ name: general }}]\nmail: {mail}");
-        let options = ApplyOptions { prune: true, expected_version: None };
+        let options = ApplyOptions { prune: true, ..Default::default() };
         let author = Some(operator_author());
         desk.apply_site_config(site, &text, options, author).await.unwrap().problems
     };

@@ -85,7 +85,7 @@ pub(crate) async fn apply_document(
     text: &str,
     dry_run: bool,
 ) -> ApplySiteConfigResult {
-    let options = ApplyOptions { prune: true, expected_version: None };
+    let options = ApplyOptions { prune: true, ..Default::default() };
     let author = (!dry_run).then(supervisor_author);
     desk.apply_site_config(&demo_site_id(), text, options, author).await.unwrap()
 }

@@ -71,7 +71,7 @@ async fn paths_of_problems_do_not_count_kept_items() {
     let desk = start_desk(temp.path()).await;
     desk.ensure_dev_site().await.unwrap();
     let (site, text) = (demo_site_id(), "queues: [{ name: new, hours: night }]");
-    let options = ApplyOptions { prune: false, expected_version: None };
+    let options = ApplyOptions::default();
     let applied = desk.apply_site_config(&site, text, options, Some(supervisor_author())).await;
     let problems = applied.unwrap().problems;
     assert_eq!(places(&problems), [(1, "queues[0].hours")]);
