@@ -21,11 +21,14 @@ METRIC_ROW = re.compile(r"\| `(\w+)` \| (counter|gauge|histogram) \| \w* \| (.*?
 
 
 @functools.cache
+def print_metrics_page():
+    return subprocess.check_output([os.environ["FRONTDESK_BIN"], "docs", "metrics"], text=True)
+
+
 def read_metrics_page():
     """Kind, labels and label values of the metrics that a process of a cluster writes, by name."""
-    page = subprocess.check_output([os.environ["FRONTDESK_BIN"], "docs", "metrics"], text=True)
     objects = {}
-    for name, kind, labels, text in METRIC_ROW.findall(page):
+    for name, kind, labels, text in METRIC_ROW.findall(print_metrics_page()):
         # Clusters do not use SQLite.
         if text.endswith("SQLite only."):
             continue
@@ -86,7 +89,7 @@ class Metrics(unittest.TestCase):
     def test_every_row_of_the_metrics_page_is_read(self):
         """The other tests compare only metrics that `METRIC_ROW` matches."""
         objects = read_metrics_page()
-        rows = [line for line in METRICS_PAGE.read_text().splitlines() if line.startswith("| `")]
+        rows = [line for line in print_metrics_page().splitlines() if line.startswith("| `")]
         embedded = [line for line in rows if line.endswith("SQLite only. |")]
         self.assertEqual(len(objects), len(rows) - len(embedded) + len(SCRAPER_METRICS))
         self.assertGreater(len(objects), 80)

@@ -8,31 +8,38 @@ pub(super) fn render_api_page(document: &Value) -> String {
     let mut page = "# API\n".to_owned();
     for (path, operations) in entries(&document["paths"]) {
         for (verb, operation) in entries(operations) {
-            page.extend(["\n## `", &verb.to_uppercase(), " ", path, "`\n\n"]);
-            page += &describe_operation(operation, &mut tables);
+            let route = format!("{} {path}", verb.to_uppercase());
+            page.extend(["\n## `", &route, "`\n\n"]);
+            page += &describe_operation(&route, operation, &mut tables);
         }
     }
     page + &tables.render_sections()
 }
 
-fn describe_operation<'a>(operation: &'a Value, tables: &mut SchemaTables<'a>) -> String {
+fn describe_operation<'a>(
+    route: &str,
+    operation: &'a Value,
+    tables: &mut SchemaTables<'a>,
+) -> String {
     let text = |value: &'a Value| value.as_str().unwrap_or_default();
-    let name = text(&operation["operationId"]);
     let mut rows = Vec::new();
     for parameter in list(&operation["parameters"]) {
         let parameter = tables.resolve(parameter);
         let place = format!("`{}` ({})", text(&parameter["name"]), text(&parameter["in"]));
-        let kind = tables.describe_type(&parameter["schema"], name);
+        let kind = tables.describe_type(&parameter["schema"], route);
         rows.push([place, kind, String::new(), description(parameter)]);
     }
     let body = &operation["requestBody"]["content"]["application/json"]["schema"];
-    rows.extend(tables.field_rows(tables.resolve(body), name));
+    rows.extend(tables.field_rows(tables.resolve(body), route));
     let meaning = text(operation.get("description").unwrap_or(&operation["summary"]));
-    let mut section = format!("`{name}`: {meaning}\n\n{}\n", table(FIELD_COLUMNS, rows));
+    // Routes that are not methods have no name.
+    let name =
+        operation["operationId"].as_str().map(|name| format!("`{name}`: ")).unwrap_or_default();
+    let mut section = format!("{name}{meaning}\n\n{}\n", table(FIELD_COLUMNS, rows));
     for (status, answer) in entries(&operation["responses"]).filter(|(key, _)| *key != "default") {
         section.extend(["- ", status, ": ", &description(tables.resolve(answer))]);
         for (media_type, content) in entries(&answer["content"]) {
-            let kind = tables.describe_type(&content["schema"], &format!("{name}Answer"));
+            let kind = tables.describe_type(&content["schema"], &format!("{route} answer"));
             section.extend([" `", media_type, "` ", &kind]);
         }
         section.push('\n');

@@ -105,7 +105,8 @@ impl<'a> SchemaTables<'a> {
 }
 
 fn link_to_section(title: &str) -> String {
-    let anchor = title.to_lowercase().replace(['.', '[', ']', '*'], "").replace(' ', "-");
+    let is_dropped = |c: char| !c.is_alphanumeric() && !" -_".contains(c);
+    let anchor = title.to_lowercase().replace(is_dropped, "").replace(' ', "-");
     format!("[`{title}`](#{anchor})")
 }
 
