@@ -1,10 +1,12 @@
 """Starts a server and sends it the requests that schemathesis generates, as its supervisor."""
 
+import itertools
 import json
 import os
 import subprocess
 import sys
 import tempfile
+import uuid
 from pathlib import Path
 
 import requests
@@ -16,37 +18,62 @@ BINARY = os.environ["FRONTDESK_BIN"]
 ENVIRONMENT = {name: text for name, text in os.environ.items() if not name.startswith("FRONTDESK_")}
 # With limits, most answers would be 429.
 ENVIRONMENT["FRONTDESK_GATEWAY__UNLIMITED_NETWORKS"] = '["127.0.0.1"]'
+ENVIRONMENT["FRONTDESK_LOG__LEVEL"] = "warn,openraft=error"
 OPTIONS = [
     *("--checks", "not_a_server_error,response_schema_conformance"),
     *("--max-time", "120", "--max-examples", "25", "--request-timeout", "30"),
-    *("--generation-database", "none", "--suppress-health-check", "all"),
+    *("--generation-database", "none", "--suppress-health-check", "all", "--warnings", "off"),
 ]
 schemathesis.serializer.alias("message/rfc822", "application/octet-stream")
 
 
 def sign_in(ready):
+    """Returns the supervisor's session, and the names by which a request may mean that account."""
     account = next(account for account in ready["agents"] if account["role"] == "supervisor")
     request = {"site": ready["site"], "email": account["email"], "password": account["password"]}
-    answer = requests.post(f"{ready['listen']}/v1/auth:signIn", json=request, timeout=30)
-    answer.raise_for_status()
-    return answer.json()["token"], [account["email"], answer.json()["subject"]["id"]]
+    token = requests.post(f"{ready['listen']}/v1/auth:signIn", json=request).json()
+    session = requests.Session()
+    session.headers["Authorization"] = f"Bearer {token['token']}"
+    return session, [account["email"], token["subject"]["id"]]
+
+
+def create_subjects(ready, session):
+    """Returns things that exist, by the name of their parameter. Invented names only get 404."""
+    url = f"{ready['listen']}/v1"
+    document = "webhooks: [{ name: crm, url: 'http://127.0.0.1:1' }]"
+    session.post(f"{url}/configuration:apply", json={"document": document}).raise_for_status()
+    session.post(f"{url}/webhooks/crm:createSecret").raise_for_status()
+    visitor = requests.post(f"{url}/auth:issueVisitorToken", json={"siteKey": ready["siteKey"]})
+    frames = [{"id": 1, "hello": {"token": visitor.json()["token"]}}, {"id": 2, "start": {}}]
+    requests.post(f"{url}/frames", json={"frames": frames}).raise_for_status()
+    chat = session.get(f"{url}/conversations").json()["conversations"][0]
+    ids = dict.fromkeys(["id", "conversation_id", "conversationId"], chat["conversationId"])
+    keys = dict.fromkeys(["key", "siteKey"], ready["siteKey"])
+    return ids | keys | {"name": "crm", "visitor_id": chat["visitor"]["id"]}
 
 
 def send_generated_requests(ready, arguments):
-    token, own_names = sign_in(ready)
+    session, own_names = sign_in(ready)
+    subjects, turns = create_subjects(ready, session), itertools.cycle([True, False])
 
     @schemathesis.hook
     def before_call(_context, case, **_):
+        path = case.path_parameters or {}
+        if next(turns):
+            for fields in [path, case.body] if isinstance(case.body, dict) else [path]:
+                fields.update({name: subjects[name] for name in subjects.keys() & fields.keys()})
         # schemathesis reuses values from answers, so it would sign the supervisor out.
-        if (case.path_parameters or {}).get("account") in own_names:
-            case.path_parameters["account"] = "agent@demo.example"
+        if path.get("account") in own_names:
+            path["account"] = "agent@demo.example"
+        # The stream of a conversation that exists never ends.
+        if case.path.endswith(":follow"):
+            path["conversation_id"] = str(uuid.uuid4())
 
-    url, bearer = ready["listen"], f"Bearer {token}"
-    options = [*OPTIONS, "--header", f"Authorization: {bearer}", *arguments]
+    url, header = ready["listen"], f"Authorization: {session.headers['Authorization']}"
     try:
-        schemathesis_command(["run", f"{url}/openapi.json", "--url", url, *options])
+        schemathesis_command(["run", f"{url}/openapi.json", "-H", header, *OPTIONS, *arguments])
     finally:
-        answer = requests.get(f"{url}/v1/queues", headers={"Authorization": bearer}, timeout=30)
+        answer = session.get(f"{url}/v1/queues")
         assert answer.ok, f"the run has locked itself out, so it proves nothing: {answer.text}"
 
 
