@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 
 usual_suites=(unit server simulation cluster pages chart python browser)
-slow_suites=(faults mail-servers partitions full-disk attacks api recipes examples benchmarks)
+slow_suites=(seeds faults mail-servers partitions full-disk attacks api recipes examples benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
   all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
@@ -84,6 +84,7 @@ run_suite() {
       cargo test --locked --workspace --bench journal --bench matching --bench reservations \
         --bench search --bench transports && nextest "$report" --workspace -E 'package(frontdesk-rivals)'
       ;;
+    seeds) SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 nextest "$report" -E 'binary(sim) - test(/^known_bugs::/)' ;;
     rust) nextest "$report" -E "$(join_filters "${rust_suites[@]}")" ;;
     *) nextest "$report" -E "${filters[$1]}" ;;
   esac

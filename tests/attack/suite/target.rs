@@ -21,8 +21,8 @@ pub(crate) enum Deployment {
 }
 
 enum TargetServer {
-    OneProcess(TestServer),
-    Cluster(TestCluster),
+    OneProcess(Box<TestServer>),
+    Cluster(Box<TestCluster>),
 }
 
 pub(super) struct AttackTarget {
@@ -49,7 +49,7 @@ impl AttackTarget {
                     &ready.agents,
                 )
                 .await;
-                (TargetServer::OneProcess(server), site)
+                (TargetServer::OneProcess(server.into()), site)
             }
             Deployment::Cluster => {
                 let arguments: Vec<&str> = SMALL_CLUSTER.split(' ').collect();
@@ -60,7 +60,7 @@ impl AttackTarget {
                 let site =
                     AttackedSite::set_up(gateway, &ready.site, &ready.site_key, &ready.agents)
                         .await;
-                (TargetServer::Cluster(cluster), site)
+                (TargetServer::Cluster(cluster.into()), site)
             }
         };
         let mut target = Self { server, process_ids: Vec::new(), reported_errors: HashSet::new() };

@@ -19,12 +19,17 @@ fn sample_frame(number: u32) -> Option<ClientFrame> {
     let mut encoded = Vec::new();
     prost::encoding::bytes::encode(number, &Vec::<u8>::new(), &mut encoded);
     let mut frame = json!(ClientFrame::decode(&*encoded).ok()?);
-    *frame.as_object_mut()?.values_mut().next()? = json!({
+    let (name, fields) = frame.as_object_mut()?.iter_mut().next()?;
+    *fields = json!({
         "conversationId": SAMPLE_ID, "agentId": SAMPLE_ID, "offerId": SAMPLE_ID, "clientMsgId": "m1",
         "cursor": { "conversationId": SAMPLE_ID }, "text": "hello", "email": "ada@shop.example",
         "name": "refund", "queue": "sales", "tags": ["billing"], "values": { "order": "1" },
         "seq": 1, "score": 1, "status": 1, "view": 1, "wakesOn": 1,
     });
+    if name.starts_with("transfer") {
+        // Its target is either a queue or an agent.
+        fields.as_object_mut()?.remove("agentId");
+    }
     frame["id"] = json!(number);
     Some(serde_json::from_value(frame).expect("a field of the sample has another type"))
 }

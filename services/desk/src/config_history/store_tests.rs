@@ -76,7 +76,7 @@ async fn config_change_stores_each_of_many_accounts(desk: &mut TestStore) {
     let new_accounts = accounts.iter().map(|account| (account.clone(), "hash".into())).collect();
     let added = desk.commit_config_change(ConfigChange { new_accounts, ..sample_change(1) }).await;
     accounts[0].profile.name = "Renamed".into();
-    (accounts[1].disabled, accounts[1].token_generation) = (true, 1);
+    accounts[1].disabled = false;
     let change = ConfigChange { changed_accounts: accounts[..2].to_vec(), ..sample_change(2) };
     assert_eq!((added, desk.commit_config_change(change).await), (Ok(()), Ok(())));
     assert_eq!(desk.list_accounts(&site_id("one")).await, Ok(accounts.to_vec()));

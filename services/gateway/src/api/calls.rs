@@ -60,7 +60,7 @@ pub(super) struct Call {
 
 pub(super) enum AdmittedCall {
     Public(PublicCall),
-    SignedIn(Call),
+    SignedIn(Box<Call>),
 }
 
 /// Needs only the headers, so that a stranger cannot make the gateway read a large body.
@@ -74,7 +74,7 @@ pub(super) async fn admit_call(
         Callers::Anybody => {
             AdmittedCall::Public(PublicCall::admit(gateway, method, peer, headers)?)
         }
-        _ => AdmittedCall::SignedIn(Call::admit(gateway, method, peer, headers).await?),
+        _ => AdmittedCall::SignedIn(Call::admit(gateway, method, peer, headers).await?.into()),
     })
 }
 
@@ -88,7 +88,7 @@ pub(super) async fn answer_call(
     let (handlers, path) = (&gateway.handlers, method.grpc_path.as_str());
     let fields = check_request(method, &request)?;
     let call = match call {
-        AdmittedCall::SignedIn(call) => call,
+        AdmittedCall::SignedIn(call) => *call,
         AdmittedCall::Public(call) => {
             let handler = handlers.public.find_handler(path);
             let handler = handler.ok_or_else(|| ApiError::Unimplemented(path.into()))?;

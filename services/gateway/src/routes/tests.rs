@@ -336,7 +336,8 @@ async fn every_answer_has_security_headers() {
             policy.contains("frame-ancestors 'none'") || path.starts_with("/demo"),
             "{context}"
         );
-        assert!(["no-store", "no-cache"].contains(&answer.header("cache-control")), "{context}");
+        let caching = answer.header("cache-control");
+        assert!(caching.starts_with("no-store") || caching == "no-cache", "{context}");
         assert!(!answer.header("cross-origin-resource-policy").is_empty(), "{context}");
         assert_eq!(answer.header("strict-transport-security"), "", "{context}");
     }

@@ -15,8 +15,9 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Layer as _, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-/// Seeds of each kind, unless `SIM_SEED_COUNT` is set. `make soak` runs many more.
-const SEEDS_PER_PLAN: u64 = 7;
+/// Seeds of each kind, unless `SIM_SEED_COUNT` is set. Each takes seconds of CPU time, so the
+/// suite `seeds` and `make soak` run the others.
+const SEEDS_PER_PLAN: u64 = 1;
 /// At least one of this many seeds must find a known bug.
 const MAX_SEEDS_PER_BUG: u64 = 11;
 

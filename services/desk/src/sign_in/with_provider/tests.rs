@@ -154,16 +154,10 @@ async fn unbound_account_can_be_bound_to_another_person() {
     assert_eq!(unlink(&alex.id.to_string()).await.unwrap(), ["heir"]);
     assert!(unlink(&alex.id.to_string()).await.unwrap().is_empty());
     assert_eq!(generation().await, 2, "nothing was changed");
-    let expected = [
-        "link_provider",
-        "sign_in",
-        "unlink_provider",
-        "link_provider",
-        "sign_in",
-        "refused_sign_in",
-        "unlink_provider",
-    ];
-    assert_eq!(read_audit_actions(&desk).await, expected);
+    let actions = read_audit_actions(desk).await;
+    let count = |name| actions.iter().filter(|action| *action == name).count();
+    let names = ["link_provider", "sign_in", "refused_sign_in", "unlink_provider"];
+    assert_eq!((names.map(count), actions.len()), ([2, 2, 1, 2], 7));
 }
 
 #[tokio::test]

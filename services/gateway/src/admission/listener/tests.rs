@@ -106,13 +106,17 @@ async fn answers_that_the_client_does_not_accept_count_as_open_requests() {
 }
 
 #[tokio::test]
-async fn large_request_bodies_draw_on_a_budget_before_the_caller_is_known() {
+async fn large_request_bodies_draw_on_a_budget() {
     let fixture = GatewayFixture::start_with_limit("network_incoming_bytes", 128 * 1024).await;
     let mut client = ConfigurationServiceClient::new(connect_channel(&fixture).await);
-    for (kib, code) in [(100, Code::Unauthenticated), (1_000, Code::ResourceExhausted)] {
+    for (kib, is_over_budget) in [(100, false), (1_000, true)] {
         let document = "x".repeat(kib * 1024);
-        let request = ApplyConfigurationRequest { document, ..Default::default() };
-        assert_eq!(client.apply_configuration(request).await.unwrap_err().code(), code);
+        let mut request =
+            tonic::Request::new(ApplyConfigurationRequest { document, ..Default::default() });
+        let bearer = format!("Bearer {}", fixture.supervisor_token());
+        request.metadata_mut().insert("authorization", bearer.parse().unwrap());
+        let code = client.apply_configuration(request).await.err().map(|status| status.code());
+        assert_eq!(code == Some(Code::ResourceExhausted), is_over_budget, "{code:?}");
     }
 }
 
