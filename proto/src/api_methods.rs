@@ -18,7 +18,7 @@ pub struct ApiMethod {
     pub verb: Method,
     /// Such as `/v1/webhooks/{name}:test`.
     pub http_path: String,
-    /// Who may call, and what a call costs.
+    /// The allowed callers, and the cost of a call.
     pub rules: CallRules,
     /// The action of `rules.audit`.
     pub audit_action: Option<AuditAction>,

@@ -105,7 +105,7 @@ test("earlier chats stand beside a new one, and lead to the customer's page", as
 
 test("the console says when the results are incomplete", async () => {
   const { page } = fixture.agent;
-  await page.route("**/SearchConversations", (route) => route.fulfill({ json: { incomplete: true } }), { times: 1 });
+  await page.route("**/v1/conversations:search", (route) => route.fulfill({ json: { incomplete: true } }), { times: 1 });
   await page.keyboard.press("Alt+s");
   await page.getByText("The results are incomplete.").waitFor();
   // The page asks again by itself.

@@ -20,7 +20,7 @@ const IGNORED_VARIABLES: [&str; 3] = ["config", "password", "test_binary"];
 pub(crate) struct FrontdeskSettings {
     /// The folder for data. In a cluster, only `presence` processes need one.
     pub(crate) data: PathBuf,
-    /// What the process logs, and in which format.
+    /// The level and the format of the log.
     pub(crate) log: LogSettings,
     /// Debug pages and traces.
     pub(crate) telemetry: TelemetrySettings,

@@ -57,7 +57,7 @@ pub struct ReceivedMessage {
     pub origin: MessageOrigin,
     /// Set for the first message of a conversation. It has no first message of its own.
     pub start: Option<StartRequest>,
-    /// What the channel knows about the sender. Used only with `start`.
+    /// The channel's facts about the sender. Used only with `start`.
     pub contact: Option<ContactDetails>,
 }
 

@@ -1,4 +1,4 @@
-//! Who the visitor is. A conversation moves from an anonymous visitor to a signed-in customer at
+//! The visitor's identity. A conversation moves from an anonymous visitor to a signed-in customer at
 //! most once, and never from one customer to another.
 
 use super::command::CommandError;

@@ -1,5 +1,5 @@
-//! Requests to mail a transcript. The gateway records each as an activity, the courier sends the
-//! mail, and desk finds the recipient's address for an erasure.
+//! Requests to mail a transcript. The gateway records each as an activity, and the courier sends
+//! the mail.
 
 use super::MailAddress;
 use crate::conversation::{Activity, CommandError, ConversationSummary, Event, EventBody};

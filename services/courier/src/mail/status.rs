@@ -1,4 +1,4 @@
-//! What has happened to a mail, as an activity for the staff.
+//! The status of a mail, as an activity for the staff.
 
 use super::MAIL_CHANNEL;
 use frontdesk_core::conversation::{Activity, Event, EventBody};

@@ -21,7 +21,7 @@ const CONVERSATIONS_PER_PAGE: u32 = 500;
 const FIRST_PAGE: ConversationPageStart =
     ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
 
-/// What a conversation says about an address, from the weakest to the strongest.
+/// A conversation's evidence for an address, from the weakest to the strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum AddressEvidence {
     /// The visitor has typed it. Also selects the visitor's conversations without an address.

@@ -22,7 +22,7 @@ pub struct LocalPostgres {
     pub address: SocketAddr,
 }
 
-/// Who may connect to a new server.
+/// The clients that may connect to a new server.
 #[derive(Clone, Copy)]
 pub enum LocalLogin<'a> {
     /// This user, from the machine's networks.

@@ -1,4 +1,4 @@
-// What the forms about accounts and blocks share: calls, and the texts for their failures.
+// The calls of the forms about accounts and blocks, and the texts for their failures.
 
 import { type ApiRequest, callApi, HttpError, type MethodName } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
