@@ -63,7 +63,7 @@ nextest() { # report, arguments…
 browser() ( # report, files…
   local report=$1
   shift
-  cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test --test-concurrency=1 \
+  cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test --test-concurrency="$(nproc)" \
     --test-timeout=600000 --test-reporter=spec --test-reporter-destination=stdout \
     --test-reporter=junit --test-reporter-destination="$report" "$@"
 )

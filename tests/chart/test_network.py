@@ -280,7 +280,7 @@ class Routes(unittest.TestCase):
             self.assertEqual(rule["timeouts"], {"request": "0s", "backendRequest": "0s"})
             grpc = chart.find_objects(objects, "GRPCRoute")[0]["spec"]
             self.assertEqual(
-                sorted(m["method"]["service"] for m in grpc["rules"][0]["matches"]), self.services
+                sorted(m["method"]["service"] for rule in grpc["rules"] for m in rule["matches"]), self.services
             )
             self.assertEqual(grpc["hostnames"], ["grpc.example.com"])
 
@@ -375,7 +375,7 @@ class Routes(unittest.TestCase):
             targets = [t["name"] for p in policies for t in p["targetRefs"]]
             routes = chart.find_objects(objects, "HTTPRoute") + chart.find_objects(objects, "GRPCRoute")
             led_to = [b["name"] for r in routes for rule in r["spec"]["rules"] for b in rule["backendRefs"]]
-            self.assertEqual(sorted(targets), sorted(led_to))
+            self.assertEqual(sorted(targets), sorted(set(led_to)))
             for policy in policies:
                 # Many controllers support only one target.
                 self.assertEqual(len(policy["targetRefs"]), 1)

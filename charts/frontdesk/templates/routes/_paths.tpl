@@ -5,6 +5,7 @@ demo shop is not unless it is asked for.
 {{- define "frontdesk.paths" -}}
 - { type: Exact, path: / }
 - { type: Exact, path: /openapi.json }
+- { type: Prefix, path: /schemas }
 - { type: Prefix, path: /v1 }
 - { type: Prefix, path: /auth }
 - { type: Prefix, path: /widget }

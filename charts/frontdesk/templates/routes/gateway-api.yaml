@@ -50,8 +50,10 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   rules:
+    {{- /* Gateway API 1.2 allows eight matches in a rule. */}}
+    {{- range include "frontdesk.grpcServices" $ | fromYamlArray | chunk 8 }}
     - matches:
-        {{- range include "frontdesk.grpcServices" $ | fromYamlArray }}
+        {{- range . }}
         - method:
             type: Exact
             service: {{ . }}
@@ -59,6 +61,7 @@ spec:
       backendRefs:
         - name: {{ include "frontdesk.name" (list $ "gateway-grpc") }}
           port: {{ int $.Values.gateway.service.grpcPort }}
+    {{- end }}
 {{- if eq .controller "envoy-gateway" }}
 ---
 # GRPCRoute has no time-outs of its own, and Envoy would end streams after 15 s.
