@@ -315,7 +315,9 @@ impl Conversation {
     }
 
     fn event_for_ask(&self, question: &Question, source: ActionSource<'_>) -> EventBody {
+        // An earlier rule may have parked the conversation. Then there is no queue to hold it from.
         let begins_quick_replies = matches!(source, ActionSource::Rule(RuleTrigger::Started))
+            && self.phase == ConversationPhase::Waiting
             && question.kind == QuestionKind::Choice;
         let prompt = question.text.text_for_language(&self.language);
         let prompt = fill_in_name(&prompt, &self.visitor.name);

@@ -52,3 +52,15 @@ fn quick_reply_can_park() {
     chat.engine = RuleEngine::new(Arc::new(rules), BTreeMap::new());
     assert_eq!(chat.answer_question("hours"), ["hours", "sales: QuickReplies", "9 to 5", "Parked"]);
 }
+
+#[test]
+fn parked_conversation_begins_no_quick_replies() {
+    let park = vec![RuleAction::Park(Some(Millis::from_secs(20)))];
+    let rules = vec![
+        Rule::new("wait", RuleTrigger::Started, park),
+        asking_rule(RuleTrigger::Started, "topic"),
+    ];
+    let chat = ChatWithRules::start(rules, Some("hi"));
+    assert!(parking_terms(&chat).is_some() && chat.conversation.open_question().is_some());
+    assert!(!chat.conversation.is_in_quick_replies());
+}
