@@ -142,15 +142,15 @@ const expectedPrototype = (value: unknown) =>
 
 /**
  * All values within a value, with their names. Leaves out maps, because their names can be
- * anything.
+ * anything, and activities, whose `kind` is any text.
  */
 function* nestedValues(value: unknown, depth: number): Generator<[string, unknown, number]> {
   if (typeof value !== "object" || value === null) return;
   for (const [name, one] of Object.entries(value)) {
     yield [name, one, depth];
-    const isMap = ["attributes", "skills", "toSkills"].includes(name);
+    const isFreeForm = /^(activity|attributes|data|fields|queueTitles|skills|toSkills)$/.test(name);
     const isTranslatedText = name === "text" && typeof one === "object";
-    if (!isMap && !isTranslatedText) yield* nestedValues(one, depth + 1);
+    if (!isFreeForm && !isTranslatedText) yield* nestedValues(one, depth + 1);
   }
 }
 
