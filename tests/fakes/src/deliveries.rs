@@ -1,4 +1,4 @@
-//! What the fake `sessions` publishes to gateways.
+//! The deliveries that the fake `sessions` publishes to gateways.
 
 use crate::sessions::{FakeSessions, StoredConversation};
 use crate::{demo_site, test_gateway_id};

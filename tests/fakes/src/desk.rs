@@ -19,7 +19,7 @@ pub struct FakeDesk {
     calls: Arc<Calls>,
     /// A test may change it at any time.
     pub site: Mutex<TestSite>,
-    /// The people whom a provider has verified, and who have tried to sign in.
+    /// The attempts to sign in that a provider has verified.
     pub provider_sign_ins: Mutex<Vec<ProviderSignIn>>,
     pub attachments: Mutex<BTreeMap<AttachmentId, AttachmentRecord>>,
     /// The result of every search for a visitor.

@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 pub(crate) struct StoredConversation {
     pub(crate) conversation: Conversation,
-    /// What lists return.
+    /// The content of lists.
     pub(crate) listed_summary: ConversationSummary,
     pub(crate) events: Vec<Event>,
     pub(crate) gateways: BTreeSet<NodeId>,
@@ -44,7 +44,7 @@ pub struct FakeSessions {
     /// Whether a message leaves the lists unchanged, as most messages do in the journal.
     pub lists_lag_behind_messages: Mutex<bool>,
     pub rules: Mutex<Option<RuleEngine>>,
-    /// What the owners report about the visitors of all conversations.
+    /// The owners' report about the visitors of all conversations.
     pub visitor_connection: Mutex<Option<VisitorConnection>>,
     /// The hints that other roles have sent to a conversation, and whether only for the staff.
     pub hints: Mutex<Vec<(ConversationId, bool, Frame)>>,

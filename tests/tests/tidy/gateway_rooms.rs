@@ -7,7 +7,7 @@ const LAYERS: [&str; 7] = ["settings", "deps", "admission", "identity", "live", 
 /// These assemble the rooms, so no room may use them.
 const TOP_MODULES: [&str; 5] = ["lib", "server", "routes", "testing", "fuzzing"];
 
-/// What follows each path that reaches the crate's root: a name, or else `{` or `*`. `depth` is the
+/// The part after each path to the crate's root: a name, or else `{` or `*`. `depth` is the
 /// number of `super` that lead from the file to the root.
 fn names_taken_from_root(text: &str, depth: usize) -> Vec<&str> {
     let is_word_char = |c: char| c.is_alphanumeric() || c == '_';
