@@ -13,14 +13,16 @@ const ROLE_CRATES: [&str; 7] =
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 11] = [
+const PURE_DEPENDENCIES: [&str; 13] = [
     "base64",
+    "derive_more",
     "hashlink",
     "humantime",
     "jiff",
     "schemars",
     "serde",
     "serde_json",
+    "strum",
     "thiserror",
     "unicode-normalization",
     "url",
