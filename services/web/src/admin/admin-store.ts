@@ -15,7 +15,7 @@ import {
 } from "@frontdesk/client/decode";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
-import type { StaffSession } from "../staff/staff-session";
+import type { StaffSession } from "../staff/store/staff-session";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 import { ObservableStore, useStore } from "../ui/observable-store";
 import { DocumentStore } from "./document/document-store";

@@ -1,13 +1,13 @@
 // The selected chat: a header with its actions, the messages, and the text field.
 
-import { agentName } from "../staff/agent-name";
-import { AlarmBadges } from "../staff/alarm-badges";
-import { ChatDetailsButton } from "../staff/chat-details";
-import { MessageLog } from "../staff/message-log";
+import { agentName } from "../staff/agents/agent-name";
+import { AlarmBadges } from "../staff/chat/alarm-badges";
+import { ChatDetailsButton } from "../staff/chat/chat-details";
+import { MessageLog } from "../staff/chat/message-log";
+import { languageName } from "../staff/chat/staff-notices";
+import { StaffComposer } from "../staff/composer/staff-composer";
 import { shortcutLabel } from "../staff/shortcut-keys";
-import type { StaffChat } from "../staff/staff-chat";
-import { StaffComposer } from "../staff/staff-composer";
-import { languageName } from "../staff/staff-notices";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { ParkedNotice } from "../staff/tickets/parked-notice";
 import { ParkIcon } from "../staff/tickets/ticket-icons";
 import { Avatar } from "../ui/avatar";

@@ -1,10 +1,10 @@
 // A row in the list of chats.
 
-import { AlarmBadges } from "../staff/alarm-badges";
+import { AlarmBadges } from "../staff/chat/alarm-badges";
 import { formatElapsedTime, shortWaitText } from "../staff/durations";
-import type { MissedChat } from "../staff/offer-list";
+import type { MissedChat } from "../staff/offers/offer-list";
 import { shortcutLabel } from "../staff/shortcut-keys";
-import { isVisitorMessage, type StaffChat } from "../staff/staff-chat";
+import { isVisitorMessage, type StaffChat } from "../staff/store/staff-chat";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import { Avatar } from "../ui/avatar";
 import { CloseIcon } from "../ui/icons";

@@ -10,7 +10,7 @@ import {
   installFakeBrowser,
   replyToNextRequest,
   sam,
-} from "../staff/fake-browser";
+} from "../staff/store/fake-browser";
 import { ConsoleStore } from "./console-store";
 
 const OWN_CHAT: ConversationState = {

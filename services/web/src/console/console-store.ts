@@ -3,10 +3,10 @@
 
 import { decodeId, listDecoder } from "@frontdesk/client/decode";
 import { createRandomId, type OfferPush, type TransferTarget } from "@frontdesk/client/staff";
-import type { StaffChat } from "../staff/staff-chat";
-import type { StaffRequest } from "../staff/staff-requests";
-import type { StaffSession } from "../staff/staff-session";
-import { StaffStore } from "../staff/staff-store";
+import type { StaffChat } from "../staff/store/staff-chat";
+import type { StaffRequest } from "../staff/store/staff-requests";
+import type { StaffSession } from "../staff/store/staff-session";
+import { StaffStore } from "../staff/store/staff-store";
 import { sortByDueTime } from "../staff/tickets/ticket-texts";
 import {
   readStoredJson,

@@ -2,9 +2,9 @@
 // Also handles shortcuts and dialogs.
 
 import { useCallback, useEffect, useState } from "preact/hooks";
-import { ChatDetails } from "../staff/chat-details";
+import { ChatDetails } from "../staff/chat/chat-details";
 import { Dialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/staff-chat";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { Toast } from "../staff/toast";
 import { useStore } from "../ui/observable-store";
 import { type ChatDialogName, ChatPane } from "./chat-pane";

@@ -3,7 +3,7 @@
 import { findMissingFields } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { Dialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/staff-chat";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { FieldInput } from "../staff/tickets/field-input";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { Dialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/staff-chat";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { formatMoment, parkedText } from "../staff/tickets/ticket-texts";
 import type { ConsoleStore } from "./console-store";
 import { listParkTimes, toLocalDateTime } from "./park-times";

@@ -10,8 +10,8 @@ import {
   installFakeBrowser,
   replyToNextRequest,
   sam,
-} from "../staff/fake-browser";
-import type { StaffChat } from "../staff/staff-chat";
+} from "../staff/store/fake-browser";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { loadTicketPages } from "../staff/tickets/ticket-list";
 import { ConsoleStore } from "./console-store";
 

@@ -2,14 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { AgentAvatar } from "../staff/agent-avatar";
-import { agentName } from "../staff/agent-name";
-import { AgentStatusMenu } from "../staff/agent-status-menu";
+import { AgentAvatar } from "../staff/agents/agent-avatar";
+import { agentName } from "../staff/agents/agent-name";
+import { AgentStatusMenu } from "../staff/agents/agent-status-menu";
 import { LanguageChooser } from "../staff/language-chooser";
-import { MissedOffersNotice } from "../staff/missed-offers-notice";
-import { OfferCards } from "../staff/offer-cards";
-import { SoundHint } from "../staff/sound-hint";
-import type { StaffChat } from "../staff/staff-chat";
+import { MissedOffersNotice } from "../staff/offers/missed-offers-notice";
+import { OfferCards } from "../staff/offers/offer-cards";
+import { SoundHint } from "../staff/offers/sound-hint";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { SortIcon } from "../staff/tickets/ticket-icons";
 import { useTicketList } from "../staff/tickets/ticket-list";
 import { BellIcon, BoardIcon, HelpIcon, SearchIcon, SettingsIcon } from "../ui/icons";

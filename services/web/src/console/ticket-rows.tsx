@@ -1,9 +1,9 @@
 // The lists of the views "Parked" and "Queue".
 
 import { type ConversationState, parseTimestampMs } from "@frontdesk/client/staff";
-import { agentName } from "../staff/agent-name";
+import { agentName } from "../staff/agents/agent-name";
 import { shortWaitText } from "../staff/durations";
-import { visitorDisplayName } from "../staff/staff-chat";
+import { visitorDisplayName } from "../staff/store/staff-chat";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import { type PolledTickets, useTicketList } from "../staff/tickets/ticket-list";
 import { shortParkedText, sortByDueTime } from "../staff/tickets/ticket-texts";

@@ -3,10 +3,14 @@
 
 import type { TransferTarget } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../staff/colleague-picker";
+import {
+  ColleaguePicker,
+  DialogRadioOption,
+  useAvailableTeam,
+} from "../staff/agents/colleague-picker";
+import { ExcessNotice } from "../staff/composer/excess-notice";
 import { FormDialog } from "../staff/dialog";
-import { ExcessNotice } from "../staff/excess-notice";
-import type { StaffChat } from "../staff/staff-chat";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";

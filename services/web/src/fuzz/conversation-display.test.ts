@@ -9,10 +9,10 @@ import type {
 } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { staffNoticeText } from "../staff/chat/staff-notices";
 import { formatWaitingTime } from "../staff/durations";
-import { alex } from "../staff/fake-browser";
-import { StaffChat } from "../staff/staff-chat";
-import { staffNoticeText } from "../staff/staff-notices";
+import { alex } from "../staff/store/fake-browser";
+import { StaffChat } from "../staff/store/staff-chat";
 import {
   calculateSiteTotals,
   filterConversations,

@@ -11,7 +11,7 @@ import {
   createFakeSession,
   installFakeBrowser,
   waitForSocket,
-} from "../staff/fake-browser";
+} from "../staff/store/fake-browser";
 import { ChatPanel } from "../widget/chat-panel";
 import { PanelStore } from "../widget/panel-store";
 import { StartForm } from "../widget/start-form";

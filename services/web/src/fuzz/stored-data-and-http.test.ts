@@ -6,11 +6,11 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { ConsoleStore } from "../console/console-store";
 import { fetchProviderToken, fetchSignInMethods } from "../staff/account/provider-sign-in";
-import { createFakeSession, installFakeBrowser, waitForSocket } from "../staff/fake-browser";
-import { Notifier } from "../staff/notifier";
-import { StaffRequestList } from "../staff/staff-requests";
-import { StaffSession } from "../staff/staff-session";
-import { StatusChoiceStore } from "../staff/status-choice";
+import { StatusChoiceStore } from "../staff/agents/status-choice";
+import { Notifier } from "../staff/offers/notifier";
+import { createFakeSession, installFakeBrowser, waitForSocket } from "../staff/store/fake-browser";
+import { StaffRequestList } from "../staff/store/staff-requests";
+import { StaffSession } from "../staff/store/staff-session";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
 import {

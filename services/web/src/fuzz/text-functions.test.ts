@@ -11,9 +11,13 @@ import {
   providerSignInUrl,
   signInOutcomeText,
 } from "../staff/account/provider-sign-in";
+import {
+  findMentionedColleagueIds,
+  findMentionQuery,
+  searchColleagues,
+} from "../staff/composer/mentions";
 import { formatElapsedTime } from "../staff/durations";
-import { findMentionedColleagueIds, findMentionQuery, searchColleagues } from "../staff/mentions";
-import { requestErrorText } from "../staff/request-error-texts";
+import { requestErrorText } from "../staff/store/request-error-texts";
 import {
   firstSupportedLanguage,
   formatDay,

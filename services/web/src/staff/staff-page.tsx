@@ -7,7 +7,7 @@ import { findPasswordLinkToken, PasswordLinkForm } from "./account/password-link
 import { consumeSignInOutcome, signInOutcomeText } from "./account/provider-sign-in";
 import { SignInForm, type StaffPageName } from "./account/sign-in-form";
 import { PAGE_LANGUAGE } from "./page-language";
-import { StaffSession } from "./staff-session";
+import { StaffSession } from "./store/staff-session";
 
 export interface StaffPageOptions<S> {
   /** Shown on the sign-in form: what the person signs in for. */

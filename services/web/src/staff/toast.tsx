@@ -1,6 +1,6 @@
 // A short message that disappears by itself, for example about a failed action.
 
-import type { StaffStore } from "./staff-store";
+import type { StaffStore } from "./store/staff-store";
 
 export function Toast({ store }: { store: StaffStore }) {
   return (

@@ -2,8 +2,8 @@
 
 import type { BoardAgent, BoardPush } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
-import { agentName } from "../staff/agent-name";
-import { agentStatusName } from "../staff/agent-status-menu";
+import { agentName } from "../staff/agents/agent-name";
+import { agentStatusName } from "../staff/agents/agent-status-menu";
 import { formatElapsedTime } from "../staff/durations";
 import { sortAgentsByStatus } from "./board-data";
 import type { BoardStore } from "./board-store";

@@ -1,7 +1,7 @@
 import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
 import { formatWaitingTime } from "../staff/durations";
-import { ada, alex, sam } from "../staff/fake-browser";
+import { ada, alex, sam } from "../staff/store/fake-browser";
 import {
   calculateSiteTotals,
   filterConversations,

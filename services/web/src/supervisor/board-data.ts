@@ -8,7 +8,7 @@ import {
   type ConversationState,
   parseTimestampMs,
 } from "@frontdesk/client/staff";
-import { visitorDisplayName } from "../staff/staff-chat";
+import { visitorDisplayName } from "../staff/store/staff-chat";
 import { type TicketPages, ticketCountText } from "../staff/tickets/ticket-list";
 import { getDueMs } from "../staff/tickets/ticket-texts";
 

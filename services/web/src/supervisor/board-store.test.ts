@@ -10,7 +10,7 @@ import {
   installFakeBrowser,
   replyToNextRequest,
   sam,
-} from "../staff/fake-browser";
+} from "../staff/store/fake-browser";
 import { BoardStore } from "./board-store";
 
 const ASSIGNED_CHAT: ConversationState = {

@@ -2,9 +2,9 @@
 // watched conversation. It renders nothing.
 
 import type { BoardPush, ConversationState, ServerFrame } from "@frontdesk/client/staff";
-import type { StaffChat } from "../staff/staff-chat";
-import type { StaffSession } from "../staff/staff-session";
-import { StaffStore } from "../staff/staff-store";
+import type { StaffChat } from "../staff/store/staff-chat";
+import type { StaffSession } from "../staff/store/staff-session";
+import { StaffStore } from "../staff/store/staff-store";
 import { type ConversationFilter, NO_FILTER } from "./board-data";
 
 const CLIENT_VERSION = "frontdesk-supervisor/0.1.0";

@@ -3,13 +3,13 @@
 
 import type { BoardPush } from "@frontdesk/client/staff";
 import { useEffect } from "preact/hooks";
-import { AgentStatusMenu } from "../staff/agent-status-menu";
+import { AgentStatusMenu } from "../staff/agents/agent-status-menu";
 import { FrontdeskLogo } from "../staff/frontdesk-logo";
 import { LanguageChooser } from "../staff/language-chooser";
-import { MissedOffersNotice } from "../staff/missed-offers-notice";
-import { OfferCards } from "../staff/offer-cards";
+import { MissedOffersNotice } from "../staff/offers/missed-offers-notice";
+import { OfferCards } from "../staff/offers/offer-cards";
+import { SoundHint } from "../staff/offers/sound-hint";
 import { PAGE_LANGUAGE } from "../staff/page-language";
-import { SoundHint } from "../staff/sound-hint";
 import { useTicketList } from "../staff/tickets/ticket-list";
 import { Toast } from "../staff/toast";
 import { formatTimeOfDay } from "../ui/format";

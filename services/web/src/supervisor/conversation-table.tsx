@@ -3,11 +3,11 @@
 
 import type { BoardPush, ConversationState } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
-import { agentName } from "../staff/agent-name";
-import { AlarmBadges, RuleFlagBadge } from "../staff/alarm-badges";
+import { agentName } from "../staff/agents/agent-name";
+import { AlarmBadges, RuleFlagBadge } from "../staff/chat/alarm-badges";
+import { languageName } from "../staff/chat/staff-notices";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
-import { languageName } from "../staff/staff-notices";
 import { PriorityBadge } from "../staff/tickets/ticket-badges";
 import { formatTimeOfDay } from "../ui/format";
 import { SearchIcon } from "../ui/icons";

@@ -1,7 +1,7 @@
 // The table of conversations that have a target to meet. The earliest due time comes first.
 
 import type { ConversationState } from "@frontdesk/client/staff";
-import { agentName } from "../staff/agent-name";
+import { agentName } from "../staff/agents/agent-name";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import type { PolledTickets } from "../staff/tickets/ticket-list";
 import { targetName } from "../staff/tickets/ticket-texts";

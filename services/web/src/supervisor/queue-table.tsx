@@ -1,7 +1,7 @@
 // The table of queues: waiting visitors, available agents and the day's statistics.
 
 import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
-import { agentStatusName } from "../staff/agent-status-menu";
+import { agentStatusName } from "../staff/agents/agent-status-menu";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import type { TicketPages } from "../staff/tickets/ticket-list";

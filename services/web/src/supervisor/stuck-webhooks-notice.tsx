@@ -1,7 +1,7 @@
 // Tells a supervisor about webhooks whose deliveries have failed for three days.
 
 import { useEffect, useState } from "preact/hooks";
-import type { StaffSession } from "../staff/staff-session";
+import type { StaffSession } from "../staff/store/staff-session";
 import { AlertIcon } from "../ui/icons";
 import { t } from "./texts";
 

@@ -2,9 +2,9 @@
 // agent, with a reason.
 
 import { useState } from "preact/hooks";
-import { agentName } from "../staff/agent-name";
+import { agentName } from "../staff/agents/agent-name";
 import { FormDialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/staff-chat";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { priorityText } from "../staff/tickets/ticket-texts";
 import type { BoardStore } from "./board-store";
 import { t } from "./texts";

@@ -2,7 +2,7 @@
 
 import type { ConversationState } from "@frontdesk/client/staff";
 import type { ComponentChildren } from "preact";
-import { visitorDisplayName } from "../staff/staff-chat";
+import { visitorDisplayName } from "../staff/store/staff-chat";
 import type { BoardStore } from "./board-store";
 import { SelectableRow } from "./board-table";
 import { t } from "./texts";

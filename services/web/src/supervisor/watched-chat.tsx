@@ -1,13 +1,13 @@
 // The watched conversation with its live events and the supervisor's actions.
 
 import { useCallback, useState } from "preact/hooks";
-import { agentName } from "../staff/agent-name";
-import { AlarmBadges } from "../staff/alarm-badges";
-import { ChatDetailsButton } from "../staff/chat-details";
-import { MessageLog } from "../staff/message-log";
-import type { StaffChat } from "../staff/staff-chat";
-import { StaffComposer } from "../staff/staff-composer";
-import { languageName } from "../staff/staff-notices";
+import { agentName } from "../staff/agents/agent-name";
+import { AlarmBadges } from "../staff/chat/alarm-badges";
+import { ChatDetailsButton } from "../staff/chat/chat-details";
+import { MessageLog } from "../staff/chat/message-log";
+import { languageName } from "../staff/chat/staff-notices";
+import { StaffComposer } from "../staff/composer/staff-composer";
+import type { StaffChat } from "../staff/store/staff-chat";
 import { ParkedNotice } from "../staff/tickets/parked-notice";
 import { priorityText } from "../staff/tickets/ticket-texts";
 import {

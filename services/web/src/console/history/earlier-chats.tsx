@@ -1,6 +1,6 @@
 // The visitor's other chats, as a section of the details column.
 
-import type { StaffChat } from "../../staff/staff-chat";
+import type { StaffChat } from "../../staff/store/staff-chat";
 import type { ConsoleStore } from "../console-store";
 import { HitExcerpt, openChatProps, StartTime, StateBadge, UnverifiedBadge } from "./chat-hit";
 import { placeLink } from "./history-location";

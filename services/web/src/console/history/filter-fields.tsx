@@ -2,7 +2,7 @@
 
 import type { Team } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import { agentName } from "../../staff/agent-name";
+import { agentName } from "../../staff/agents/agent-name";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import type { ConsoleStore } from "../console-store";
 import { type ChatFilter, type FilterKey, MAX_FILTER_LENGTH, SEARCHED_STATES } from "./chat-filter";

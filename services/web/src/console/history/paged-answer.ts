@@ -2,7 +2,7 @@
 
 import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { StaffSession } from "../../staff/staff-session";
+import type { StaffSession } from "../../staff/store/staff-session";
 
 type SearchMethod = "SearchConversations" | "ListCustomers" | "GetCustomer";
 

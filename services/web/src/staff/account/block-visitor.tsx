@@ -3,8 +3,8 @@
 import { useState } from "preact/hooks";
 import { FormDialog } from "../dialog";
 import { PAGE_LANGUAGE } from "../page-language";
-import type { StaffChat } from "../staff-chat";
-import type { StaffStore } from "../staff-store";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
 import { useSubmission } from "./account-calls";
 import { FieldWithHelp, FormProblem } from "./account-fields";
 import { t } from "./texts";

@@ -4,7 +4,7 @@
 import type { ReadPasswordLinkResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { StaffSession } from "../staff-session";
+import type { StaffSession } from "../store/staff-session";
 import { accountErrorText, callAnonymously, useSubmission } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { SignInCard } from "./sign-in-card";

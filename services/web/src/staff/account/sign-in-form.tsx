@@ -2,7 +2,7 @@
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { StaffSession } from "../staff-session";
+import type { StaffSession } from "../store/staff-session";
 import { accountErrorText, useSubmission } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { ForgotPasswordForm } from "./forgot-password-form";

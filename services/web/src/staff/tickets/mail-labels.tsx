@@ -2,8 +2,8 @@
 
 import type { MessageOrigin } from "@frontdesk/client";
 import { AlertIcon } from "../../ui/icons";
-import type { StaffChat } from "../staff-chat";
-import type { StaffStore } from "../staff-store";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
 import { listAnswerMails, type MailOutcome } from "./mail-status";
 import { t } from "./texts";
 import { EnvelopeIcon } from "./ticket-icons";

@@ -1,8 +1,8 @@
 import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
-import { ada, alex } from "../fake-browser";
-import { StaffChat } from "../staff-chat";
-import type { StaffStore } from "../staff-store";
+import { ada, alex } from "../store/fake-browser";
+import { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
 import { replyByMailText } from "./mail-labels";
 import { activityText, findMailOfMessage, listAnswerMails } from "./mail-status";
 

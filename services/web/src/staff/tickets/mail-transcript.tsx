@@ -2,8 +2,8 @@
 
 import { useState } from "preact/hooks";
 import { FormDialog } from "../dialog";
-import type { StaffChat } from "../staff-chat";
-import type { StaffStore } from "../staff-store";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
 import { t } from "./texts";
 import { EnvelopeIcon } from "./ticket-icons";
 

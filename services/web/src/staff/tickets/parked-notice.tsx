@@ -1,7 +1,7 @@
 // Shows until when a chat is parked, and lets its owner or a supervisor wake it.
 
-import type { StaffChat } from "../staff-chat";
-import type { StaffStore } from "../staff-store";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
 import { t } from "./texts";
 import { ParkIcon, WakeIcon } from "./ticket-icons";
 import { parkedText } from "./ticket-texts";

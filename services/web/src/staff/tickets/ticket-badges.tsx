@@ -3,7 +3,7 @@
 import type { DueTime } from "@frontdesk/client/staff";
 import { ClockIcon, PriorityIcon } from "../../ui/icons";
 import { useCurrentTime } from "../../ui/observable-store";
-import type { StaffStore } from "../staff-store";
+import type { StaffStore } from "../store/staff-store";
 import { t } from "./texts";
 import { getUrgency, priorityText, remainingTimeText, targetName } from "./ticket-texts";
 

@@ -3,8 +3,8 @@
 import type { FieldDefinition } from "@frontdesk/client/staff";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { CheckIcon, CopyIcon } from "../../ui/icons";
-import type { StaffChat } from "../staff-chat";
-import type { StaffStore } from "../staff-store";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
 import { FieldInput } from "./field-input";
 import { t } from "./texts";
 import { DueBadge } from "./ticket-badges";

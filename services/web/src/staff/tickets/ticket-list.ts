@@ -2,7 +2,7 @@
 
 import type { ConversationState, TicketView } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { StaffStore } from "../staff-store";
+import type { StaffStore } from "../store/staff-store";
 
 const PAGE_SIZE = 100;
 

@@ -10,9 +10,9 @@ import {
   parseTimestampMs,
   type Welcome,
 } from "@frontdesk/client/staff";
+import { signedMinutesText } from "../chat/staff-notices";
 import { shortWaitText } from "../durations";
 import { PAGE_LANGUAGE } from "../page-language";
-import { signedMinutesText } from "../staff-notices";
 import { t } from "./texts";
 
 /** The site's priorities and fields. */

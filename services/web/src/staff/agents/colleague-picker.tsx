@@ -1,0 +1,100 @@
+// A list of colleagues for dialogs, with their status and workload.
+
+import type { AgentState, AgentStatus, Team } from "@frontdesk/client/staff";
+import type { ComponentChild } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { StaffStore } from "../store/staff-store";
+import { t } from "../texts";
+import { AgentAvatar } from "./agent-avatar";
+import { agentName } from "./agent-name";
+import { AGENT_STATUSES, agentStatusName } from "./agent-status-menu";
+
+/** The most available colleagues are enough to choose from. */
+const MAX_LISTED_COLLEAGUES = 50;
+
+/** Loads the current team. Calls `onFailed` when that is not possible. */
+export function useAvailableTeam(store: StaffStore, onFailed: () => void): Team | undefined {
+  const [team, setTeam] = useState<Team>();
+  useEffect(() => {
+    void store.actions
+      .loadTeam()
+      .then((loadedTeam) => (loadedTeam ? setTeam(loadedTeam) : onFailed()));
+  }, [store, onFailed]);
+  return team;
+}
+
+interface ColleaguePickerProps {
+  legend: string;
+  store: StaffStore;
+  team: Team | undefined;
+  /** Ids of colleagues who cannot be chosen. */
+  excludedIds?: readonly (string | undefined)[];
+  selectedId: string | undefined;
+  onSelect(agentId: string): void;
+}
+
+export function ColleaguePicker(props: ColleaguePickerProps) {
+  const { legend, store, team, excludedIds = [], selectedId, onSelect } = props;
+  const selectableColleagues = (team?.agents ?? [])
+    .filter(({ agent }) => agent?.id !== store.me.id && !excludedIds.includes(agent?.id))
+    .sort(compareAvailability);
+  return (
+    <fieldset class="option-group">
+      <legend>{legend}</legend>
+      {team && selectableColleagues.length === 0 && <p class="muted">{t("nobodyElse")}</p>}
+      {selectableColleagues.slice(0, MAX_LISTED_COLLEAGUES).map((state) => (
+        <DialogRadioOption
+          key={state.agent?.id}
+          name={agentName(state.agent)}
+          picture={<AgentAvatar store={store} agent={state.agent} />}
+          status={state.status}
+          detail={availabilityText(state)}
+          selected={selectedId !== undefined && state.agent?.id === selectedId}
+          onSelect={() => onSelect(state.agent?.id ?? "")}
+        />
+      ))}
+    </fieldset>
+  );
+}
+
+/** Online colleagues come first, and among them those with the most free slots. */
+export function compareAvailability(a: AgentState, b: AgentState): number {
+  const rank = ({ status }: AgentState) => AGENT_STATUSES.indexOf(status ?? "AGENT_STATUS_OFFLINE");
+  const freeSlots = ({ capacity = 0, usedSlots = 0 }: AgentState) => capacity - usedSlots;
+  return rank(a) - rank(b) || freeSlots(b) - freeSlots(a);
+}
+
+function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): string {
+  const slots = t("usedSlots", { used: usedSlots, capacity });
+  return !status || status === "AGENT_STATUS_ONLINE"
+    ? slots
+    : `${agentStatusName(status)} · ${slots}`;
+}
+
+interface DialogRadioOptionProps {
+  name: string;
+  picture?: ComponentChild;
+  status: AgentStatus | undefined;
+  detail: string;
+  selected: boolean;
+  onSelect(): void;
+}
+
+export function DialogRadioOption({
+  name,
+  picture,
+  status,
+  detail,
+  selected,
+  onSelect,
+}: DialogRadioOptionProps) {
+  return (
+    <label class="radio-option">
+      <input type="radio" name="target" checked={selected} onChange={onSelect} />
+      {picture}
+      <span>{name}</span>
+      {status && <span class="status-dot" data-status={status} title={agentStatusName(status)} />}
+      <span class="muted">{detail}</span>
+    </label>
+  );
+}

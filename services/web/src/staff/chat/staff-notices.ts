@@ -1,0 +1,191 @@
+// Describes the events of a conversation for the staff. Pure.
+
+import type {
+  AlarmKind,
+  ConversationEvent,
+  ReleasedEvent,
+  TransferredEvent,
+} from "@frontdesk/client/staff";
+import { emptyStars, filledStars } from "../../ui/format";
+import { PAGE_LANGUAGE } from "../page-language";
+import { t } from "../texts";
+
+/** Returns the name under which people know a queue. */
+type QueueTitles = (queue: string) => string;
+
+/** A short name for badges. Also handles alarms of newer servers. */
+export function alarmName(kind: AlarmKind): string {
+  return t.optional(`alarmName.${kind}`) ?? t("alarm");
+}
+
+/** One sentence. Also handles alarms of newer servers. */
+export function alarmText(kind: AlarmKind): string {
+  return t.optional(`alarmText.${kind}`) ?? t("alarm");
+}
+
+/** "+10 min" or "−5 min". */
+export function signedMinutesText(minutes: number): string {
+  return `${minutes < 0 ? "−" : "+"}${t("signedMinutes", { minutes: Math.abs(minutes) })}`;
+}
+
+const LANGUAGE_DISPLAY_NAMES = new Intl.DisplayNames(PAGE_LANGUAGE, { type: "language" });
+
+/** "German" for "de". A visitor's page may send a tag that is not valid. */
+export function languageName(tag: string | undefined): string {
+  try {
+    return tag ? (LANGUAGE_DISPLAY_NAMES.of(tag) ?? tag) : "";
+  } catch {
+    return tag ?? "";
+  }
+}
+
+/** "sends a message, adds a tag". */
+export function ruleActionsText(actions: readonly string[] = []): string {
+  return [...new Set(actions)].map((action) => t.optional(`action.${action}`) ?? action).join(", ");
+}
+
+/** False for events that only repeat another one. A transfer, for example, consists of three. */
+export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
+  const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
+  return !(
+    ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
+    // The timer of a rule.
+    (alarmRaised && !alarmRaised.actions?.length) ||
+    // An erasure has emptied it.
+    (event.activity && !event.activity.text) ||
+    offered ||
+    event.dueTimesChanged ||
+    released?.reason === "RELEASED_REASON_TRANSFERRED" ||
+    queued?.reason === "QUEUED_REASON_TRANSFERRED" ||
+    queued?.reason === "QUEUED_REASON_TRANSFER_RETURNED"
+  );
+}
+
+/** Describes an event that is not a message. The folder `tickets` describes its own events. */
+export function staffNoticeText(
+  event: ConversationEvent,
+  queueTitle: QueueTitles = (queue) => queue,
+): string {
+  return (
+    lifecycleEventText(event) ??
+    assignmentEventText(event, queueTitle) ??
+    collaborationEventText(event) ??
+    tagsOrContactEventText(event) ??
+    ruleEventText(event) ??
+    t("unknownEvent")
+  );
+}
+
+function withNote(text: string, note: string | undefined): string {
+  return note ? t("withNote", { text, note }) : text;
+}
+
+/** Start, end and rating of the conversation. */
+function lifecycleEventText(event: ConversationEvent): string | undefined {
+  if (event.started) return t("startedChat", { name: event.by?.name || t("theVisitor") });
+  if (event.closed) {
+    const name = event.by?.name || t("anAgent");
+    return t.optional(`closed.${event.closed.reason}`) ?? t("endedChat", { name });
+  }
+  // `by` may still have a name that the visitor has typed.
+  if (event.customerIdentified)
+    return t("isSignedIn", { name: event.customerIdentified.customer?.name || t("theVisitor") });
+  if (event.erased) return t("messagesErased");
+  if (event.reopened) return t("reopened");
+  if (event.rated) {
+    const { score = 0, comment } = event.rated;
+    const rating = t("rated", { stars: filledStars(score) + emptyStars(score) });
+    return comment ? `${rating} ${t("quoted", { text: comment })}` : rating;
+  }
+  return undefined;
+}
+
+/** Assignments and offers. */
+function assignmentEventText(
+  event: ConversationEvent,
+  queueTitle: QueueTitles,
+): string | undefined {
+  if (event.queued) {
+    const values = { queue: queueTitle(event.queued.queue ?? "") };
+    const text = t.optional(`queued.${event.queued.reason}`, values);
+    return text ?? t("queued.QUEUED_REASON_STARTED", values);
+  }
+  if (event.assigned) return t("tookChat", { name: event.assigned.agent?.name || t("anAgent") });
+  if (event.released) return releasedEventText(event.released, event.by?.name);
+  if (event.offerEnded) {
+    const { agent, outcome, reason } = event.offerEnded;
+    const values = { name: agent?.name || t("anAgent") };
+    const text = t.optional(`offerEnded.${outcome}`, values) ?? t("offerNotAccepted", values);
+    return withNote(text, reason);
+  }
+  if (event.transferred) return transferredEventText(event.transferred, queueTitle);
+  if (event.transferReturned) {
+    const name = event.transferReturned.toAgent?.name;
+    return name ? t("transferReturnedTo", { name }) : t("transferReturned");
+  }
+  return undefined;
+}
+
+function releasedEventText({ agent, reason }: ReleasedEvent, by: string | undefined): string {
+  const values = { name: agent?.name || t("anAgent"), by: by || t("aSupervisor") };
+  if (reason === "RELEASED_REASON_TAKEN_OVER") return t("tookOver", values);
+  return reason === "RELEASED_REASON_FORCED" ? t("tookAway", values) : t("left", values);
+}
+
+function transferredEventText(event: TransferredEvent, queueTitle: QueueTitles): string {
+  const skills = Object.entries(event.toSkills ?? {})
+    .map(([name, level]) => `${name} ${level}`)
+    .join(", ");
+  const recipient =
+    event.toAgent?.name ||
+    (skills ? t("agentWithSkills", { skills }) : queueTitle(event.toQueue ?? ""));
+  return withNote(t(event.warm ? "transferredWarm" : "transferred", { recipient }), event.note);
+}
+
+/** Guests, invitations and supervision. */
+function collaborationEventText(event: ConversationEvent): string | undefined {
+  const { agentInvited, guestJoined, guestLeft } = event;
+  const by = event.by?.name || t("aColleague");
+  const name = (agentInvited ?? guestJoined ?? guestLeft)?.agent?.name || t("aColleague");
+  if (agentInvited) return withNote(t("askedToJoin", { by, name }), agentInvited.note);
+  if (guestJoined) return t("joined", { name });
+  if (guestLeft) return t(guestLeft.dismissed ? "removedGuest" : "left", { by, name });
+  if (event.alarmRaised?.kind) return alarmText(event.alarmRaised.kind);
+  return undefined;
+}
+
+function ruleEventText({ ruleFired, by }: ConversationEvent): string | undefined {
+  if (!ruleFired) return undefined;
+  const { rule = "", trigger } = ruleFired;
+  if (trigger === "visit" || trigger === "event") return t("invitedByRule", { rule });
+  const name = by?.name || t("anAgent");
+  const text = trigger === "hand" ? t("macroRan", { rule, name }) : t("ruleFired", { rule });
+  return withNote(text, outsideActionsText(ruleFired));
+}
+
+/** These actions leave no event of their own, so the rule's line names them. */
+function outsideActionsText(ruleFired: NonNullable<ConversationEvent["ruleFired"]>): string {
+  const { mailTemplate, webhook, actions = [] } = ruleFired;
+  return [
+    mailTemplate && t("namedAction", { action: t("action.mail"), name: mailTemplate }),
+    actions.includes("transcript") && t("action.transcript"),
+    webhook && t("namedAction", { action: t("action.webhook"), name: webhook }),
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+/** Tags and contact details. */
+function tagsOrContactEventText(event: ConversationEvent): string | undefined {
+  if (event.tagsChanged) {
+    const tags = event.tagsChanged.tags?.join(", ");
+    return tags ? t("tagsChanged", { tags }) : t("tagsRemoved");
+  }
+  if (event.contactRequested) return t("contactRequested");
+  if (event.contactProvided) {
+    const { email, phone, text } = event.contactProvided;
+    const details = [email, phone, text && t("quoted", { text })].filter(Boolean).join(", ");
+    return t("contactProvided", { details });
+  }
+  return undefined;
+}

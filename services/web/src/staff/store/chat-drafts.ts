@@ -1,0 +1,94 @@
+// An agent's unsent texts. They survive a reload and the end of a session, each with its mode, so
+// that a note never comes back as a reply.
+
+import {
+  decodeDouble,
+  decodeId,
+  decodeString,
+  listDecoder,
+  messageDecoder,
+} from "@frontdesk/client/decode";
+import { createRandomId, type OutboxRequest } from "@frontdesk/client/staff";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
+import { findMentionedColleagueIds } from "../composer/mentions";
+import type { ComposerMode, StaffChat } from "./staff-chat";
+
+const MAX_DRAFT_AGE_MS = 24 * 3_600_000;
+const MAX_DRAFTS = 50;
+const MODES: readonly ComposerMode[] = ["reply", "note", "whisper"];
+
+const decodeDrafts = listDecoder(
+  messageDecoder(
+    {
+      conversationId: decodeId,
+      text: decodeString,
+      mode: (value: unknown) => MODES.find((mode) => mode === value),
+      mentioned: listDecoder(messageDecoder({ id: decodeId, name: decodeString }, "id", "name")),
+      savedAtMs: decodeDouble,
+    },
+    "conversationId",
+    "text",
+    "mode",
+    "savedAtMs",
+  ),
+);
+
+export class StoredDrafts {
+  readonly #key: string;
+
+  constructor(site: string, agentId: string) {
+    this.#key = `frontdesk:console:drafts:${site}/${agentId}`;
+  }
+
+  restoreDraft(chat: StaffChat): void {
+    const draft = this.#readDrafts().find(({ conversationId }) => conversationId === chat.id);
+    if (!draft) return;
+    chat.draft = draft.text;
+    chat.chosenMode = draft.mode;
+    chat.mentionedColleagues = draft.mentioned ?? [];
+  }
+
+  /** Removes the stored draft if the chat has none. */
+  saveDraft(chat: StaffChat): void {
+    // Reads the list again, because another tab may have changed it.
+    const drafts = this.#readDrafts().filter(({ conversationId }) => conversationId !== chat.id);
+    if (chat.draft) {
+      drafts.push({
+        conversationId: chat.id,
+        text: chat.draft,
+        mode: chat.chosenMode,
+        mentioned: chat.mentionedColleagues,
+        savedAtMs: Date.now(),
+      });
+    }
+    writeStoredJson("localStorage", this.#key, drafts.slice(-MAX_DRAFTS));
+  }
+
+  removeAllDrafts(): void {
+    removeStoredKey("localStorage", this.#key);
+  }
+
+  #readDrafts() {
+    const drafts = readStoredJson("localStorage", this.#key, decodeDrafts) ?? [];
+    return drafts.filter(({ savedAtMs }) => Date.now() - savedAtMs < MAX_DRAFT_AGE_MS);
+  }
+}
+
+/** Empties the draft, and returns the request that sends it in the chosen mode. */
+export function takeDraft(chat: StaffChat): { id: string; request: OutboxRequest } {
+  const { uploads, activeMode } = chat;
+  const text = chat.draft.trim();
+  const message = { conversationId: chat.id, clientMsgId: createRandomId(), text };
+  const attachmentIds = uploads.uploadedAttachments.map((file) => file.id);
+  const mentionAgentIds = findMentionedColleagueIds(text, chat.mentionedColleagues);
+  chat.draft = "";
+  chat.mentionedColleagues = [];
+  if (activeMode === "reply") uploads.removeAllUploads();
+  chat.typingSender.stopTyping();
+  const requests: Record<ComposerMode, OutboxRequest> = {
+    reply: { send: { ...message, ...(attachmentIds.length > 0 && { attachmentIds }) } },
+    note: { addNote: { ...message, ...(mentionAgentIds.length > 0 && { mentionAgentIds }) } },
+    whisper: { whisper: message },
+  };
+  return { id: message.clientMsgId, request: requests[activeMode] };
+}

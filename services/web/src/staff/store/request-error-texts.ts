@@ -1,0 +1,53 @@
+// Error messages for the staff when a request fails.
+
+import {
+  ConnectionLostError,
+  type ErrorCode,
+  Refused,
+  type RequestKind,
+} from "@frontdesk/client/staff";
+import { t } from "../texts";
+
+/** More specific messages for certain requests and error codes. */
+const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode, string>>>> = {
+  invite: {
+    ERROR_CODE_FAILED_PRECONDITION: t("inviteFailed"),
+  },
+  join: {
+    ERROR_CODE_FAILED_PRECONDITION: t("joinFailed"),
+    ERROR_CODE_NOT_FOUND: t("cannotOpen"),
+  },
+  takeOver: {
+    ERROR_CODE_FAILED_PRECONDITION: t("takeOverFailed"),
+  },
+  forceRelease: { ERROR_CODE_FAILED_PRECONDITION: t("releaseFailed") },
+  setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("priorityFailed") },
+  close: { ERROR_CODE_FAILED_PRECONDITION: t("requiredFieldsMissing") },
+  runMacro: { ERROR_CODE_FAILED_PRECONDITION: t("macroFailed") },
+  park: {
+    ERROR_CODE_FAILED_PRECONDITION: t("parkFailed"),
+    ERROR_CODE_INVALID_ARGUMENT: t("parkTimeRefused"),
+  },
+  setFields: { ERROR_CODE_INVALID_ARGUMENT: t("fieldRefused") },
+  mailTranscript: {
+    ERROR_CODE_FAILED_PRECONDITION: t("noMoreTranscripts"),
+    ERROR_CODE_INVALID_ARGUMENT: t("addressRefused"),
+  },
+  transfer: {
+    ERROR_CODE_FAILED_PRECONDITION: t("transferFailed"),
+    ERROR_CODE_INVALID_ARGUMENT: t("transferRefused"),
+  },
+};
+
+export function requestErrorText(error: unknown, kind?: RequestKind): string {
+  if (error instanceof ConnectionLostError) return t("notConnected");
+  const code = error instanceof Refused ? error.code : "ERROR_CODE_UNSPECIFIED";
+  if (code === "ERROR_CODE_UNSPECIFIED") return t("failed");
+  const specific = kind && SPECIFIC_ERROR_TEXTS[kind]?.[code];
+  if (specific) return specific;
+  if (code === "ERROR_CODE_FAILED_PRECONDITION") return t("noLongerPossible");
+  if (code === "ERROR_CODE_NOT_FOUND") return t("noLongerExists");
+  if (code === "ERROR_CODE_RATE_LIMITED") return t("tooFast");
+  if (code === "ERROR_CODE_PERMISSION_DENIED") return t("notAllowed");
+  return t("failed");
+}

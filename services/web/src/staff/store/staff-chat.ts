@@ -1,0 +1,400 @@
+// The state of one conversation on the staff's pages, including the reader's role in it. Only the
+// store changes it.
+
+import type { UploadOptions } from "@frontdesk/client";
+import type {
+  AlarmKind,
+  AlarmRaisedEvent,
+  Attachment,
+  Consent,
+  ContactDetails,
+  ConversationEvent,
+  ConversationPhase,
+  ConversationState,
+  Customer,
+  Participant,
+  ReadReceiptPush,
+  TypingPush,
+} from "@frontdesk/client/staff";
+import { parseTimestampMs } from "@frontdesk/client/staff";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
+import { TypingIndicator, TypingSender } from "../../ui/typing";
+import { type FileRules, UploadList } from "../../ui/uploads";
+import type { Colleague } from "../composer/mentions";
+import { t } from "../texts";
+import { TicketState } from "../tickets/ticket-state";
+
+/** The parts of the store that a chat uses. */
+export interface StaffChatCallbacks {
+  me(): Participant;
+  onChange(): void;
+  sendTyping(typing: boolean): void;
+  uploadFile(file: File, options: UploadOptions): Promise<Attachment>;
+  fileRules?(): FileRules | undefined;
+}
+
+/**
+ * The reader's role in a conversation: its assigned agent, its owner while it is parked, a guest, an
+ * observer (invited, mentioned, watching or transferring it), or none.
+ */
+export type ChatRole = "assignee" | "owner" | "guest" | "observer" | "none";
+
+/** Who receives the text: everybody, only the staff, or the staff as a supervisor's whisper. */
+export type ComposerMode = "reply" | "note" | "whisper";
+
+/** A visitor who opens another page is without a connection for a few seconds. */
+const MIN_ABSENCE_MS = 15_000;
+
+export class StaffChat {
+  readonly id: string;
+  readonly typingIndicator: TypingIndicator;
+  readonly typingSender: TypingSender;
+  readonly uploads: UploadList;
+  readonly ticket = new TicketState();
+  readonly #me: () => Participant;
+  events: ConversationEvent[] = [];
+  phase: ConversationPhase | undefined;
+  queue = "";
+  visitor: Participant = { kind: "PARTICIPANT_KIND_VISITOR" };
+  /** The current agent, or the last one when the conversation has ended. */
+  agent: Participant | undefined;
+  guests: Participant[] = [];
+  alarms: AlarmKind[] = [];
+  extraPriorityMinutes = 0;
+  tags: string[] = [];
+  /** The visitor or the page has chosen these. */
+  attributes: Record<string, string> = {};
+  /** The site's back end has signed these. */
+  customer: Customer | undefined;
+  language = "";
+  channel = "";
+  consent: Consent | undefined;
+  /** How the visitor wants to be contacted. */
+  contactDetails: ContactDetails | undefined;
+  startPageUrl = "";
+  /** The visitor's, such as "Asia/Kolkata"; empty if unknown. */
+  timeZone = "";
+  /** Since when the visitor has had no connection, in milliseconds since 1970. */
+  visitorLeftAt: number | undefined;
+  /** Milliseconds since 1970; 0 when not known. */
+  startedAt = 0;
+  visitorReadSeq = 0;
+  ownReadSeq = 0;
+  /** The reader follows the conversation without being assigned to it. */
+  isObserving = false;
+  /** The console shows the conversation without listing it among the agent's chats. */
+  isUnlisted = false;
+  /** A supervisor is watching, in addition to any other role. */
+  isWatching = false;
+  /** The reader transfers the conversation and stays until somebody has accepted it. */
+  isTransferring = false;
+  /** The server no longer shows the conversation to the reader. */
+  isInaccessible = false;
+  /** The unsent text. It is kept while the reader looks at other chats. */
+  draft = "";
+  chosenMode: ComposerMode = "reply";
+  /** Colleagues mentioned in the unsent note. */
+  mentionedColleagues: Colleague[] = [];
+  /** The person who is typing; valid while `typingIndicator` is visible. */
+  typingParticipant: Participant | undefined;
+  /** The end of the visitor's unsent text, if the site shows it. */
+  typingText = "";
+  /** Up to this seq the state sent by the server is newer than the events. */
+  #serverStateSeq = 0;
+  #hasLoadedHistory = false;
+
+  constructor(id: string, callbacks: StaffChatCallbacks) {
+    this.id = id;
+    this.#me = callbacks.me;
+    this.typingIndicator = new TypingIndicator(callbacks.onChange);
+    this.typingSender = new TypingSender(callbacks.sendTyping);
+    this.uploads = new UploadList(callbacks.uploadFile, callbacks.onChange, callbacks.fileRules);
+  }
+
+  /** How many characters the draft has too many. */
+  get draftExcess(): number {
+    return countExcessCharacters(this.draft, MAX_TEXT_BYTES.message);
+  }
+
+  get canSendDraft(): boolean {
+    const hasFiles = this.activeMode === "reply" && this.uploads.uploadedAttachments.length > 0;
+    const hasContent = hasFiles || this.draft.trim() !== "";
+    return this.isOpen && hasContent && !this.uploads.isUploading && this.draftExcess === 0;
+  }
+
+  /** Whether the server has older events than the first one here. */
+  get hasEarlierEvents(): boolean {
+    return !this.#hasLoadedHistory && (this.events[0]?.seq ?? 1) > 1;
+  }
+
+  get visitorName(): string {
+    return visitorDisplayName(this.visitor, this.id);
+  }
+
+  get isClosed(): boolean {
+    return this.phase === "CONVERSATION_PHASE_CLOSED";
+  }
+
+  get role(): ChatRole {
+    const { id } = this.#me();
+    if (this.isInaccessible || id === undefined) return "none";
+    if (this.phase === "CONVERSATION_PHASE_ASSIGNED" && this.agent?.id === id) return "assignee";
+    if (this.ticket.parking?.owner?.id === id) return "owner";
+    if (this.guests.some((guest) => guest.id === id)) return "guest";
+    return this.isObserving || this.isWatching ? "observer" : "none";
+  }
+
+  /** Whether the reader is responsible for the conversation. */
+  get isOwn(): boolean {
+    return this.role === "assignee" || this.role === "owner";
+  }
+
+  /** Agents may read a closed or parked chat of a colleague, but change nothing in it. */
+  get isReadOnly(): boolean {
+    const { id, kind } = this.#me();
+    if (!this.isUnlisted || this.isOwn || kind === "PARTICIPANT_KIND_SUPERVISOR") return false;
+    const lastAgent = this.events.findLast((event) => event.assigned)?.assigned?.agent;
+    return (lastAgent ?? this.agent)?.id !== id;
+  }
+
+  /** Whether the conversation is still open for the reader. */
+  get isOpen(): boolean {
+    return !this.isClosed && this.role !== "none";
+  }
+
+  /** Whether the reader may write to the visitor. */
+  get canReply(): boolean {
+    return this.isOpen && this.role !== "observer";
+  }
+
+  /** The modes that the reader may use. The most likely one comes first. */
+  get allowedModes(): ComposerMode[] {
+    if (!this.isOpen) return [];
+    const canWhisper = this.#me().kind === "PARTICIPANT_KIND_SUPERVISOR" && !this.isOwn;
+    const modes: ComposerMode[] = this.canReply ? ["reply", "note"] : ["note"];
+    if (!canWhisper) return modes;
+    return this.canReply ? [...modes, "whisper"] : ["whisper", ...modes];
+  }
+
+  /** The chosen mode if it is allowed, otherwise the first one. A whisper never becomes a reply. */
+  get activeMode(): ComposerMode {
+    const { allowedModes } = this;
+    if (allowedModes.includes(this.chosenMode)) return this.chosenMode;
+    return this.chosenMode === "whisper" && this.draft ? "note" : (allowedModes[0] ?? "note");
+  }
+
+  get unreadCount(): number {
+    return this.events.filter((event) => event.seq > this.ownReadSeq && isVisitorMessage(event))
+      .length;
+  }
+
+  get lastMessage(): ConversationEvent | undefined {
+    return this.events.findLast((event) => event.message ?? event.note ?? event.whisper);
+  }
+
+  /** Whether the visitor's last message came by mail. */
+  get wroteByMail(): boolean {
+    return this.events.findLast(isVisitorMessage)?.message?.origin?.channel === "email";
+  }
+
+  /** Since when the visitor has been waiting for a reply; undefined when no reply is due. */
+  get waitingSince(): number | undefined {
+    if (!this.isOpen) return undefined;
+    let waitingSince: number | undefined;
+    for (const event of this.events) {
+      if (!event.message) continue;
+      if (isVisitorMessage(event)) waitingSince ??= Date.parse(event.at);
+      else if (isStaffMember(event.by)) waitingSince = undefined;
+    }
+    return waitingSince;
+  }
+
+  /** Time of the latest event, in milliseconds since 1970. */
+  get lastEventAt(): number {
+    return parseTimestampMs(this.events.at(-1)?.at, this.startedAt);
+  }
+
+  findEvent(seq: number): ConversationEvent | undefined {
+    return this.events.findLast((event) => event.seq === seq);
+  }
+
+  hasVisitorLeft(serverTimeMs: number): boolean {
+    return this.isOpen && serverTimeMs - (this.visitorLeftAt ?? serverTimeMs) >= MIN_ABSENCE_MS;
+  }
+
+  /** Without a time the visitor is connected. */
+  setVisitorLeftAt(leftAt: string | undefined): void {
+    this.visitorLeftAt = leftAt === undefined ? undefined : parseTimestampMs(leftAt, 0);
+  }
+
+  applyConversationState(state: ConversationState): void {
+    this.#serverStateSeq = Math.max(this.#serverStateSeq, state.headSeq ?? 0);
+    this.isInaccessible = false;
+    this.phase = state.phase;
+    this.queue = state.queue ?? "";
+    this.visitor = state.visitor ?? this.visitor;
+    this.agent = state.agent;
+    this.guests = state.guests ?? [];
+    this.alarms = state.alarms ?? [];
+    this.extraPriorityMinutes = state.extraPriorityMinutes ?? 0;
+    this.tags = state.tags ?? [];
+    this.attributes = state.attributes ?? {};
+    this.customer = state.customer;
+    this.language = state.language ?? "";
+    this.channel = state.channel ?? "";
+    this.consent = state.consent;
+    this.ticket.applyConversationState(state);
+    this.startedAt = parseTimestampMs(state.startedAt, this.startedAt);
+    this.visitorReadSeq = Math.max(this.visitorReadSeq, state.visitorReadSeq ?? 0);
+    this.ownReadSeq = Math.max(this.ownReadSeq, state.agentReadSeq ?? 0);
+  }
+
+  applyReadReceipt(push: ReadReceiptPush): void {
+    const seq = push.seq ?? 0;
+    if (push.by?.kind === "PARTICIPANT_KIND_VISITOR")
+      this.visitorReadSeq = Math.max(this.visitorReadSeq, seq);
+    else if (push.by?.id === this.#me().id) this.ownReadSeq = Math.max(this.ownReadSeq, seq);
+  }
+
+  applyTypingPush({ by, typing = false, text = "" }: TypingPush): void {
+    if (by?.id === this.#me().id && by?.kind !== "PARTICIPANT_KIND_VISITOR") return;
+    // A stop message from one person must not hide another person who is still typing.
+    if (!typing && this.typingIndicator.visible && by?.id !== this.typingParticipant?.id) return;
+    this.typingParticipant = by;
+    this.typingText = text;
+    if (typing && by?.kind === "PARTICIPANT_KIND_VISITOR") this.visitorLeftAt = undefined;
+    this.typingIndicator.setTyping(typing);
+  }
+
+  applyEvent(event: ConversationEvent): void {
+    if (event.seq <= (this.events.at(-1)?.seq ?? 0)) return;
+    this.events.push(event);
+    if (event.message && event.by?.id === this.typingParticipant?.id)
+      this.typingIndicator.setTyping(false);
+    // The hint that the visitor is back may be lost.
+    if (isVisitorMessage(event) && Date.parse(event.at) > (this.visitorLeftAt ?? 0))
+      this.visitorLeftAt = undefined;
+    this.#applyEventDetails(event);
+    if (!this.stateIncludes(event)) this.#applyStateChange(event);
+  }
+
+  /** Only the first event has the visitor's page and time zone. */
+  applyStartEvent(event: ConversationEvent | undefined): void {
+    if (!event?.started) return;
+    this.startPageUrl = event.started.page ?? "";
+    this.timeZone = event.started.timeZone ?? "";
+  }
+
+  /** Whether the state from the server already includes this event. */
+  stateIncludes(event: ConversationEvent): boolean {
+    return event.seq <= this.#serverStateSeq;
+  }
+
+  /** Applies information that the server's state does not contain. */
+  #applyEventDetails(event: ConversationEvent): void {
+    const { id } = this.#me();
+    if (event.started) {
+      this.applyStartEvent(event);
+      // A customer may have started the chat anonymously.
+      if (!this.customer) this.visitor = event.by ?? this.visitor;
+    } else if (event.contactProvided) this.contactDetails = event.contactProvided;
+    else if (event.agentInvited?.agent?.id === id) this.isObserving = true;
+    else if (event.note?.mentions?.some((agent) => agent.id === id)) this.isObserving = true;
+    else if (event.transferred && event.by?.id === id) {
+      this.isTransferring = event.transferred.warm ?? false;
+      this.isObserving ||= this.isTransferring;
+    } else if (event.assigned && event.assigned.agent?.id !== id && this.isTransferring) {
+      // The reader is now a guest or has no role.
+      this.isTransferring = this.isObserving = false;
+    } else if (event.guestLeft?.agent?.id === id) this.isObserving = false;
+  }
+
+  /** Applies information that the server's state also contains. */
+  #applyStateChange(event: ConversationEvent): void {
+    this.ticket.applyEvent(event);
+    if (event.parked) {
+      this.phase = "CONVERSATION_PHASE_PARKED";
+      this.agent = undefined;
+      this.guests = [];
+      this.alarms = [];
+    } else if (event.queued) {
+      this.phase = "CONVERSATION_PHASE_WAITING";
+      this.queue = event.queued.queue ?? this.queue;
+    } else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
+    else if (event.offerEnded) this.phase = "CONVERSATION_PHASE_WAITING";
+    else if (event.assigned) {
+      this.phase = "CONVERSATION_PHASE_ASSIGNED";
+      this.agent = event.assigned.agent;
+      this.removeGuest(this.agent?.id);
+    } else if (event.released) this.agent = undefined;
+    else if (event.guestJoined) {
+      this.removeGuest(event.guestJoined.agent?.id);
+      this.guests = [...this.guests, event.guestJoined.agent ?? {}];
+    } else if (event.guestLeft) this.removeGuest(event.guestLeft.agent?.id);
+    else if (event.closed) {
+      this.phase = "CONVERSATION_PHASE_CLOSED";
+      this.guests = [];
+    } else if (event.tagsChanged) this.tags = event.tagsChanged.tags ?? [];
+    else if (event.priorityChanged)
+      this.extraPriorityMinutes = event.priorityChanged.extraPriorityMinutes ?? 0;
+    else if (event.customerIdentified) {
+      this.customer = event.customerIdentified.customer;
+      this.visitor = event.by ?? this.visitor;
+    } else if (event.erased) this.customer = undefined;
+    else if (event.alarmRaised) this.#addAlarm(event.alarmRaised);
+    else if (event.message && isStaffMember(event.by)) this.#removeAlarm("ALARM_KIND_UNANSWERED");
+  }
+
+  /** Keeps only alarms that should be shown. */
+  #addAlarm({ kind, actions = [] }: AlarmRaisedEvent): void {
+    if (!kind || !actions.includes("notify")) return;
+    this.#removeAlarm(kind);
+    this.alarms = [...this.alarms, kind];
+  }
+
+  #removeAlarm(kind: AlarmKind): void {
+    this.alarms = this.alarms.filter((other) => other !== kind);
+  }
+
+  removeGuest(id: string | undefined): void {
+    this.guests = this.guests.filter((guest) => guest.id !== id);
+  }
+
+  /** The reader has transferred or left the conversation. The events may confirm that later. */
+  markAsLeft(isTransferring: boolean): void {
+    const { id } = this.#me();
+    if (this.agent?.id === id) this.agent = undefined;
+    this.removeGuest(id);
+    this.isObserving = this.isTransferring = isTransferring;
+  }
+
+  /** Inserts a page of older events at the beginning. */
+  addEarlierEvents(events: ConversationEvent[], hasEarlierEvents: boolean): void {
+    const firstSeq = this.events[0]?.seq ?? Number.POSITIVE_INFINITY;
+    this.events = [...events.filter((event) => event.seq < firstSeq), ...this.events];
+    this.#hasLoadedHistory = !hasEarlierEvents;
+    this.applyStartEvent(events[0]);
+    this.contactDetails ??= events.findLast((event) => event.contactProvided)?.contactProvided;
+  }
+}
+
+/** The displayed name of a visitor, who may not have entered one. */
+export function visitorDisplayName(
+  visitor: Participant | undefined,
+  conversationId: string,
+): string {
+  return visitor?.name || t("numberedVisitor", { code: (visitor?.id ?? conversationId).slice(-4) });
+}
+
+export function isVisitorMessage(event: ConversationEvent): boolean {
+  return event.message !== undefined && event.by?.kind === "PARTICIPANT_KIND_VISITOR";
+}
+
+/** False for visitors and for Frontdesk itself. */
+export function isStaffMember(by: Participant | undefined): boolean {
+  return (
+    by?.kind === "PARTICIPANT_KIND_AGENT" ||
+    by?.kind === "PARTICIPANT_KIND_BOT" ||
+    by?.kind === "PARTICIPANT_KIND_SUPERVISOR"
+  );
+}

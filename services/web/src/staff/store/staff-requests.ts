@@ -1,0 +1,127 @@
+// Requests from colleagues to this agent: to join a conversation or to read a note that mentions
+// the agent. Each is kept until it is answered or dismissed. The browser remembers dismissed ones,
+// because the server sends them again to every new page.
+
+import { decodeString, listDecoder } from "@frontdesk/client/decode";
+import type { InvitationPush, MentionPush } from "@frontdesk/client/staff";
+import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
+import { t } from "../texts";
+
+export interface StaffRequest {
+  kind: "invitation" | "mention";
+  conversationId: string;
+  colleagueName: string;
+  text: string;
+  /** Only for invitations: the visitor's name. */
+  visitorName: string;
+  queue: string;
+  /** Only for invitations: the visitor's message. */
+  preview: string;
+  /** Position of the request in the conversation; 0 when not known. */
+  seq: number;
+}
+
+/** When there are more, the oldest is removed. */
+const MAX_STAFF_REQUESTS = 20;
+/** Dismissed requests that are remembered. When there are more, the oldest is forgotten. */
+const MAX_DISMISSED_REQUESTS = 100;
+const DISMISSED_REQUESTS_KEY = "frontdesk:dismissed-requests:";
+
+export class StaffRequestList {
+  #requests: StaffRequest[] = [];
+  #agentId = "";
+
+  /** Sets the agent. Dismissed requests are remembered separately for each agent. */
+  setAgent(agentId: string): void {
+    if (agentId !== this.#agentId) this.#requests = [];
+    this.#agentId = agentId;
+  }
+
+  /** The newest comes first. */
+  get requests(): readonly StaffRequest[] {
+    return this.#requests;
+  }
+
+  /** Returns the request when it is new. */
+  addInvitation(push: InvitationPush): StaffRequest | undefined {
+    return this.#addRequest(push.isRepeat, {
+      kind: "invitation",
+      conversationId: push.conversationId,
+      colleagueName: push.by?.name || t("aColleague"),
+      text: push.note ?? "",
+      visitorName: push.visitor?.name ?? "",
+      queue: push.queue ?? "",
+      preview: push.preview ?? "",
+      seq: push.seq ?? 0,
+    });
+  }
+
+  /** Returns the request when it is new. */
+  addMention(push: MentionPush): StaffRequest | undefined {
+    return this.#addRequest(push.isRepeat, {
+      kind: "mention",
+      conversationId: push.conversationId,
+      colleagueName: push.by?.name || t("aColleague"),
+      text: push.text ?? "",
+      visitorName: "",
+      queue: "",
+      preview: "",
+      seq: push.seq ?? 0,
+    });
+  }
+
+  /** Ignores a repeated request that is already known. */
+  #addRequest(isRepeated: boolean | undefined, request: StaffRequest): StaffRequest | undefined {
+    if (isRepeated && this.#isKnownRequest(request)) return undefined;
+    this.#removeRequest(request);
+    this.#requests = [request, ...this.#requests].slice(0, MAX_STAFF_REQUESTS);
+    return request;
+  }
+
+  #isKnownRequest(request: StaffRequest): boolean {
+    const isListed = this.#requests.some(
+      (other) => staffRequestId(other) === staffRequestId(request),
+    );
+    return isListed || this.#dismissedRequestIds().includes(staffRequestId(request));
+  }
+
+  #removeRequest({ kind, conversationId }: StaffRequest): void {
+    this.#requests = this.#requests.filter(
+      (other) => other.kind !== kind || other.conversationId !== conversationId,
+    );
+  }
+
+  /** Dismisses a request for good. */
+  dismissRequest(request: StaffRequest): void {
+    this.#removeRequest(request);
+    const others = this.#dismissedRequestIds().filter((id) => id !== staffRequestId(request));
+    writeStoredJson(
+      "localStorage",
+      this.#dismissedRequestsKey,
+      [...others, staffRequestId(request)].slice(-MAX_DISMISSED_REQUESTS),
+    );
+  }
+
+  #dismissedRequestIds(): string[] {
+    return (
+      readStoredJson("localStorage", this.#dismissedRequestsKey, listDecoder(decodeString)) ?? []
+    );
+  }
+
+  get #dismissedRequestsKey(): string {
+    return DISMISSED_REQUESTS_KEY + this.#agentId;
+  }
+
+  /** Removes the requests of a conversation that the agent has joined or that is over. */
+  removeConversationRequests(conversationId: string): void {
+    this.#requests = this.#requests.filter((other) => other.conversationId !== conversationId);
+  }
+}
+
+function staffRequestId({ kind, conversationId, seq }: StaffRequest): string {
+  return `${kind}:${conversationId}:${seq}`;
+}
+
+export function staffRequestTitle({ kind, colleagueName }: StaffRequest): string {
+  return t(kind === "invitation" ? "asksToJoin" : "mentionsYou", { name: colleagueName });
+}
