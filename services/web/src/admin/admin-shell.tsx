@@ -3,13 +3,13 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { FrontdeskLogo } from "../staff/frontdesk-logo";
 import { LanguageChooser } from "../staff/language-chooser";
+import { Toast } from "../staff/toast";
 import { Avatar } from "../ui/avatar";
 import { BoardIcon, ChatIcon, CloseIcon, LeaveIcon } from "../ui/icons";
 import { MenuIcon } from "./admin-icons";
 import { AdminContext, type AdminStore, describeFailure, useAdmin } from "./admin-store";
 import { focusFirstProblem, SaveBar } from "./document/save-bar";
-import { ConfirmDialog } from "./kit";
-import { ItemButton } from "./kit/list-fields";
+import { Button, ConfirmDialog, IconButton } from "./kit";
 import { ADMIN_PAGES, type AdminPage } from "./page-list";
 import { pageHref, useRoute } from "./routing";
 import { t } from "./texts";
@@ -40,9 +40,7 @@ function SupervisorShell() {
   return (
     <div class="admin-shell">
       <header class="admin-top-bar">
-        <ItemButton label={t("menu")} onClick={() => drawer.current?.showModal()}>
-          <MenuIcon />
-        </ItemButton>
+        <IconButton Icon={MenuIcon} label={t("menu")} onClick={() => drawer.current?.showModal()} />
         <SiteName />
       </header>
       <div class="admin-sidebar">
@@ -67,9 +65,7 @@ function SupervisorShell() {
         )}
         {admin.document.isLoaded && page && <page.View key={page.path} rest={route.rest} />}
         {admin.document.isLoaded && <SaveBar pages={ADMIN_PAGES} />}
-        <p class="toast" role="status" data-shown={admin.toastText !== undefined}>
-          {admin.toastText}
-        </p>
+        <Toast store={admin} />
       </main>
     </div>
   );
@@ -80,7 +76,7 @@ function SiteName() {
   return (
     <div class="admin-site-name">
       <FrontdeskLogo />
-      <strong>{admin.document.saved.title || admin.site}</strong>
+      <strong class="truncated">{admin.document.saved.title || admin.site}</strong>
     </div>
   );
 }
@@ -90,11 +86,7 @@ function Navigation({ current, close }: { current: AdminPage | undefined; close?
     <nav class="admin-navigation" aria-label={t("settings")}>
       <div class="admin-navigation-head">
         <SiteName />
-        {close && (
-          <ItemButton label={t("closeMenu")} onClick={close}>
-            <CloseIcon />
-          </ItemButton>
-        )}
+        {close && <IconButton Icon={CloseIcon} label={t("closeMenu")} onClick={close} />}
       </div>
       <ul class="admin-page-links">
         {ADMIN_PAGES.map((page) => (
@@ -130,13 +122,12 @@ function Account() {
   return (
     <div class="admin-account">
       <Avatar name={admin.me.name} />
-      <span class="admin-account-name">{admin.me.name}</span>
-      <ItemButton
+      <span class="admin-account-name truncated">{admin.me.name}</span>
+      <IconButton
+        Icon={LeaveIcon}
         label={t("signOut")}
         onClick={() => (admin.document.isDirty ? setAsking(true) : signOut())}
-      >
-        <LeaveIcon />
-      </ItemButton>
+      />
       {isAsking && (
         <ConfirmDialog
           title={t("unsavedChanges")}
@@ -162,9 +153,7 @@ function SupervisorsOnlyNotice() {
         <a class="primary" href="../console/">
           {t("toConsole")}
         </a>
-        <button type="button" class="secondary" onClick={() => admin.signOut()}>
-          {t("signOut")}
-        </button>
+        <Button onClick={() => admin.signOut()}>{t("signOut")}</Button>
       </div>
     </main>
   );

@@ -7,10 +7,12 @@ import { MessageLog } from "../staff/chat/message-log";
 import { languageName } from "../staff/chat/staff-notices";
 import { StaffComposer } from "../staff/composer/staff-composer";
 import { shortcutLabel } from "../staff/shortcut-keys";
+import type { ChatProps } from "../staff/store/chat-props";
 import type { StaffChat } from "../staff/store/staff-chat";
 import { ParkedNotice } from "../staff/tickets/parked-notice";
 import { ParkIcon } from "../staff/tickets/ticket-icons";
 import { Avatar } from "../ui/avatar";
+import { Button } from "../ui/buttons";
 import { BackIcon, InviteIcon, JoinIcon, LeaveIcon, TakeOverIcon, TransferIcon } from "../ui/icons";
 import type { ConsoleStore } from "./console-store";
 import { EarlierChats } from "./history/earlier-chats";
@@ -19,9 +21,7 @@ import { t } from "./texts";
 /** Actions that open a dialog first. */
 export type ChatDialogName = "transfer" | "invite" | "park" | "end";
 
-interface ChatPaneProps {
-  store: ConsoleStore;
-  chat: StaffChat;
+interface ChatPaneProps extends ChatProps<ConsoleStore> {
   openDialog(dialog: ChatDialogName): void;
 }
 
@@ -82,16 +82,14 @@ function OwnChatButtons({ chat, openDialog }: ChatPaneProps) {
         ({ dialog, Icon, key }) => {
           const label = t(isParked && dialog === "park" ? "changeParking" : dialog);
           return (
-            <button
+            <Button
               key={dialog}
-              type="button"
-              class="secondary"
               data-dialog={dialog}
               title={`${label} (${shortcutLabel(key)})`}
               onClick={() => openDialog(dialog)}
             >
               <Icon /> {label}
-            </button>
+            </Button>
           );
         },
       )}
@@ -100,18 +98,18 @@ function OwnChatButtons({ chat, openDialog }: ChatPaneProps) {
 }
 
 /** For a chat that a supervisor has opened from a list. */
-function SupervisorButtons({ store, chat }: Omit<ChatPaneProps, "openDialog">) {
+function SupervisorButtons({ store, chat }: ChatProps<ConsoleStore>) {
   if (!store.isSupervisor || !chat.phase) return null;
   return (
     <>
       {chat.phase === "CONVERSATION_PHASE_ASSIGNED" && (
-        <button type="button" class="secondary" onClick={() => void store.joinChat(chat.id)}>
+        <Button onClick={() => void store.joinChat(chat.id)}>
           <JoinIcon /> {t("join")}
-        </button>
+        </Button>
       )}
-      <button type="button" class="secondary" onClick={() => void store.takeOverChat(chat)}>
+      <Button onClick={() => void store.takeOverChat(chat)}>
         <TakeOverIcon /> {t("takeOver")}
-      </button>
+      </Button>
     </>
   );
 }
@@ -122,35 +120,31 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   if (chat.isUnlisted) return <SupervisorButtons store={store} chat={chat} />;
   if (chat.role === "guest") {
     return (
-      <button type="button" class="secondary" onClick={() => void store.leaveChat(chat)}>
+      <Button onClick={() => void store.leaveChat(chat)}>
         <LeaveIcon /> {t("leave")}
-      </button>
+      </Button>
     );
   }
   return (
     <>
       {!chat.isTransferring && !chat.ticket.parking && (
-        <button type="button" class="primary" onClick={() => void store.joinChat(chat.id)}>
+        <Button class="primary" onClick={() => void store.joinChat(chat.id)}>
           <JoinIcon /> {t("join")}
-        </button>
+        </Button>
       )}
-      <button type="button" class="secondary" onClick={() => store.removeChatFromList(chat)}>
-        {t("removeFromList")}
-      </button>
+      <Button onClick={() => store.removeChatFromList(chat)}>{t("removeFromList")}</Button>
     </>
   );
 }
 
-function FinishedChatFooter({ store, chat }: Omit<ChatPaneProps, "openDialog">) {
+function FinishedChatFooter({ store, chat }: ChatProps<ConsoleStore>) {
   return (
     <footer class="finished-chat">
       <p>
         {t(chat.isClosed ? "chatHasEnded" : chat.isReadOnly ? "chatIsReadOnly" : "chatIsNotYours")}
       </p>
       {!chat.isUnlisted && (
-        <button type="button" class="secondary" onClick={() => store.removeChatFromList(chat)}>
-          {t("removeFromList")}
-        </button>
+        <Button onClick={() => store.removeChatFromList(chat)}>{t("removeFromList")}</Button>
       )}
     </footer>
   );

@@ -7,6 +7,7 @@ import { shortcutLabel } from "../staff/shortcut-keys";
 import { isVisitorMessage, type StaffChat } from "../staff/store/staff-chat";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import { Avatar } from "../ui/avatar";
+import { IconButton } from "../ui/buttons";
 import { CloseIcon } from "../ui/icons";
 import { useCurrentTime } from "../ui/observable-store";
 import type { ConsoleStore } from "./console-store";
@@ -36,11 +37,11 @@ export function ChatRow({
         onClick={() => store.selectChat(chat.id)}
       >
         <Avatar name={chat.visitor.name} />
-        <span class="chat-name">{chat.visitorName}</span>
+        <span class="chat-name truncated">{chat.visitorName}</span>
         <span class="chat-time">
           {chat.lastEventAt > 0 && formatElapsedTime(now - chat.lastEventAt)}
         </span>
-        <span class="chat-preview" dir="auto">
+        <span class="chat-preview truncated" dir="auto">
           {chat.typingIndicator.visible &&
           chat.typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR" ? (
             <em>{t("isTyping")}</em>
@@ -89,9 +90,9 @@ export function MissedChatRow({ store, chat }: { store: ConsoleStore; chat: Miss
     <li>
       <div class="chat-row missed-chat">
         <Avatar name={chat.name} />
-        <span class="chat-name">{chat.name}</span>
+        <span class="chat-name truncated">{chat.name}</span>
         <span class="chat-time">{formatElapsedTime(store.serverTimeMs() - chat.atMs)}</span>
-        <span class="chat-preview" dir="auto">
+        <span class="chat-preview truncated" dir="auto">
           {chat.preview}
         </span>
       </div>
@@ -105,15 +106,13 @@ export function MissedChatRow({ store, chat }: { store: ConsoleStore; chat: Miss
 
 function RemoveButton({ name, remove }: { name: string; remove(): void }) {
   return (
-    <button
-      type="button"
+    <IconButton
+      Icon={CloseIcon}
       class="icon-button remove-chat"
-      aria-label={t("removeChat", { name })}
+      label={t("removeChat", { name })}
       title={t("removeFromList")}
       onClick={remove}
-    >
-      <CloseIcon />
-    </button>
+    />
   );
 }
 

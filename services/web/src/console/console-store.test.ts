@@ -5,9 +5,9 @@ import {
   ada,
   alex,
   connectAsParticipant,
-  createEventFrames,
   createFakeSession,
   installFakeBrowser,
+  pushEvents,
   replyToNextRequest,
   sam,
 } from "../staff/store/fake-browser";
@@ -28,9 +28,7 @@ async function createStore(
 ) {
   const store = new ConsoleStore(createFakeSession(), () => {});
   await connectAsParticipant(server, participant);
-  const list = server.lastSocket.takeFrame("listConversations");
-  server.lastSocket.replyToFrame(list, { conversationList: { conversations } });
-  await runPendingPromises();
+  await replyToNextRequest(server, "listConversations", { conversationList: { conversations } });
   return store;
 }
 
@@ -93,7 +91,6 @@ describe("joining a colleague's chat", () => {
     ]);
 
     void store.joinChat("c2");
-    await runPendingPromises();
     const state = { ...OWN_CHAT, conversationId: "c2", agent: sam, guests: [alex] };
     await replyToNextRequest(server, "join", { conversation: state });
     expect(store.staffRequests).toEqual([]);
@@ -118,7 +115,6 @@ describe("joining a colleague's chat", () => {
     const store = await createStore();
     server.lastSocket.pushFrames({ invitation: { conversationId: "c2", by: sam } });
     void store.joinChat("c2");
-    await runPendingPromises();
     await replyToNextRequest(server, "join", { error: { code: "ERROR_CODE_FAILED_PRECONDITION" } });
     expect(store.staffRequests).toHaveLength(1);
     expect(store.toastText).toMatch(/too many guests/);
@@ -132,7 +128,6 @@ describe("joining a colleague's chat", () => {
     const [request] = store.staffRequests;
     if (!request) throw new Error("no mention");
     store.openStaffRequest(request);
-    await runPendingPromises();
     await replyToNextRequest(server, "subscribe", {
       conversation: { ...OWN_CHAT, conversationId: "c3", agent: sam },
     });
@@ -147,7 +142,6 @@ describe("joining a colleague's chat", () => {
   it("follows joined chats again after a reload", async () => {
     const first = await createStore();
     first.observeChat("c4", 0);
-    await runPendingPromises();
     await replyToNextRequest(server, "subscribe", {
       conversation: { ...OWN_CHAT, conversationId: "c4", agent: sam },
     });
@@ -160,26 +154,20 @@ describe("joining a colleague's chat", () => {
     const store = await createStore();
     const state = { ...OWN_CHAT, conversationId: "c2", agent: sam, guests: [alex] };
     store.observeChat("c2", 0);
-    await runPendingPromises();
     await replyToNextRequest(server, "subscribe", { conversation: state });
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c2", [{ message: {} }, { guestLeft: { agent: alex } }]),
-    );
+    pushEvents(server, "c2", [{ message: {} }, { guestLeft: { agent: alex } }]);
     await runPendingPromises();
     expect(server.lastSocket.takeFrame("unsubscribe").unsubscribe.conversationId).toBe("c2");
     expect(store.handedOnChats.map((chat) => chat.id)).toEqual(["c2"]);
 
     void store.joinChat("c2");
-    await runPendingPromises();
     await replyToNextRequest(server, "join", { conversation: { ...state, headSeq: 3 } });
     await replyToNextRequest(server, "subscribe", { conversation: { ...state, headSeq: 3 } });
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c2", [
-        { message: {} },
-        { guestLeft: { agent: alex } },
-        { guestJoined: { agent: alex } },
-      ]),
-    );
+    pushEvents(server, "c2", [
+      { message: {} },
+      { guestLeft: { agent: alex } },
+      { guestJoined: { agent: alex } },
+    ]);
     expect(store.selectedChat).toMatchObject({ role: "guest", isOpen: true });
     expect(store.selectedChat?.events).toHaveLength(3);
   });
@@ -192,13 +180,10 @@ describe("joining a colleague's chat", () => {
     const [request] = store.staffRequests;
     if (!request) throw new Error("no mention");
     store.openStaffRequest(request);
-    await runPendingPromises();
     const state = { ...OWN_CHAT, conversationId: "c2", agent: sam, headSeq: 3 };
     await replyToNextRequest(server, "subscribe", { conversation: state });
     const past = [{ guestJoined: { agent: alex } }, { guestLeft: { agent: alex } }];
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c2", [...past, { note: { mentions: [alex] } }]),
-    );
+    pushEvents(server, "c2", [...past, { note: { mentions: [alex] } }]);
     await runPendingPromises();
     expect(server.lastSocket.hasFrame("unsubscribe")).toBe(false);
     expect(store.selectedChat?.role).toBe("observer");
@@ -208,7 +193,6 @@ describe("joining a colleague's chat", () => {
   it("removes a chat that the server does not find", async () => {
     const store = await createStore();
     store.observeChat("c5", 0);
-    await runPendingPromises();
     await replyToNextRequest(server, "subscribe", { error: { code: "ERROR_CODE_NOT_FOUND" } });
     expect([...store.openChats, ...store.handedOnChats]).toEqual([]);
   });
@@ -236,9 +220,7 @@ describe("the agent's own chats", () => {
     await replyToNextRequest(server, "subscribe", {
       conversation: { ...OWN_CHAT, phase: "CONVERSATION_PHASE_WAITING", headSeq: 0 },
     });
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c1", [{ assigned: { agent: sam } }, { guestJoined: { agent: alex } }]),
-    );
+    pushEvents(server, "c1", [{ assigned: { agent: sam } }, { guestJoined: { agent: alex } }]);
     expect(chat).toMatchObject({ role: "guest", isTransferring: false, agent: sam });
     // A text that was started as a note must not become a reply to the visitor.
     expect(chat.activeMode).toBe("note");
@@ -247,12 +229,10 @@ describe("the agent's own chats", () => {
   it("are finished after a supervisor has taken them over", async () => {
     const store = await createStore(alex, [OWN_CHAT]);
     await replyToNextRequest(server, "subscribe", { conversation: OWN_CHAT });
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c1", [
-        { released: { agent: alex, reason: "RELEASED_REASON_TAKEN_OVER" }, by: sam },
-        { assigned: { agent: sam }, by: sam },
-      ]),
-    );
+    pushEvents(server, "c1", [
+      { released: { agent: alex, reason: "RELEASED_REASON_TAKEN_OVER" }, by: sam },
+      { assigned: { agent: sam }, by: sam },
+    ]);
     expect(store.openChats).toEqual([]);
     expect(store.handedOnChats.map((chat) => chat.role)).toEqual(["none"]);
   });
@@ -283,7 +263,6 @@ describe("the agent's status", () => {
   it("shows that the server has set the agent to Away, also after a reload", async () => {
     const store = await createStore();
     void store.setStatus("AGENT_STATUS_ONLINE", "");
-    await runPendingPromises();
     await replyToNextRequest(server, "setStatus", {
       agentState: { agent, status: "AGENT_STATUS_ONLINE" },
     });
@@ -300,7 +279,6 @@ describe("the agent's status", () => {
     expect(again.wasSetToAway).toBe(true);
 
     void again.setStatus("AGENT_STATUS_ONLINE", "");
-    await runPendingPromises();
     await replyToNextRequest(server, "setStatus", {
       agentState: { agent, status: "AGENT_STATUS_ONLINE" },
     });
@@ -310,7 +288,6 @@ describe("the agent's status", () => {
   it("shows nothing when the agent chose Away during an open offer", async () => {
     const store = await createStore();
     void store.setStatus("AGENT_STATUS_AWAY", "Lunch");
-    await runPendingPromises();
     const away = { agent, status: "AGENT_STATUS_AWAY", reason: "Lunch" } as const;
     await replyToNextRequest(server, "setStatus", { agentState: away });
     server.lastSocket.pushFrames({ agentState: { ...away, missedOffers: 1 } });

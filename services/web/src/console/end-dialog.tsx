@@ -3,18 +3,13 @@
 import { findMissingFields } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { Dialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/store/staff-chat";
+import type { ChatDialogProps } from "../staff/store/chat-props";
 import { FieldInput } from "../staff/tickets/field-input";
+import { Button } from "../ui/buttons";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
 
-interface EndDialogProps {
-  store: ConsoleStore;
-  chat: StaffChat;
-  close(): void;
-}
-
-export function EndDialog({ store, chat: shownChat, close }: EndDialogProps) {
+export function EndDialog({ store, chat: shownChat, close }: ChatDialogProps<ConsoleStore>) {
   // The page may select another chat while the dialog is open.
   const [chat] = useState(shownChat);
   // A field stays in the dialog after it has got a value.
@@ -43,9 +38,7 @@ export function EndDialog({ store, chat: shownChat, close }: EndDialogProps) {
           />
         ))}
         <div class="actions">
-          <button type="button" class="secondary" onClick={close}>
-            {t("keepOpen")}
-          </button>
+          <Button onClick={close}>{t("keepOpen")}</Button>
           <button type="submit" class="primary" disabled={!isComplete}>
             {t("endChat")}
           </button>

@@ -4,18 +4,12 @@ import { useState } from "preact/hooks";
 import { ColleaguePicker, useAvailableTeam } from "../staff/agents/colleague-picker";
 import { ExcessNotice } from "../staff/composer/excess-notice";
 import { FormDialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/store/staff-chat";
+import type { ChatDialogProps } from "../staff/store/chat-props";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
 
-interface InviteDialogProps {
-  store: ConsoleStore;
-  chat: StaffChat;
-  close(): void;
-}
-
-export function InviteDialog({ store, chat, close }: InviteDialogProps) {
+export function InviteDialog({ store, chat, close }: ChatDialogProps<ConsoleStore>) {
   const team = useAvailableTeam(store, close);
   const [agentId, setAgentId] = useState<string>();
   const [note, setNote] = useState("");

@@ -1,17 +1,7 @@
 // The agent console.
 
 import { t } from "./texts";
-import "../ui/base.css";
-import "../staff/theme.css";
-import "../staff/dialogs.css";
-import "../staff/agents/agent-status-menu.css";
-import "../staff/offers/offers.css";
-import "../ui/messages.css";
-import "../ui/emoji-picker.css";
-import "../staff/chat/messages.css";
-import "../staff/chat/chat-details.css";
-import "../staff/chat/chat-pane.css";
-import "../staff/tickets/tickets.css";
+import "../staff/chat-page-styles";
 import "./sidebar.css";
 import "./console.css";
 import { renderStaffPage } from "../staff/staff-page";

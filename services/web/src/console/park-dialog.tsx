@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { Dialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/store/staff-chat";
+import type { ChatDialogProps } from "../staff/store/chat-props";
 import { formatMoment, parkedText } from "../staff/tickets/ticket-texts";
 import type { ConsoleStore } from "./console-store";
 import { listParkTimes, toLocalDateTime } from "./park-times";
@@ -11,13 +11,7 @@ import { t } from "./texts";
 /** The server's limit. */
 const MAX_PARKING_MS = 365 * 86_400_000;
 
-interface ParkDialogProps {
-  store: ConsoleStore;
-  chat: StaffChat;
-  close(): void;
-}
-
-export function ParkDialog({ store, chat: shownChat, close }: ParkDialogProps) {
+export function ParkDialog({ store, chat: shownChat, close }: ChatDialogProps<ConsoleStore>) {
   // The page may select another chat while the dialog is open.
   const [chat] = useState(shownChat);
   const now = store.serverTimeMs();

@@ -1,13 +1,13 @@
-import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
+import type { ConversationState } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type FakeChatServer, runPendingPromises } from "../fuzz/client-test-helpers";
 import {
   ada,
   alex,
   connectAsParticipant,
-  createEventFrames,
   createFakeSession,
   installFakeBrowser,
+  pushEvents,
   replyToNextRequest,
   sam,
 } from "../staff/store/fake-browser";
@@ -42,17 +42,13 @@ async function createStore(...conversations: ConversationState[]) {
   return store;
 }
 
-function pushEvents(id: string, firstSeq: number, ...bodies: Partial<ConversationEvent>[]) {
-  server.lastSocket.pushFrames(...createEventFrames(id, bodies, firstSeq));
-}
-
 const listedIds = (store: ConsoleStore) =>
   [...store.openChats, ...store.handedOnChats, ...store.finishedChats].map((chat) => chat.id);
 
 describe("a parked chat", () => {
   it("is parked with the last event that the agent saw, and the next chat is shown", async () => {
     const store = await createStore(ownChat("c1"), ownChat("c2"));
-    pushEvents("c1", 1, { by: ada, message: { text: "Hi" } });
+    pushEvents(server, "c1", [{ by: ada, message: { text: "Hi" } }]);
     void store.parkChat(store.selectedChat as StaffChat, Date.parse("2026-02-01T09:00:00Z"));
     await runPendingPromises();
     const frame = server.lastSocket.takeFrame("park");
@@ -69,22 +65,21 @@ describe("a parked chat", () => {
 
   it("leaves the list until its owner has it again", async () => {
     const store = await createStore(ownChat("c1"));
-    pushEvents("c1", 1, PARKED);
+    pushEvents(server, "c1", [PARKED]);
     expect(listedIds(store)).toEqual([]);
     expect(store.selectedChat).toMatchObject({ role: "owner", canReply: true, isReadOnly: false });
 
-    pushEvents("c1", 2, { queued: { reason: "QUEUED_REASON_WAKE_TIME" } });
+    pushEvents(server, "c1", [{ queued: { reason: "QUEUED_REASON_WAKE_TIME" } }], 2);
     expect(listedIds(store)).toEqual([]);
     expect(store.selectedChat?.canReply).toBe(false);
 
-    pushEvents("c1", 3, { assigned: { agent: alex } });
+    pushEvents(server, "c1", [{ assigned: { agent: alex } }], 3);
     expect(store.openChats).toMatchObject([{ id: "c1", role: "assignee", isObserving: false }]);
   });
 
   it("of a colleague can only be read", async () => {
     const store = await createStore();
     store.openConversation("c9", 0);
-    await runPendingPromises();
     await replyToNextRequest(server, "subscribe", {
       conversation: {
         conversationId: "c9",
@@ -95,7 +90,7 @@ describe("a parked chat", () => {
     expect(store.selectedChat?.isReadOnly).toBe(true);
     store.selectChat(undefined);
     // This event was on its way.
-    pushEvents("c9", 1, { by: ada, message: { text: "Hi" } });
+    pushEvents(server, "c9", [{ by: ada, message: { text: "Hi" } }]);
     expect(listedIds(store)).toEqual([]);
   });
 });
@@ -111,9 +106,9 @@ it("stops following the oldest chats that the agent only looked at", async () =>
 
 it("sorts by due time when the agent wants it, also after a reload", async () => {
   const store = await createStore(ownChat("c1"), ownChat("c2"));
-  pushEvents("c2", 1, {
-    dueTimesChanged: { dueTimes: [{ target: "TARGET_REPLY", at: "2026-02-01T09:00:00Z" }] },
-  });
+  pushEvents(server, "c2", [
+    { dueTimesChanged: { dueTimes: [{ target: "TARGET_REPLY", at: "2026-02-01T09:00:00Z" }] } },
+  ]);
   expect(listedIds(store)).toEqual(["c1", "c2"]);
   store.toggleSortOrder();
   expect(listedIds(store)).toEqual(["c2", "c1"]);
@@ -123,7 +118,6 @@ it("sorts by due time when the agent wants it, also after a reload", async () =>
 it("loads the wanted pages of a list, and lists a ticket once", async () => {
   const store = await createStore();
   const loading = loadTicketPages(store, "TICKET_VIEW_PARKED", 2);
-  await runPendingPromises();
   await replyToNextRequest(server, "listTickets", {
     ticketList: { conversations: [ownChat("c1")], nextPageToken: "2" },
   });

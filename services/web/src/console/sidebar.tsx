@@ -12,6 +12,7 @@ import { SoundHint } from "../staff/offers/sound-hint";
 import type { StaffChat } from "../staff/store/staff-chat";
 import { SortIcon } from "../staff/tickets/ticket-icons";
 import { useTicketList } from "../staff/tickets/ticket-list";
+import { IconButton } from "../ui/buttons";
 import { BellIcon, BoardIcon, HelpIcon, SearchIcon, SettingsIcon } from "../ui/icons";
 import { ChatRow, MissedChatRow } from "./chat-row";
 import type { ConsoleStore } from "./console-store";
@@ -72,7 +73,7 @@ interface ListToolsProps {
 function ListTools({ store, query, setQuery }: ListToolsProps) {
   return (
     <div class="list-tools">
-      <div class="search-field">
+      <div class="search-field icon-field">
         <SearchIcon />
         <input
           type="search"
@@ -88,16 +89,12 @@ function ListTools({ store, query, setQuery }: ListToolsProps) {
         />
         <kbd>/</kbd>
       </div>
-      <button
-        type="button"
-        class="icon-button"
+      <IconButton
+        Icon={SortIcon}
         aria-pressed={store.sortsByDueTime}
-        aria-label={t("sortByDueTime")}
-        title={t("sortByDueTime")}
+        label={t("sortByDueTime")}
         onClick={() => store.toggleSortOrder()}
-      >
-        <SortIcon />
-      </button>
+      />
     </div>
   );
 }
@@ -147,15 +144,12 @@ function ChatGroup({ title, rows }: { title: string; rows: ComponentChildren[] }
 function SidebarFooter({ store, showShortcuts }: SidebarProps) {
   return (
     <div class="sidebar-footer">
-      <button
-        type="button"
-        class="icon-button"
-        aria-label={t("shortcuts")}
+      <IconButton
+        Icon={HelpIcon}
+        label={t("shortcuts")}
         title={`${t("shortcuts")} (?)`}
         onClick={showShortcuts}
-      >
-        <HelpIcon />
-      </button>
+      />
       {store.isSupervisor && (
         <>
           <a class="icon-button" href="../supervisor/" aria-label={t("board")} title={t("board")}>
@@ -188,7 +182,7 @@ function AgentProfile({ store }: { store: ConsoleStore }) {
     <header class="agent-profile">
       <AgentAvatar store={store} agent={store.me} />
       <div class="agent-identity">
-        <strong>{agentName(store.me)}</strong>
+        <strong class="truncated">{agentName(store.me)}</strong>
         <AgentStatusMenu store={store} />
       </div>
       {capacity > 0 && (
@@ -196,16 +190,13 @@ function AgentProfile({ store }: { store: ConsoleStore }) {
           {usedSlots}/{capacity}
         </span>
       )}
-      <button
-        type="button"
-        class="icon-button"
+      <IconButton
+        Icon={BellIcon}
         aria-pressed={store.notifier.enabled}
-        aria-label={t("sounds")}
+        label={t("sounds")}
         title={store.notifier.enabled ? t("soundsOn") : t("soundsOff")}
         onClick={() => store.toggleNotifications()}
-      >
-        <BellIcon />
-      </button>
+      />
     </header>
   );
 }

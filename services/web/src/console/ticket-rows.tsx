@@ -8,6 +8,7 @@ import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import { type PolledTickets, useTicketList } from "../staff/tickets/ticket-list";
 import { shortParkedText, sortByDueTime } from "../staff/tickets/ticket-texts";
 import { Avatar } from "../ui/avatar";
+import { Button } from "../ui/buttons";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
 
@@ -44,9 +45,9 @@ export function TicketRows({ store, view, tickets, query }: TicketRowsProps) {
         ))}
       </ul>
       {list?.hasMore && (
-        <button type="button" class="secondary show-more" onClick={loadMore}>
+        <Button class="secondary show-more" onClick={loadMore}>
           {t("showMore")}
-        </button>
+        </Button>
       )}
     </nav>
   );
@@ -68,11 +69,11 @@ function TicketRow({ store, state }: { store: ConsoleStore; state: ConversationS
   const content = (
     <>
       <Avatar name={state.visitor?.name} />
-      <span class="chat-name">{visitorDisplayName(state.visitor, conversationId)}</span>
+      <span class="chat-name truncated">{visitorDisplayName(state.visitor, conversationId)}</span>
       <span class="chat-time">
         {parked ? shortParkedText(parked, now) : t("waitingFor", { time: shortWaitText(waitedMs) })}
       </span>
-      <span class="chat-preview" dir="auto">
+      <span class="chat-preview truncated" dir="auto">
         {state.preview || state.reference}
       </span>
       {label && (

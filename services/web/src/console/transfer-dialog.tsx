@@ -10,21 +10,15 @@ import {
 } from "../staff/agents/colleague-picker";
 import { ExcessNotice } from "../staff/composer/excess-notice";
 import { FormDialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/store/staff-chat";
+import type { ChatDialogProps } from "../staff/store/chat-props";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
 
-interface TransferDialogProps {
-  store: ConsoleStore;
-  chat: StaffChat;
-  close(): void;
-}
-
 /** The server accepts no more skills in one transfer. */
 const MAX_TRANSFER_SKILLS = 8;
 
-export function TransferDialog({ store, chat, close }: TransferDialogProps) {
+export function TransferDialog({ store, chat, close }: ChatDialogProps<ConsoleStore>) {
   const team = useAvailableTeam(store, close);
   const [target, setTarget] = useState<TransferTarget>();
   const [note, setNote] = useState("");

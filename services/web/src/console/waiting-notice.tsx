@@ -1,6 +1,7 @@
 // Tells an agent who is not online how many visitors wait, and offers to go online.
 
 import { useEffect } from "preact/hooks";
+import { Button } from "../ui/buttons";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
 
@@ -30,13 +31,9 @@ export function waitingText(store: ConsoleStore): string | undefined {
 
 export function GoOnlineButton({ store }: { store: ConsoleStore }) {
   return (
-    <button
-      type="button"
-      class="primary"
-      onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}
-    >
+    <Button class="primary" onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}>
       {t("goOnline")}
-    </button>
+    </Button>
   );
 }
 

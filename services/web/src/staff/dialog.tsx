@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { Button } from "../ui/buttons";
 import { CloseIcon } from "../ui/icons";
 import { t } from "./texts";
 
@@ -56,9 +57,7 @@ export function FormDialog(props: FormDialogProps) {
       <form onSubmit={onSubmit}>
         {children}
         <div class="actions">
-          <button type="button" class="secondary" onClick={close}>
-            {t("cancel")}
-          </button>
+          <Button onClick={close}>{t("cancel")}</Button>
           <button
             type="submit"
             autofocus={props.focusesSubmit}

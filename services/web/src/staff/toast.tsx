@@ -1,8 +1,6 @@
 // A short message that disappears by itself, for example about a failed action.
 
-import type { StaffStore } from "./store/staff-store";
-
-export function Toast({ store }: { store: StaffStore }) {
+export function Toast({ store }: { store: { toastText: string | undefined } }) {
   return (
     <p class="toast" role="status" data-shown={store.toastText !== undefined}>
       {store.toastText}

@@ -5,9 +5,9 @@ import {
   ada,
   alex,
   connectAsParticipant,
-  createEventFrames,
   createFakeSession,
   installFakeBrowser,
+  pushEvents,
   replyToNextRequest,
   sam,
 } from "../staff/store/fake-browser";
@@ -33,7 +33,6 @@ async function createStore(participant: Participant = sam): Promise<BoardStore> 
 async function createWatchingStore() {
   const store = await createStore();
   store.watchChat(ASSIGNED_CHAT);
-  await runPendingPromises();
   await replyToNextRequest(server, "subscribe", { conversation: ASSIGNED_CHAT });
   const { selectedChat } = store;
   if (!selectedChat) throw new Error("nothing is watched");
@@ -82,9 +81,7 @@ describe("the board", () => {
 describe("watching", () => {
   it("follows only one conversation at a time", async () => {
     const { store } = await createWatchingStore();
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c1", [{ message: { text: "Hello" }, by: ada }]),
-    );
+    pushEvents(server, "c1", [{ message: { text: "Hello" }, by: ada }]);
     expect(store.selectedChat).toMatchObject({ id: "c1", role: "observer", activeMode: "whisper" });
 
     store.watchChat({ ...ASSIGNED_CHAT, conversationId: "c2" });
@@ -95,9 +92,7 @@ describe("watching", () => {
 
   it("never marks messages as read", async () => {
     const { store } = await createWatchingStore();
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c1", [{ message: { text: "Hello" }, by: ada }]),
-    );
+    pushEvents(server, "c1", [{ message: { text: "Hello" }, by: ada }]);
     await runPendingPromises();
     expect(store.selectedChat?.events).toHaveLength(1);
     expect(server.lastSocket.hasFrame("markRead")).toBe(false);
@@ -113,25 +108,20 @@ describe("watching", () => {
     expect(server.lastSocket.hasFrame("typing")).toBe(false);
     const { clientMsgId } = frame.whisper;
     server.lastSocket.replyToFrame(frame, { sent: { clientMsgId, seq: 1 } });
-    server.lastSocket.pushFrames(
-      ...createEventFrames("c1", [{ whisper: { clientMsgId, text: "Offer a refund" }, by: sam }]),
-    );
+    pushEvents(server, "c1", [{ whisper: { clientMsgId, text: "Offer a refund" }, by: sam }]);
     expect(store.getOutboxEntries(selectedChat)).toEqual([]);
   });
 
   it("changes the role by joining, leaving and taking over", async () => {
     const { store, selectedChat } = await createWatchingStore();
     void store.joinChat("c1");
-    await runPendingPromises();
     await replyToNextRequest(server, "join", { conversation: { ...ASSIGNED_CHAT, guests: [sam] } });
     expect(selectedChat).toMatchObject({ role: "guest", activeMode: "reply" });
     void store.leaveChat(selectedChat);
-    await runPendingPromises();
     await replyToNextRequest(server, "leave", { done: {} });
-    server.lastSocket.pushFrames(...createEventFrames("c1", [{ guestLeft: { agent: sam } }]));
+    pushEvents(server, "c1", [{ guestLeft: { agent: sam } }]);
     expect(selectedChat.role).toBe("observer");
     void store.takeOverChat(selectedChat);
-    await runPendingPromises();
     await replyToNextRequest(server, "takeOver", {
       conversation: { ...ASSIGNED_CHAT, agent: sam },
     });
@@ -144,7 +134,6 @@ describe("watching", () => {
     const { selectedChat } = store;
     if (!selectedChat) throw new Error("nothing is watched");
     void store.takeOverChat(selectedChat);
-    await runPendingPromises();
     await replyToNextRequest(server, "takeOver", {
       error: { code: "ERROR_CODE_FAILED_PRECONDITION" },
     });

@@ -3,6 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { Button } from "../ui/buttons";
 import { t } from "./texts";
 
 interface BoardTableProps {
@@ -65,13 +66,9 @@ export function BoardTable({
       )}
       {hiddenCount > 0 && (
         <p class="table-footer">
-          <button
-            type="button"
-            class="secondary"
-            onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}
-          >
+          <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>
             {t("showMore", { count: hiddenCount })}
-          </button>
+          </Button>
         </p>
       )}
       {footerText && <p class="muted table-footer">{footerText}</p>}

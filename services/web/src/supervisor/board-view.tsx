@@ -12,6 +12,7 @@ import { SoundHint } from "../staff/offers/sound-hint";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { useTicketList } from "../staff/tickets/ticket-list";
 import { Toast } from "../staff/toast";
+import { Button } from "../ui/buttons";
 import { formatTimeOfDay } from "../ui/format";
 import { useStore } from "../ui/observable-store";
 import { AgentTable } from "./agent-table";
@@ -120,7 +121,7 @@ function BoardHeader({ store }: { store: BoardStore }) {
       )}
       <LanguageChooser />
       <div class="agent-identity">
-        <strong>{store.me.name}</strong>
+        <strong class="truncated">{store.me.name}</strong>
         <AgentStatusMenu store={store} />
       </div>
     </header>
@@ -136,9 +137,7 @@ function AccessDeniedNotice({ store }: { store: BoardStore }) {
         <a class="primary" href="../console/">
           {t("toConsole")}
         </a>
-        <button type="button" class="secondary" onClick={() => store.signOut()}>
-          {t("signOut")}
-        </button>
+        <Button onClick={() => store.signOut()}>{t("signOut")}</Button>
       </div>
     </section>
   );

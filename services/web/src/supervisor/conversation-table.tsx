@@ -9,6 +9,7 @@ import { languageName } from "../staff/chat/staff-notices";
 import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import { PriorityBadge } from "../staff/tickets/ticket-badges";
+import { Button } from "../ui/buttons";
 import { formatTimeOfDay } from "../ui/format";
 import { SearchIcon } from "../ui/icons";
 import { useCurrentTime } from "../ui/observable-store";
@@ -63,7 +64,7 @@ function ConversationFilterBar({ store, board }: ConversationTableProps) {
   const queues = (board.queues ?? []).flatMap((queue) => queue.state?.queue ?? []);
   return (
     <search class="conversation-filter">
-      <div class="search-field">
+      <div class="search-field icon-field">
         <SearchIcon />
         <input
           type="search"
@@ -99,9 +100,9 @@ function ConversationFilterBar({ store, board }: ConversationTableProps) {
         ))}
       </select>
       {filter.agentId && (
-        <button type="button" class="secondary" onClick={() => store.updateFilter(NO_FILTER)}>
+        <Button onClick={() => store.updateFilter(NO_FILTER)}>
           {t("onlyAgent", { name: agentName(agent?.state?.agent) })}
-        </button>
+        </Button>
       )}
     </search>
   );

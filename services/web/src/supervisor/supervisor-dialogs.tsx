@@ -4,22 +4,17 @@
 import { useState } from "preact/hooks";
 import { agentName } from "../staff/agents/agent-name";
 import { FormDialog } from "../staff/dialog";
-import type { StaffChat } from "../staff/store/staff-chat";
+import type { ChatDialogProps } from "../staff/store/chat-props";
 import { priorityText } from "../staff/tickets/ticket-texts";
+import { Button } from "../ui/buttons";
 import type { BoardStore } from "./board-store";
 import { t } from "./texts";
-
-interface SupervisorDialogProps {
-  store: BoardStore;
-  chat: StaffChat;
-  close(): void;
-}
 
 /** The server accepts up to a day in both directions. */
 const MAX_EXTRA_PRIORITY_MINUTES = 1440;
 const PRIORITY_PRESET_MINUTES = [-10, 5, 10, 30, 60];
 
-export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
+export function PriorityDialog({ store, chat, close }: ChatDialogProps<BoardStore>) {
   const [minutes, setMinutes] = useState(chat.extraPriorityMinutes);
   const named = (store.welcome?.priorities ?? []).flatMap((priority) => priority.minutes || []);
   const presets = named.length > 0 ? named : PRIORITY_PRESET_MINUTES;
@@ -46,25 +41,17 @@ export function PriorityDialog({ store, chat, close }: SupervisorDialogProps) {
       </label>
       <div class="priority-presets">
         {presets.map((preset) => (
-          <button
-            key={preset}
-            type="button"
-            class="secondary"
-            aria-pressed={preset === minutes}
-            onClick={() => setMinutes(preset)}
-          >
+          <Button key={preset} aria-pressed={preset === minutes} onClick={() => setMinutes(preset)}>
             {priorityText(store.welcome, preset)}
-          </button>
+          </Button>
         ))}
-        <button type="button" class="secondary" onClick={() => setMinutes(0)}>
-          {t("normal")}
-        </button>
+        <Button onClick={() => setMinutes(0)}>{t("normal")}</Button>
       </div>
     </FormDialog>
   );
 }
 
-export function ReleaseDialog({ store, chat, close }: SupervisorDialogProps) {
+export function ReleaseDialog({ store, chat, close }: ChatDialogProps<BoardStore>) {
   const [reason, setReason] = useState("");
   // Keep the agent from when the dialog was opened, even if another agent takes over meanwhile.
   const [agent] = useState(chat.agent);

@@ -7,9 +7,11 @@ import { ChatDetailsButton } from "../staff/chat/chat-details";
 import { MessageLog } from "../staff/chat/message-log";
 import { languageName } from "../staff/chat/staff-notices";
 import { StaffComposer } from "../staff/composer/staff-composer";
+import type { ChatProps } from "../staff/store/chat-props";
 import type { StaffChat } from "../staff/store/staff-chat";
 import { ParkedNotice } from "../staff/tickets/parked-notice";
 import { priorityText } from "../staff/tickets/ticket-texts";
+import { Button, IconButton } from "../ui/buttons";
 import {
   CloseIcon,
   EyeIcon,
@@ -23,14 +25,9 @@ import type { BoardStore } from "./board-store";
 import { PriorityDialog, ReleaseDialog } from "./supervisor-dialogs";
 import { t } from "./texts";
 
-interface WatchedChatProps {
-  store: BoardStore;
-  chat: StaffChat;
-}
-
 type SupervisorDialogName = "priority" | "release" | undefined;
 
-export function WatchedChat({ store, chat }: WatchedChatProps) {
+export function WatchedChat({ store, chat }: ChatProps<BoardStore>) {
   const [dialog, setDialog] = useState<SupervisorDialogName>();
   const close = useCallback(() => setDialog(undefined), []);
   return (
@@ -43,15 +40,12 @@ export function WatchedChat({ store, chat }: WatchedChatProps) {
           </p>
         </div>
         <ChatDetailsButton store={store} chat={chat} />
-        <button
-          type="button"
-          class="icon-button"
-          aria-label={t("stopWatching")}
+        <IconButton
+          Icon={CloseIcon}
+          label={t("stopWatching")}
           title={`${t("stopWatching")} (Esc)`}
           onClick={() => store.stopWatchingChat()}
-        >
-          <CloseIcon />
-        </button>
+        />
       </header>
       <SupervisorActionButtons store={store} chat={chat} openDialog={setDialog} />
       {chat.role === "observer" && (
@@ -76,36 +70,36 @@ function SupervisorActionButtons({
   store,
   chat,
   openDialog,
-}: WatchedChatProps & { openDialog(dialog: SupervisorDialogName): void }) {
+}: ChatProps<BoardStore> & { openDialog(dialog: SupervisorDialogName): void }) {
   if (!chat.isOpen) return null;
   const { role } = chat;
   const isAssigned = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
   return (
     <div class="supervisor-actions" role="toolbar" aria-label={t("supervisorActions")}>
       {role === "observer" && isAssigned && (
-        <button type="button" class="secondary" onClick={() => void store.joinChat(chat.id)}>
+        <Button onClick={() => void store.joinChat(chat.id)}>
           <JoinIcon /> {t("join")}
-        </button>
+        </Button>
       )}
       {role === "guest" && (
-        <button type="button" class="secondary" onClick={() => void store.leaveChat(chat)}>
+        <Button onClick={() => void store.leaveChat(chat)}>
           <LeaveIcon /> {t("leave")}
-        </button>
+        </Button>
       )}
       {role !== "assignee" && (
-        <button type="button" class="secondary" onClick={() => void store.takeOverChat(chat)}>
+        <Button onClick={() => void store.takeOverChat(chat)}>
           <TakeOverIcon /> {t("takeOver")}
-        </button>
+        </Button>
       )}
       {isAssigned && (
-        <button type="button" class="secondary" onClick={() => openDialog("release")}>
+        <Button onClick={() => openDialog("release")}>
           <ReleaseIcon /> {t("putBack")}
-        </button>
+        </Button>
       )}
       {!isAssigned && (
-        <button type="button" class="secondary" onClick={() => openDialog("priority")}>
+        <Button onClick={() => openDialog("priority")}>
           <PriorityIcon /> {t("priority")}
-        </button>
+        </Button>
       )}
       {chat.isOwn && (
         <a class="secondary" href="../console/">
@@ -116,13 +110,11 @@ function SupervisorActionButtons({
   );
 }
 
-function EndedChatFooter({ store, chat }: WatchedChatProps) {
+function EndedChatFooter({ store, chat }: ChatProps<BoardStore>) {
   return (
     <footer class="finished-chat">
       <p>{chat.isClosed ? t("chatHasEnded") : t("chatIsHidden")}</p>
-      <button type="button" class="secondary" onClick={() => store.stopWatchingChat()}>
-        {t("stopWatching")}
-      </button>
+      <Button onClick={() => store.stopWatchingChat()}>{t("stopWatching")}</Button>
     </footer>
   );
 }

@@ -52,7 +52,7 @@ export function AttachmentView(props: AttachmentViewProps) {
         aria-label={`${label}, ${size}`}
       >
         <FileIcon />
-        <span class="file-name">{name}</span>
+        <span class="file-name truncated">{name}</span>
         <span class="file-size" data-size={size} />
         <DownloadIcon />
       </button>

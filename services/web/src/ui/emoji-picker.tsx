@@ -1,6 +1,7 @@
 // A small choice of emoji for the composer. Arrow keys move, Enter inserts, Esc closes.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { IconButton } from "./buttons";
 import { SmileIcon } from "./icons";
 
 const COLUMNS = 8;
@@ -46,20 +47,22 @@ export function EmojiPicker({ label, insert }: { label: string; insert(emoji: st
         if (!event.currentTarget.contains(event.relatedTarget as Node | null)) setOpen(false);
       }}
     >
-      <button
+      <IconButton
+        Icon={SmileIcon}
         ref={opener}
-        type="button"
-        class="icon-button"
-        aria-label={label}
-        title={label}
+        label={label}
         aria-haspopup="menu"
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}
-      >
-        <SmileIcon />
-      </button>
+      />
       {isOpen && (
-        <div ref={list} class="emoji-list" role="menu" aria-label={label} onKeyDown={onKeyDown}>
+        <div
+          ref={list}
+          class="emoji-list popup"
+          role="menu"
+          aria-label={label}
+          onKeyDown={onKeyDown}
+        >
           {EMOJI.map((emoji, index) => (
             <button
               key={emoji}

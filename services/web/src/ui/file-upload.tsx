@@ -1,6 +1,7 @@
 // Common parts of the text fields: choosing files, and the list of files to send.
 
 import { useRef } from "preact/hooks";
+import { IconButton } from "./buttons";
 import { AttachIcon, CloseIcon, FileIcon } from "./icons";
 import type { Upload, UploadList } from "./uploads";
 
@@ -13,15 +14,7 @@ export function FilePicker({ label, addFiles }: FilePickerProps) {
   const fileInput = useRef<HTMLInputElement>(null);
   return (
     <>
-      <button
-        type="button"
-        class="icon-button"
-        aria-label={label}
-        title={label}
-        onClick={() => fileInput.current?.click()}
-      >
-        <AttachIcon />
-      </button>
+      <IconButton Icon={AttachIcon} label={label} onClick={() => fileInput.current?.click()} />
       <input
         ref={fileInput}
         type="file"
@@ -66,7 +59,7 @@ function UploadListItem({ upload, uploads, texts }: UploadListItemProps) {
   return (
     <li class="upload-item" data-state={state}>
       <FileIcon />
-      <span class="file-name" dir="auto">
+      <span class="file-name truncated" dir="auto">
         {file.name}
       </span>
       {state === "uploading" && (

@@ -11,7 +11,7 @@ import formStyles from "./forms.css?inline";
 import type { WidgetApp, WidgetHost } from "./loader-contract";
 import messageStyles from "./messages.css?inline";
 import { PanelStore } from "./panel-store";
-import questionStyles from "./questions.css?inline";
+import questionStyles from "./questions/questions.css?inline";
 
 const STYLE_SHEETS = [
   baseStyles,

@@ -6,9 +6,9 @@ import { useEffect, useState } from "preact/hooks";
 import { parseWebAddress } from "../ui/links";
 import { countExcessCharacters } from "../ui/text-limit";
 import { excessText, FieldError, FormField } from "./form-field";
-import { SiteMessage } from "./open-question";
 import type { PanelStore } from "./panel-store";
 import { Picture } from "./picture";
+import { SiteMessage } from "./questions/open-question";
 import { refusalText } from "./use-delivery";
 import { chooseTranslation, fillPlaceholders } from "./widget-texts";
 

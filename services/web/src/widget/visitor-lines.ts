@@ -3,7 +3,7 @@
 
 import type { Chat, ChatState, Message, UnservedReason } from "@frontdesk/client";
 import { arrangeThreadLines, type MessageLine, type ThreadLine } from "../ui/thread-lines";
-import { answerText } from "./answer-texts";
+import { answerText } from "./questions/answer-texts";
 import en from "./texts/en.json";
 import { staffName, visitorNoticeText } from "./visitor-notices";
 import type { WidgetTexts } from "./widget-texts";

@@ -3,7 +3,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
-import { Dialog, ProblemText } from "../kit";
+import { Button, Dialog, ProblemText } from "../kit";
 import type { AdminPage } from "../page-list";
 import { pageHref } from "../routing";
 import { t } from "../texts";
@@ -47,16 +47,14 @@ export function SaveBar({ pages }: { pages: readonly AdminPage[] }) {
         <ProblemList pages={pages} />
       </div>
       <div class="save-bar-actions">
-        <button type="button" class="link-button" onClick={() => setDialog("changes")}>
+        <Button class="link-button" onClick={() => setDialog("changes")}>
           {t("unsavedCount", { count })}
-        </button>
-        <button type="button" class="secondary" onClick={() => admin.document.discard()}>
-          {t("discard")}
-        </button>
-        <button type="button" class="primary" onClick={save}>
+        </Button>
+        <Button onClick={() => admin.document.discard()}>{t("discard")}</Button>
+        <Button class="primary" onClick={save}>
           {isSaving && <span class="spinner" />}
           {conflict ? t("compare") : t("save")}
-        </button>
+        </Button>
       </div>
       {dialog === "changes" && (
         <Dialog title={t("unsavedChanges")} close={close}>

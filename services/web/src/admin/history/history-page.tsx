@@ -7,7 +7,7 @@ import { ChevronDownIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
 import { ChangeList } from "../document/change-list";
 import type { SiteDocument } from "../document/site-document";
-import { Badge, Card, LoadFailure, Page } from "../kit";
+import { Badge, Button, Card, LoadFailure, Page } from "../kit";
 import { describeTime } from "../kit/dates";
 import { t } from "../texts";
 import { useAdminCall } from "../use-admin-call";
@@ -27,7 +27,7 @@ export function HistoryPage() {
       <LoadFailure {...list} />
       {versions.length > 0 && (
         <Card>
-          <ul class="disclosure-list">
+          <ul class="disclosure-list card-rows">
             {versions.map((entry, index) => (
               <VersionEntry
                 key={entry.version}
@@ -40,15 +40,9 @@ export function HistoryPage() {
         </Card>
       )}
       <div class="actions">
-        {pageToken && (
-          <button type="button" class="secondary" onClick={() => setPageToken("")}>
-            {t("newestChanges")}
-          </button>
-        )}
+        {pageToken && <Button onClick={() => setPageToken("")}>{t("newestChanges")}</Button>}
         {nextPageToken && (
-          <button type="button" class="secondary" onClick={() => setPageToken(nextPageToken)}>
-            {t("olderChanges")}
-          </button>
+          <Button onClick={() => setPageToken(nextPageToken)}>{t("olderChanges")}</Button>
         )}
       </div>
     </Page>
@@ -104,9 +98,7 @@ function VersionDetails({ version, isOldest }: { version: number; isOldest: bool
         <ChangesSince version={version - 1} after={document} />
       )}
       {version !== admin.document.version && (
-        <button type="button" class="secondary" onClick={() => setRestoring(true)}>
-          {t("restoreThis")}
-        </button>
+        <Button onClick={() => setRestoring(true)}>{t("restoreThis")}</Button>
       )}
       {isRestoring && (
         <RestoreDialog version={version} earlier={document} close={() => setRestoring(false)} />

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Dialog } from "../../staff/dialog";
+import { Button } from "../../ui/buttons";
 import { t } from "../texts";
 
 interface ConfirmDialogProps {
@@ -32,12 +33,10 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
     <Dialog title={title} close={close}>
       <div class="stack">{children}</div>
       <div class="actions">
-        <button type="button" class="secondary" onClick={close}>
-          {t("cancel")}
-        </button>
-        <button type="button" class={danger ? "primary danger" : "primary"} onClick={onClick}>
+        <Button onClick={close}>{t("cancel")}</Button>
+        <Button class={danger ? "primary danger" : "primary"} onClick={onClick}>
           {confirmLabel}
-        </button>
+        </Button>
       </div>
     </Dialog>
   );

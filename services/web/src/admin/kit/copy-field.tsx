@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { CheckIcon, CopyIcon } from "../../ui/icons";
 import { t } from "../texts";
 import { Field } from "./field";
@@ -36,15 +37,10 @@ export function CopyField({ label, value, help, multiline }: CopyFieldProps) {
           ) : (
             <input {...control} {...text} />
           )}
-          <button
-            type="button"
-            class="secondary"
-            onClick={copy}
-            onBlur={() => setCopied(undefined)}
-          >
+          <Button onClick={copy} onBlur={() => setCopied(undefined)}>
             {copied === value ? <CheckIcon /> : <CopyIcon />}
             <span aria-live="polite">{copied === value ? t("copied") : t("copy")}</span>
-          </button>
+          </Button>
         </div>
       )}
     </Field>

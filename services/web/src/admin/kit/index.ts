@@ -1,6 +1,7 @@
 // The parts from which the settings pages are made.
 
 export { Dialog, FormDialog } from "../../staff/dialog";
+export { Button, IconButton } from "../../ui/buttons";
 export { CheckboxGroup, SegmentedField, SelectField, SwitchField } from "./choice-fields";
 export { ConfirmDialog } from "./confirm-dialog";
 export { CopyField } from "./copy-field";

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, ComponentType } from "preact";
 import { useEffect } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { BackIcon } from "../../ui/icons";
 import { describeFailure } from "../admin-store";
 import { t } from "../texts";
@@ -106,9 +107,7 @@ export function LoadFailure({ error, reload }: { error: unknown; reload(): void 
   return (
     <div class="load-failure" role="alert">
       <ProblemText>{describeFailure(error)}</ProblemText>
-      <button type="button" class="secondary" onClick={reload}>
-        {t("tryAgain")}
-      </button>
+      <Button onClick={reload}>{t("tryAgain")}</Button>
     </div>
   );
 }

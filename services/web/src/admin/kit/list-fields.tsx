@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
+import { Button, IconButton } from "../../ui/buttons";
 import { CloseIcon } from "../../ui/icons";
 import { DownIcon, PlusIcon, TrashIcon, UpIcon } from "../admin-icons";
 import { t } from "../texts";
@@ -45,21 +46,18 @@ export function StringListField(props: StringListFieldProps) {
               // People type an entry and then click Save.
               onBlur={add}
             />
-            <button type="button" class="secondary" onClick={add}>
-              {props.addLabel ?? t("add")}
-            </button>
+            <Button onClick={add}>{props.addLabel ?? t("add")}</Button>
           </div>
           {entries.length > 0 && (
             <ul class="entry-chips">
               {entries.map((entry) => (
                 <li key={entry}>
                   <span>{entry}</span>
-                  <ItemButton
+                  <IconButton
+                    Icon={CloseIcon}
                     label={t("removeItem", { name: entry })}
                     onClick={() => remove(entry)}
-                  >
-                    <CloseIcon />
-                  </ItemButton>
+                  />
                 </li>
               ))}
             </ul>
@@ -98,23 +96,23 @@ export function ListEditor<Item>(props: ListEditorProps<Item>) {
         <div class="list-editor-buttons">
           {props.sortable && items.length > 1 && (
             <>
-              <ItemButton
+              <IconButton
+                Icon={UpIcon}
                 label={t("moveUp", { name })}
                 onClick={() => move(item, index, index - 1)}
-              >
-                <UpIcon />
-              </ItemButton>
-              <ItemButton
+              />
+              <IconButton
+                Icon={DownIcon}
                 label={t("moveDown", { name })}
                 onClick={() => move(item, index, index + 1)}
-              >
-                <DownIcon />
-              </ItemButton>
+              />
             </>
           )}
-          <ItemButton label={t("removeItem", { name })} onClick={() => onChange(without(index))}>
-            <TrashIcon />
-          </ItemButton>
+          <IconButton
+            Icon={TrashIcon}
+            label={t("removeItem", { name })}
+            onClick={() => onChange(without(index))}
+          />
         </div>
       </li>
     );
@@ -123,19 +121,10 @@ export function ListEditor<Item>(props: ListEditorProps<Item>) {
     <div class="list-editor">
       {items.length > 0 && <ul>{items.map(renderItem)}</ul>}
       {createItem && (
-        <button type="button" class="secondary" onClick={() => onChange([...items, createItem()])}>
+        <Button onClick={() => onChange([...items, createItem()])}>
           <PlusIcon /> {props.addLabel ?? t("add")}
-        </button>
+        </Button>
       )}
     </div>
-  );
-}
-
-export function ItemButton(props: { label: string; onClick(): void; children: ComponentChildren }) {
-  const { label, onClick, children } = props;
-  return (
-    <button type="button" class="icon-button" aria-label={label} title={label} onClick={onClick}>
-      {children}
-    </button>
   );
 }

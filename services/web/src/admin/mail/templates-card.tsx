@@ -3,8 +3,7 @@
 import { useState } from "preact/hooks";
 import { PlusIcon, TrashIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
-import { Card, LocalizedTextField, TextField } from "../kit";
-import { ItemButton } from "../kit/list-fields";
+import { Card, IconButton, LocalizedTextField, TextField } from "../kit";
 import { t as common } from "../texts";
 import { t } from "./texts";
 
@@ -56,12 +55,11 @@ function TemplateFields({ name }: { name: string }) {
     <section class="mail-template" aria-label={name}>
       <header>
         <h3>{name}</h3>
-        <ItemButton
+        <IconButton
+          Icon={TrashIcon}
           label={common("removeItem", { name })}
           onClick={() => document.set([...PATH, name], undefined)}
-        >
-          <TrashIcon />
-        </ItemButton>
+        />
       </header>
       <LocalizedTextField label={common("field.subject")} {...bind("subject")} />
       <LocalizedTextField

@@ -2,7 +2,7 @@
 
 import type { VisitorBlock } from "@frontdesk/client/api";
 import { useAdmin } from "../admin-store";
-import { Card, LoadFailure } from "../kit";
+import { Button, Card, LoadFailure } from "../kit";
 import { useAdminCall } from "../use-admin-call";
 import { formatEnd } from "./format-end";
 import { t } from "./texts";
@@ -42,14 +42,9 @@ function BlockRow({ block, reload }: { block: VisitorBlock; reload(): void }) {
           {t("blockedByUntil", { name: block.blockedByName ?? "", time: formatEnd(block.endsAt) })}
         </span>
       </div>
-      <button
-        type="button"
-        class="secondary"
-        aria-label={t("liftVisitor", { name })}
-        onClick={lift}
-      >
+      <Button aria-label={t("liftVisitor", { name })} onClick={lift}>
         {t("lift")}
-      </button>
+      </Button>
     </li>
   );
 }

@@ -5,7 +5,7 @@ import { PAGE_LANGUAGE } from "../../staff/page-language";
 import type { AdminStore } from "../admin-store";
 import { useAdmin } from "../admin-store";
 import type { DocumentAgent } from "../document/site-document";
-import { CopyField, Dialog } from "../kit";
+import { Button, CopyField, Dialog } from "../kit";
 import { useMailSending } from "../mail/use-mail-sending";
 import { formatEnd } from "./format-end";
 import { t } from "./texts";
@@ -62,13 +62,13 @@ export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }
       {result}
       <div class="actions">
         {token && admin.document.saved.mail?.sender_address && (
-          <button type="button" class="secondary" aria-disabled={isBusy} onClick={sendLink}>
+          <Button aria-disabled={isBusy} onClick={sendLink}>
             {t("sendByMail")}
-          </button>
+          </Button>
         )}
-        <button type="button" class="primary" onClick={close}>
+        <Button class="primary" onClick={close}>
           {t("done")}
-        </button>
+        </Button>
       </div>
     </Dialog>
   );

@@ -8,7 +8,7 @@ import { InviteIcon } from "../../ui/icons";
 import { ForwardIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentAgent } from "../document/site-document";
-import { Badge, Card, Page, TextField } from "../kit";
+import { Badge, Button, Card, Page, TextField } from "../kit";
 import { pageHref } from "../routing";
 import { useAdminCall } from "../use-admin-call";
 import { BlockedVisitors } from "./blocked-visitors";
@@ -33,9 +33,9 @@ export function PeoplePage({ rest: email }: { rest: string }) {
   const [isInviting, setInviting] = useState(false);
   if (email) return <PersonPage key={email} email={email} isInvited={invitations.has(email)} />;
   const invite = (
-    <button type="button" class="primary" onClick={() => setInviting(true)}>
+    <Button class="primary" onClick={() => setInviting(true)}>
       <InviteIcon /> {t("invite")}
-    </button>
+    </Button>
   );
   return (
     <Page title={PEOPLE_TITLE} description={t("peopleDescription")} actions={invite}>
@@ -92,13 +92,7 @@ function TeamList({ people, invitations }: TeamListProps) {
         ))}
       </ul>
       {found.length > shownCount && (
-        <button
-          type="button"
-          class="secondary"
-          onClick={() => setShownCount(shownCount + PEOPLE_PER_STEP)}
-        >
-          {t("showMore")}
-        </button>
+        <Button onClick={() => setShownCount(shownCount + PEOPLE_PER_STEP)}>{t("showMore")}</Button>
       )}
     </Card>
   );

@@ -5,6 +5,7 @@ import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
 import { type DocumentAgent, queueTitle } from "../document/site-document";
 import {
+  Button,
   Card,
   CheckboxGroup,
   ConfirmDialog,
@@ -155,16 +156,12 @@ function AccessActions({ person, isInvited }: { person: DocumentAgent; isInvited
   };
   return (
     <div class="section-actions">
-      <button
-        type="button"
-        class="secondary"
+      <Button
         onClick={async () => setLink(await admin.attempt(() => createLink(admin, person, purpose)))}
       >
         {isInvited ? t("newInvitation") : t("resetPassword")}
-      </button>
-      <button type="button" class="secondary" onClick={() => setSigningOut(true)}>
-        {t("signOut")}
-      </button>
+      </Button>
+      <Button onClick={() => setSigningOut(true)}>{t("signOut")}</Button>
       {link && <LinkDialog link={link} close={() => setLink(undefined)} />}
       {isSigningOut && (
         <ConfirmDialog

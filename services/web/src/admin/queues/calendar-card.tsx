@@ -6,9 +6,8 @@ import { TrashIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import { type DocumentPath, formatPath, isSameJson } from "../document/document-path";
 import { type DocumentCalendar, queueTitle } from "../document/site-document";
-import { Card, FieldRow, ProblemText, SelectField, TextField } from "../kit";
+import { Card, FieldRow, IconButton, ProblemText, SelectField, TextField } from "../kit";
 import { FieldGroup } from "../kit/field";
-import { ItemButton } from "../kit/list-fields";
 import { t as common } from "../texts";
 import { calendarTitle } from "./calendar-title";
 import { describeDate, isDate } from "./opening-hours";
@@ -30,9 +29,11 @@ export function CalendarCard({ calendar, index }: { calendar: DocumentCalendar; 
       title={title}
       description={users.length > 0 ? t("appliesTo", { queues }) : t("appliesToNone")}
       actions={
-        <ItemButton label={common("removeItem", { name: title })} onClick={remove}>
-          <TrashIcon />
-        </ItemButton>
+        <IconButton
+          Icon={TrashIcon}
+          label={common("removeItem", { name: title })}
+          onClick={remove}
+        />
       }
     >
       {problem && <ProblemText>{problem.reason}</ProblemText>}
@@ -105,9 +106,11 @@ function Holidays({ path }: { path: DocumentPath }) {
             const remove = () => document.set([...path, holiday], undefined);
             return (
               <DayRow key={holiday} name={name} path={[...path, holiday]} closedValue={[]}>
-                <ItemButton label={common("removeItem", { name })} onClick={remove}>
-                  <TrashIcon />
-                </ItemButton>
+                <IconButton
+                  Icon={TrashIcon}
+                  label={common("removeItem", { name })}
+                  onClick={remove}
+                />
               </DayRow>
             );
           })}

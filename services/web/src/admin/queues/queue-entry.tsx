@@ -10,6 +10,7 @@ import {
 } from "../document/site-document";
 import {
   Badge,
+  Button,
   ConfirmDialog,
   DurationField,
   FieldRow,
@@ -183,16 +184,12 @@ function QueueActions({ queue, index }: QueueProps) {
   if (queue.name === defaultQueueName(document.draft)) return null;
   return (
     <div class="section-actions">
-      <button
-        type="button"
-        class="secondary"
-        onClick={() => document.set(["default_queue"], queue.name)}
-      >
+      <Button onClick={() => document.set(["default_queue"], queue.name)}>
         {t("makeDefault")}
-      </button>
-      <button type="button" class="secondary danger" onClick={() => setAsking(true)}>
+      </Button>
+      <Button class="secondary danger" onClick={() => setAsking(true)}>
         {t("removeQueue")}
-      </button>
+      </Button>
       {isAsking && (
         <ConfirmDialog
           title={common("removeItem", { name: queueTitle(queue) })}

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { ClockIcon } from "../../ui/icons";
 import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
-import { Card, EmptyState, NameDialog, Page } from "../kit";
+import { Button, Card, EmptyState, NameDialog, Page } from "../kit";
 import { t as common } from "../texts";
 import { CalendarCard } from "./calendar-card";
 import { addCalendar, MAIN_CALENDAR, toUniqueName } from "./queue-edits";
@@ -28,9 +28,9 @@ export function QueuesPage() {
     setAddedQueue(name);
   };
   const addButton = (kind: "queue" | "calendar") => (
-    <button type="button" class="secondary" onClick={() => setAdding(kind)}>
+    <Button onClick={() => setAdding(kind)}>
       <PlusIcon /> {t(`add.${kind}`)}
-    </button>
+    </Button>
   );
   return (
     <Page title={common("page.queues")} description={t("intro")}>
@@ -43,7 +43,7 @@ export function QueuesPage() {
         description={t("queuesHelp")}
         actions={addButton("queue")}
       >
-        <ul class="disclosure-list">
+        <ul class="disclosure-list card-rows">
           {queues.map((queue, index) => (
             <QueueEntry key={queue.name} {...{ queue, index }} isNew={queue.name === addedQueue} />
           ))}
@@ -70,9 +70,9 @@ export function QueuesPage() {
 
 function AlwaysOpenCard({ setHours }: { setHours(): void }) {
   const button = (
-    <button type="button" class="primary" onClick={setHours}>
+    <Button class="primary" onClick={setHours}>
       {t("setHours")}
-    </button>
+    </Button>
   );
   return (
     <Card title={common("field.calendars")}>

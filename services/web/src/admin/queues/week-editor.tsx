@@ -7,9 +7,8 @@ import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
 import type { ShiftsByDay } from "../document/site-document";
-import { SwitchField } from "../kit";
+import { IconButton, SwitchField } from "../kit";
 import { useFieldNotes } from "../kit/field";
-import { ItemButton } from "../kit/list-fields";
 import { t as common } from "../texts";
 import {
   formatShift,
@@ -47,9 +46,11 @@ export function WeekEditor({ path }: { path: DocumentPath }) {
           return (
             <DayRow key={day} name={name} path={[...path, day]} closedValue={undefined}>
               {day === firstOpen && otherOpen.length > 0 && (
-                <ItemButton label={t("copyToOpenDays", { day: name })} onClick={copyFirst}>
-                  <CopyIcon />
-                </ItemButton>
+                <IconButton
+                  Icon={CopyIcon}
+                  label={t("copyToOpenDays", { day: name })}
+                  onClick={copyFirst}
+                />
               )}
             </DayRow>
           );
@@ -96,20 +97,18 @@ export function DayRow({ name, path, closedValue, children }: DayRowProps) {
           {...description}
         />
         {index > 0 && (
-          <ItemButton
+          <IconButton
+            Icon={CloseIcon}
             label={common("removeItem", { name: day })}
             onClick={() => document.set([...path, index], undefined)}
-          >
-            <CloseIcon />
-          </ItemButton>
+          />
         )}
         {index === 0 && next && (
-          <ItemButton
+          <IconButton
+            Icon={PlusIcon}
             label={t("addShift", { day })}
             onClick={() => document.set(path, [...shifts, next])}
-          >
-            <PlusIcon />
-          </ItemButton>
+          />
         )}
       </div>
     );

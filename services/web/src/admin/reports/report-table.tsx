@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { DownloadIcon } from "../../ui/icons";
 import { saveBlob } from "../../ui/save-blob";
-import { Card } from "../kit";
+import { Button, Card } from "../kit";
 import { FIGURES, formatFigure } from "./report-figures";
 import type { ReportDimension, ReportGroup } from "./report-groups";
 import type { ReportPeriod } from "./report-period";
@@ -25,9 +25,9 @@ export function ReportTable(props: ReportTableProps) {
   const { dimension, groups } = props;
   const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
   const download = (
-    <button type="button" class="secondary" onClick={() => downloadCsv(props)}>
+    <Button onClick={() => downloadCsv(props)}>
       <DownloadIcon /> {t("downloadCsv")}
-    </button>
+    </Button>
   );
   return (
     <Card title={t("allFigures")} description={t(`note.${dimension}`)} actions={download}>
@@ -57,13 +57,9 @@ export function ReportTable(props: ReportTableProps) {
         </table>
       </section>
       {rowCount < groups.length && (
-        <button
-          type="button"
-          class="secondary report-more"
-          onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}
-        >
+        <Button class="secondary report-more" onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>
           {t("showMore")}
-        </button>
+        </Button>
       )}
     </Card>
   );

@@ -4,10 +4,9 @@ import { useState } from "preact/hooks";
 import { TrashIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { CheckboxGroup, NumberField, SelectField, StringListField } from "../kit";
+import { CheckboxGroup, IconButton, NumberField, SelectField, StringListField } from "../kit";
 import { FieldGroup, type FieldProps } from "../kit/field";
 import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
-import { ItemButton } from "../kit/list-fields";
 import { AddMenu } from "./form-parts";
 import {
   type ConditionName,
@@ -69,12 +68,11 @@ export function ConditionFields({ rule, path, allowed, pinned = [] }: ConditionF
             onChange={(value) => change(name, value)}
           />
           {!pinned.includes(name) && (
-            <ItemButton
+            <IconButton
+              Icon={TrashIcon}
               label={t("remove", { name: t(`condition.${name}`) })}
               onClick={() => remove(name)}
-            >
-              <TrashIcon />
-            </ItemButton>
+            />
           )}
         </div>
       ))}

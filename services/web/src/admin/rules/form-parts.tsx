@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { PlusIcon, TrashIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { LocalizedTextField, Page, ProblemText, SwitchField, TextField } from "../kit";
+import { Button, LocalizedTextField, Page, ProblemText, SwitchField, TextField } from "../kit";
 import { navigate, pageHref } from "../routing";
 import type { LocalizedText, Rule, RulePage } from "./rule-document";
 import { t } from "./texts";
@@ -36,9 +36,9 @@ export function EditorPage(props: EditorPageProps) {
     document.set(isLast ? section : path, undefined);
   };
   const deleteButton = (
-    <button type="button" class="secondary" onClick={remove}>
+    <Button onClick={remove}>
       <TrashIcon /> {t("delete")}
-    </button>
+    </Button>
   );
   return (
     <Page
@@ -155,14 +155,9 @@ export function AddMenu<Value extends string>({ label, options, add }: AddMenuPr
   };
   return (
     <div ref={menu} class="add-menu" hidden={options.length === 0}>
-      <button
-        type="button"
-        class="secondary"
-        aria-expanded={isOpen}
-        onClick={() => setOpen(!isOpen)}
-      >
+      <Button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <PlusIcon /> {label}
-      </button>
+      </Button>
       <ul hidden={!isOpen}>
         {options.map((option) => (
           <li key={option.value}>

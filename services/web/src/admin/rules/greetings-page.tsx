@@ -63,7 +63,7 @@ function GreetingList({ results }: { results: InvitationResult[] }) {
             {t("emptyHelp.greetings")}
           </EmptyState>
         ) : (
-          <ul class="rule-rows">
+          <ul class="card-rows">
             {listed.map(({ rule, path }) => (
               <ItemRow
                 key={rule.name}

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { Badge, Card } from "../kit";
+import { Badge, Button, Card } from "../kit";
 import { pageHref } from "../routing";
 import type { Rule, RulePage, RuleSections } from "./rule-document";
 import { pageOfRule } from "./rule-document";
@@ -21,9 +21,9 @@ export function useListedRules(page: RulePage): { rule: Rule; path: DocumentPath
 
 export function AddButton({ label, add }: { label: string; add(): void }) {
   return (
-    <button type="button" class="primary" onClick={add}>
+    <Button class="primary" onClick={add}>
       <PlusIcon /> {label}
-    </button>
+    </Button>
   );
 }
 

@@ -2,7 +2,7 @@
 
 import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
-import { Badge, Card, EmptyState, ListEditor, Page, SelectField } from "../kit";
+import { Badge, Button, Card, EmptyState, ListEditor, Page, SelectField } from "../kit";
 import { pageHref } from "../routing";
 import { ActionFields } from "./action-fields";
 import { EditorPage, VisitorTextField } from "./form-parts";
@@ -64,7 +64,7 @@ function QuestionList() {
             {t("emptyHelp.questions")}
           </EmptyState>
         ) : (
-          <ul class="rule-rows">
+          <ul class="card-rows">
             {site.questions.map((question, index) => (
               <ItemRow
                 key={question.name}
@@ -174,9 +174,9 @@ function QuestionUsersCard({ question, users }: { question: Question; users: Rul
     const rule = { name: t(`askOn.${on}`), ...content };
     const add = () => addToDraft({ rules: [rule], questions: [question] }, "questions");
     return (
-      <button type="button" class="secondary" onClick={add}>
+      <Button onClick={add}>
         <PlusIcon /> {rule.name}
-      </button>
+      </Button>
     );
   };
   return (

@@ -56,7 +56,7 @@ function ReplyList() {
             {t("emptyHelp.replies")}
           </EmptyState>
         ) : (
-          <ul class="rule-rows">
+          <ul class="card-rows">
             {found.map(({ rule, path }) => (
               <ItemRow
                 key={rule.name}

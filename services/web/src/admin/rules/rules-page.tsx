@@ -2,8 +2,7 @@
 
 import { DownIcon, UpIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
-import { Card, DurationField, EmptyState, FieldRow, Page, SelectField } from "../kit";
-import { ItemButton } from "../kit/list-fields";
+import { Card, DurationField, EmptyState, FieldRow, IconButton, Page, SelectField } from "../kit";
 import { ActionFields } from "./action-fields";
 import { ConditionFields } from "./condition-fields";
 import { EditorPage, RuleNameField, RuleSwitch } from "./form-parts";
@@ -42,12 +41,11 @@ function RuleList({ trial }: { trial: RuleTrial }) {
     addToDraft({ rules: [{ name: t("newRule"), on: "started", do: [{ message }] }] }, "rules");
   };
   const moveButton = (rule: Rule, step: -1 | 1) => (
-    <ItemButton
+    <IconButton
       label={t(step < 0 ? "moveUp" : "moveDown", { name: rule.name })}
       onClick={() => document.set(["rules"], withRuleMoved(site.rules, rule, step))}
-    >
-      {step < 0 ? <UpIcon /> : <DownIcon />}
-    </ItemButton>
+      Icon={step < 0 ? UpIcon : DownIcon}
+    />
   );
   return (
     <Page
@@ -61,7 +59,7 @@ function RuleList({ trial }: { trial: RuleTrial }) {
             {t("emptyHelp.rules")}
           </EmptyState>
         ) : (
-          <ul class="rule-rows">
+          <ul class="card-rows">
             {listed.map(({ rule, path }) => (
               <ItemRow
                 key={rule.name}

@@ -3,7 +3,15 @@
 import type { ApiKey, ApiKeyScope } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
-import { Card, CheckboxGroup, ConfirmDialog, FormDialog, LoadFailure, TextField } from "../kit";
+import {
+  Button,
+  Card,
+  CheckboxGroup,
+  ConfirmDialog,
+  FormDialog,
+  LoadFailure,
+  TextField,
+} from "../kit";
 import { describeTime } from "../kit/dates";
 import { useAdminCall } from "../use-admin-call";
 import { SecretDialog } from "./secret-dialog";
@@ -32,11 +40,7 @@ export function ApiKeysCard() {
     await admin.attempt(() => admin.call("RevokeApiKey", { keyId: revoking?.id }));
     list.reload();
   };
-  const createButton = (
-    <button type="button" class="secondary" onClick={() => setCreating(true)}>
-      {t("createKey")}
-    </button>
-  );
+  const createButton = <Button onClick={() => setCreating(true)}>{t("createKey")}</Button>;
   return (
     <Card title={t("apiKeys")} description={t("apiKeysHelp")} actions={createButton}>
       <LoadFailure {...list} />
@@ -51,9 +55,9 @@ export function ApiKeysCard() {
                   {t("createdAt", { time: describeTime(key.createdAt) })}
                 </span>
               </span>
-              <button type="button" class="secondary danger" onClick={() => setRevoking(key)}>
+              <Button class="secondary danger" onClick={() => setRevoking(key)}>
                 {t("revoke")}
-              </button>
+              </Button>
             </li>
           ))}
         </ul>

@@ -3,7 +3,7 @@
 import type { IdentitySecret } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
-import { Badge, Card, ConfirmDialog, LoadFailure, SwitchField } from "../kit";
+import { Badge, Button, Card, ConfirmDialog, LoadFailure, SwitchField } from "../kit";
 import { describeTime } from "../kit/dates";
 import { useAdminCall } from "../use-admin-call";
 import { SecretDialog } from "./secret-dialog";
@@ -29,11 +29,7 @@ export function IdentitySecretsCard() {
     await admin.attempt(() => admin.call("RemoveIdentitySecret", { secretId: removing?.id }));
     list.reload();
   };
-  const createButton = (
-    <button type="button" class="secondary" onClick={() => setCreating(true)}>
-      {t("createSecret")}
-    </button>
-  );
+  const createButton = <Button onClick={() => setCreating(true)}>{t("createSecret")}</Button>;
   return (
     <Card title={t("secrets")} description={t("secretsHelp")} actions={createButton}>
       <LoadFailure {...list} />
@@ -90,9 +86,9 @@ function SecretRow({ entry, remove }: { entry: IdentitySecret; remove(): void })
         </span>
       </span>
       {tokenKeyRemoved && <Badge tone="bad">{t("noLongerWorks")}</Badge>}
-      <button type="button" class="secondary danger" onClick={remove}>
+      <Button class="secondary danger" onClick={remove}>
         {t("remove")}
-      </button>
+      </Button>
     </li>
   );
 }

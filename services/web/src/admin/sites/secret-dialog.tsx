@@ -1,6 +1,6 @@
 // Shows a new key or secret, which the server never shows again.
 
-import { CopyField, Dialog } from "../kit";
+import { Button, CopyField, Dialog } from "../kit";
 import { t } from "./texts";
 
 export function SecretDialog(props: { label: string; secret: string; close(): void }) {
@@ -9,9 +9,9 @@ export function SecretDialog(props: { label: string; secret: string; close(): vo
     <Dialog title={t("copyNow")} close={close}>
       <CopyField label={label} value={secret} help={t("shownOnce")} multiline />
       <div class="actions">
-        <button type="button" class="primary" onClick={close}>
+        <Button class="primary" onClick={close}>
           {t("done")}
-        </button>
+        </Button>
       </div>
     </Dialog>
   );

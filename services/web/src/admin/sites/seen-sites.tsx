@@ -3,6 +3,7 @@
 import "./sites.css";
 import type { SeenOrigin } from "@frontdesk/client/api";
 import { useEffect } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { AlertIcon, CheckIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
 import { useAdminCall } from "../use-admin-call";
@@ -59,9 +60,9 @@ function SeenSite({ origin, isAllowed }: { origin: string; isAllowed: boolean })
         <span class="muted">{isAllowed ? t("chatWorksThere") : t("notAllowedYet")}</span>
       </span>
       {!isAllowed && (
-        <button type="button" class="primary" onClick={() => admin.attempt(allow)}>
+        <Button class="primary" onClick={() => admin.attempt(allow)}>
           {t("allowSite")}
-        </button>
+        </Button>
       )}
     </div>
   );

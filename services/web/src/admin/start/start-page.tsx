@@ -50,7 +50,7 @@ function Steps({ status }: { status: SetupStatus }) {
         </span>
       }
     >
-      <ul class="disclosure-list setup-steps">
+      <ul class="disclosure-list setup-steps card-rows">
         {SETUP_STEPS.map((step) => (
           <Step
             key={step}

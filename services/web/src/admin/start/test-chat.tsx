@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { TEXTS_LANGUAGE } from "../../staff/page-language";
+import { Button } from "../../ui/buttons";
 import { useAdmin } from "../admin-store";
 import { t } from "./texts";
 
@@ -31,9 +32,9 @@ export function TestChat({ widgetKey }: { widgetKey: string }) {
           {t("openConsole")}
         </a>
         {!isShown && (
-          <button type="button" class="primary" onClick={() => setShown(true)}>
+          <Button class="primary" onClick={() => setShown(true)}>
             {t("action.chat")}
-          </button>
+          </Button>
         )}
       </div>
       {isShown && (

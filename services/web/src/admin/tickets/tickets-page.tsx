@@ -6,6 +6,7 @@ import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentField, DocumentPriority } from "../document/site-document";
 import {
+  Button,
   Card,
   EmptyState,
   FieldRow,
@@ -70,9 +71,9 @@ function AddButton({ kind, add }: { kind: "priority" | "field"; add(title: strin
   const [isAsking, setAsking] = useState(false);
   return (
     <>
-      <button type="button" class="secondary" onClick={() => setAsking(true)}>
+      <Button onClick={() => setAsking(true)}>
         <PlusIcon /> {t(`add.${kind}`)}
-      </button>
+      </Button>
       {isAsking && (
         <NameDialog
           title={t(`add.${kind}`)}
@@ -96,9 +97,9 @@ function PrioritiesCard() {
       { name: "low", title: t("low"), minutes: -60 },
     ]);
   const usualButton = (
-    <button type="button" class="primary" onClick={addUsual}>
+    <Button class="primary" onClick={addUsual}>
       {t("addUsualPriorities")}
-    </button>
+    </Button>
   );
   return (
     <Card

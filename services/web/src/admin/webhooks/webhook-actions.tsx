@@ -4,7 +4,7 @@ import type { WebhookStatus } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { CheckIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
-import { ConfirmDialog, FormDialog, ProblemText, SwitchField, TextField } from "../kit";
+import { Button, ConfirmDialog, FormDialog, ProblemText, SwitchField, TextField } from "../kit";
 import { SecretDialog } from "../sites/secret-dialog";
 import { t } from "./texts";
 import { describeDeliveryError } from "./webhook-document";
@@ -47,9 +47,9 @@ export function WebhookActions({ status, reload }: { status: WebhookStatus; relo
     reload();
   };
   const button = (label: string, onClick: () => unknown, look = "secondary") => (
-    <button type="button" class={look} onClick={onClick}>
+    <Button class={look} onClick={onClick}>
       {label}
-    </button>
+    </Button>
   );
   const needsSecret = state === "WEBHOOK_STATE_NO_SECRET";
   const hasFailed = state === "WEBHOOK_STATE_FAILING" || state === "WEBHOOK_STATE_STUCK";

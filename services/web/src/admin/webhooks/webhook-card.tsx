@@ -47,7 +47,7 @@ export function WebhookCard({ webhook, index, status, eventTypes, reload }: Webh
       {!isSaved && <p class="muted">{t("saveFirst")}</p>}
       {status && <DeliveryState status={status} />}
       {status && <WebhookActions {...{ status, reload }} />}
-      <ul class="disclosure-list">
+      <ul class="disclosure-list card-rows">
         <li>
           <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
             <summary>

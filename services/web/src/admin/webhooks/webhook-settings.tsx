@@ -3,7 +3,14 @@
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import type { DocumentWebhook } from "../document/site-document";
-import { CheckboxGroup, ConfirmDialog, SegmentedField, SwitchField, TextField } from "../kit";
+import {
+  Button,
+  CheckboxGroup,
+  ConfirmDialog,
+  SegmentedField,
+  SwitchField,
+  TextField,
+} from "../kit";
 import { t as common } from "../texts";
 import { t } from "./texts";
 import { isWebhookUrl, webhooksOf } from "./webhook-document";
@@ -59,9 +66,9 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
           onChange={(isOn) => change({ audience: isOn ? "internal" : undefined })}
         />
       )}
-      <button type="button" class="secondary danger" onClick={() => setRemoving(true)}>
+      <Button class="secondary danger" onClick={() => setRemoving(true)}>
         {t("remove")}
-      </button>
+      </Button>
       {isRemoving && (
         <ConfirmDialog
           title={common("removeItem", { name: webhook.name })}
@@ -99,14 +106,9 @@ function EventChoice({ webhook: { events = [] }, index, eventTypes }: WebhookSet
         // The last type stays, because an empty list would select all events.
         onChange={(chosen) => document.set(path, chosen ?? [...events])}
       />
-      <button
-        type="button"
-        class="link-button"
-        aria-expanded={showsAll}
-        onClick={() => setShowsAll(!showsAll)}
-      >
+      <Button class="link-button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
         {t("moreEvents")}
-      </button>
+      </Button>
     </div>
   );
 }

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { createIcon } from "../../ui/icons";
 import { PlusIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
-import { Card, EmptyState, FormDialog, LoadFailure, Page, TextField } from "../kit";
+import { Button, Card, EmptyState, FormDialog, LoadFailure, Page, TextField } from "../kit";
 import { toUniqueName } from "../queues/queue-edits";
 import { t as common } from "../texts";
 import { useAdminCall } from "../use-admin-call";
@@ -37,14 +37,13 @@ function WebhooksPage() {
     return () => clearInterval(timer);
   }, []);
   const addButton = (
-    <button
-      type="button"
+    <Button
       class="primary"
       disabled={webhooks.length >= MAX_WEBHOOKS}
       onClick={() => setAdding(true)}
     >
       <PlusIcon /> {t("add")}
-    </button>
+    </Button>
   );
   return (
     <Page

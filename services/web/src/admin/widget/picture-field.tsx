@@ -4,8 +4,8 @@ import { useRef, useState } from "preact/hooks";
 import { TrashIcon } from "../admin-icons";
 import { describeFailure, useAdmin } from "../admin-store";
 import type { FieldProps } from "../kit";
+import { Button, IconButton } from "../kit";
 import { FieldGroup } from "../kit/field";
-import { ItemButton } from "../kit/list-fields";
 import { t as common } from "../texts";
 import { t } from "./texts";
 
@@ -68,17 +68,16 @@ export function PictureField(props: PictureFieldProps) {
         <span class="picture-thumbnail">
           {imageId && <img src={`${admin.baseUrl}/v1/images/${imageId}`} alt={label} />}
         </span>
-        <button type="button" class="secondary" onClick={() => input.current?.click()}>
+        <Button onClick={() => input.current?.click()}>
           {isBusy && <span class="spinner" />}
           {imageId ? t("replacePicture") : t("choosePicture")}
-        </button>
+        </Button>
         {imageId && (
-          <ItemButton
+          <IconButton
+            Icon={TrashIcon}
             label={common("removeItem", { name: label })}
             onClick={() => onChange(undefined)}
-          >
-            <TrashIcon />
-          </ItemButton>
+          />
         )}
         <input
           ref={input}

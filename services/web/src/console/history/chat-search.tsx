@@ -1,6 +1,7 @@
 // Finds chats by words and filters.
 
 import { useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { createIcon } from "../../ui/icons";
 import type { ConsoleStore } from "../console-store";
 import { type ChatFilter, FILTER_KEYS, filterToQuery, filterToRequest } from "./chat-filter";
@@ -30,15 +31,10 @@ export function ChatSearch({ store, filter }: { store: ConsoleStore; filter: Cha
         onChange={(q) => change({ ...filter, q })}
         onSubmit={answer.reload}
       >
-        <button
-          type="button"
-          class="secondary"
-          aria-expanded={showsFilters}
-          onClick={() => setShowsFilters(!showsFilters)}
-        >
+        <Button aria-expanded={showsFilters} onClick={() => setShowsFilters(!showsFilters)}>
           <FilterIcon /> {t("filters")}
           {filterCount > 0 && <span class="history-count">{filterCount}</span>}
-        </button>
+        </Button>
       </SearchField>
       {showsFilters && <FilterFields store={store} filter={filter} onChange={change} />}
       <SavedSearches key={store.me.id} store={store} filter={filter} onChange={change} />

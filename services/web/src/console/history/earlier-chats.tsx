@@ -1,6 +1,6 @@
 // The visitor's other chats, as a section of the details column.
 
-import type { StaffChat } from "../../staff/store/staff-chat";
+import type { ChatProps } from "../../staff/store/chat-props";
 import type { ConsoleStore } from "../console-store";
 import { HitExcerpt, openChatProps, StartTime, StateBadge, UnverifiedBadge } from "./chat-hit";
 import { placeLink } from "./history-location";
@@ -9,19 +9,14 @@ import { t } from "./texts";
 
 const MAX_LISTED_CHATS = 4;
 
-interface EarlierChatsProps {
-  store: ConsoleStore;
-  chat: StaffChat;
-}
-
-export function EarlierChats({ store, chat }: EarlierChatsProps) {
+export function EarlierChats({ store, chat }: ChatProps<ConsoleStore>) {
   const visitorId = chat.visitor.id;
   // A new address may link further chats.
   const key = `${visitorId} ${chat.contactDetails?.email}`;
   return visitorId ? <VisitorChats key={key} {...{ store, chat, visitorId }} /> : null;
 }
 
-function VisitorChats({ store, chat, visitorId }: EarlierChatsProps & { visitorId: string }) {
+function VisitorChats({ store, chat, visitorId }: ChatProps<ConsoleStore> & { visitorId: string }) {
   const { pages, status, isIncomplete, reload } = usePagedAnswer(store.session, "GetCustomer", {
     visitorId,
     conversationId: chat.id,

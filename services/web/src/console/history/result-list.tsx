@@ -1,6 +1,7 @@
 // A list of results with its states: loading, empty, incomplete and failed.
 
 import type { ComponentChild } from "preact";
+import { Button } from "../../ui/buttons";
 import { AlertIcon, SearchIcon } from "../../ui/icons";
 import type { PagedAnswer } from "./paged-answer";
 import { t } from "./texts";
@@ -40,9 +41,7 @@ export function ResultList({ answer, label, emptyText, rows }: ResultListProps) 
         </ul>
       )}
       {(loadMore || status === "failed") && (
-        <button type="button" class="secondary" onClick={loadMore ?? reload}>
-          {loadMore ? t("showMore") : t("tryAgain")}
-        </button>
+        <Button onClick={loadMore ?? reload}>{loadMore ? t("showMore") : t("tryAgain")}</Button>
       )}
     </div>
   );

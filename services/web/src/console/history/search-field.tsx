@@ -21,7 +21,7 @@ export function SearchField(props: SearchFieldProps) {
     props.onSubmit();
   };
   return (
-    <form class="history-search" onSubmit={submit}>
+    <form class="history-search icon-field" onSubmit={submit}>
       <SearchIcon />
       <input
         type="search"

@@ -1,10 +1,10 @@
 // The button and the dialog with which the staff blocks the visitor of a chat.
 
 import { useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { FormDialog } from "../dialog";
 import { PAGE_LANGUAGE } from "../page-language";
-import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatDialogProps, ChatProps } from "../store/chat-props";
 import { useSubmission } from "./account-calls";
 import { FieldWithHelp, FormProblem } from "./account-fields";
 import { t } from "./texts";
@@ -20,27 +20,22 @@ const DURATIONS = [
 /** The server accepts 500 bytes. */
 const MAX_REASON_LENGTH = 166;
 
-interface BlockVisitorProps {
-  store: StaffStore;
-  chat: StaffChat;
-}
-
-export function BlockVisitorButton({ store, chat }: BlockVisitorProps) {
+export function BlockVisitorButton({ store, chat }: ChatProps) {
   const [isOpen, setOpen] = useState(false);
   const lastAgent = chat.events.findLast((event) => event.assigned)?.assigned?.agent;
   const isOwnChat = chat.role === "assignee" || (chat.isClosed && lastAgent?.id === store.me.id);
   if (!isOwnChat && !store.isSupervisor) return null;
   return (
     <div>
-      <button type="button" class="secondary block-visitor-button" onClick={() => setOpen(true)}>
+      <Button class="secondary block-visitor-button" onClick={() => setOpen(true)}>
         {t("blockVisitor")}
-      </button>
+      </Button>
       {isOpen && <BlockDialog store={store} chat={chat} close={() => setOpen(false)} />}
     </div>
   );
 }
 
-function BlockDialog({ store, chat: shownChat, close }: BlockVisitorProps & { close(): void }) {
+function BlockDialog({ store, chat: shownChat, close }: ChatDialogProps) {
   // The page may select another chat while the dialog is open.
   const [chat] = useState(shownChat);
   const [reason, setReason] = useState("");

@@ -3,6 +3,7 @@
 import type { ApiRequest } from "@frontdesk/client/api";
 import { useRef, useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
+import { Button } from "../../ui/buttons";
 import { LockIcon } from "../../ui/icons";
 import { getPictureUrl } from "../agents/agent-avatar";
 import { FormDialog } from "../dialog";
@@ -64,14 +65,8 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
           ) : (
             <Avatar name={name} />
           )}
-          <button type="button" class="secondary" onClick={() => fileInput.current?.click()}>
-            {t("choosePicture")}
-          </button>
-          {picture && (
-            <button type="button" class="secondary" onClick={() => changePicture("")}>
-              {t("removePicture")}
-            </button>
-          )}
+          <Button onClick={() => fileInput.current?.click()}>{t("choosePicture")}</Button>
+          {picture && <Button onClick={() => changePicture("")}>{t("removePicture")}</Button>}
           <input
             ref={fileInput}
             type="file"
@@ -86,13 +81,9 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
           />
         </div>
         <NameField value={name} onChange={setName} />
-        <button
-          type="button"
-          class="secondary change-password-button"
-          onClick={() => setChangingPassword(true)}
-        >
+        <Button class="secondary change-password-button" onClick={() => setChangingPassword(true)}>
           <LockIcon /> {t("changePassword")}
-        </button>
+        </Button>
       </FormDialog>
       {isChangingPassword && (
         <PasswordDialog store={store} close={() => setChangingPassword(false)} />

@@ -51,7 +51,7 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
       <FormProblem text={problem} />
       {methods?.oidc && (
         <a
-          class="primary provider-sign-in"
+          class="primary"
           href={providerSignInUrl(methods.oidc.start, page, session.siteFromAddress)}
         >
           {t("signInWith", { provider: methods.oidc.label })}

@@ -60,7 +60,7 @@ export function AgentStatusMenu({ store }: { store: StaffStore }) {
         )}
       </button>
       {open && (
-        <div class="status-menu">
+        <div class="status-menu popup">
           {AGENT_STATUSES.map((choice) => (
             <button
               key={choice}

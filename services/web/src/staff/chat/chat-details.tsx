@@ -8,6 +8,7 @@ import {
 } from "@frontdesk/client/staff";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import { IconButton } from "../../ui/buttons";
 import { formatDay, formatTimeOfDay } from "../../ui/format";
 import { AlertIcon, CloseIcon, InfoIcon, TagIcon } from "../../ui/icons";
 import { parseWebAddress } from "../../ui/links";
@@ -16,16 +17,14 @@ import { BlockVisitorButton } from "../account/block-visitor";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { Dialog } from "../dialog";
 import { PAGE_LANGUAGE } from "../page-language";
+import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
 import { TicketDetails } from "../tickets/ticket-details";
 import { alarmText, languageName } from "./staff-notices";
 import { TranscriptDownload } from "./transcript-download";
 
-interface ChatDetailsProps {
-  store: StaffStore;
-  chat: StaffChat;
+interface ChatDetailsProps extends ChatProps {
   /** Further sections of the page. */
   children?: ComponentChildren;
 }
@@ -39,15 +38,12 @@ export function ChatDetailsButton({ store, chat, children }: ChatDetailsProps) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button
-        type="button"
+      <IconButton
+        Icon={InfoIcon}
         class="icon-button details-button"
-        aria-label={t("aboutChat")}
-        title={t("aboutChat")}
+        label={t("aboutChat")}
         onClick={() => setOpen(true)}
-      >
-        <InfoIcon />
-      </button>
+      />
       {isOpen && (
         <Dialog title={t("aboutChat")} layout="drawer" close={() => setOpen(false)}>
           <ChatDetails store={store} chat={chat}>
@@ -200,15 +196,12 @@ function ChatStaffList({ store, chat }: ChatDetailsProps) {
             <span>{nameOf(guest)}</span>
             <span class="muted">{t("guest")}</span>
             {canRemoveGuests && guest.id !== store.me.id && (
-              <button
-                type="button"
-                class="icon-button"
-                aria-label={t("removeGuest", { name: nameOf(guest) })}
+              <IconButton
+                Icon={CloseIcon}
+                label={t("removeGuest", { name: nameOf(guest) })}
                 title={t("removeFromChat")}
                 onClick={() => void store.actions.removeGuest(chat.id, guest.id)}
-              >
-                <CloseIcon />
-              </button>
+              />
             )}
           </li>
         ))}
@@ -252,7 +245,7 @@ function TagEditor({ store, chat }: ChatDetailsProps) {
         ))}
       </ul>
       {canEdit && (
-        <form class="add-tag" onSubmit={addTag}>
+        <form class="add-tag icon-field" onSubmit={addTag}>
           <TagIcon />
           <input
             aria-label={t("addTag")}

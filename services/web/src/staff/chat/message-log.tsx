@@ -2,16 +2,16 @@
 
 import type { RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { useScrollToEnd } from "../../ui/scroll-to-end";
 import { createThreadLines } from "../../ui/thread-lines";
-import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatProps } from "../store/chat-props";
 import { t } from "../texts";
 import { listAnswerMails } from "../tickets/mail-status";
 import { isShownAsNotice } from "./staff-notices";
 import { StaffThreadLine } from "./staff-thread-line";
 
-export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat }) {
+export function MessageLog({ store, chat }: ChatProps) {
   const { scrollContainer, onScroll, stopFollowingEnd } = useScrollToEnd();
   useSteadyPosition(scrollContainer, chat.events[0]?.seq);
   // The outbox notes times by this computer's clock, which may be wrong.
@@ -37,8 +37,7 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
     // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever has no mouse scrolls it by keys.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
       {chat.hasEarlierEvents && (
-        <button
-          type="button"
+        <Button
           class="secondary load-earlier"
           onClick={() => {
             stopFollowingEnd();
@@ -46,7 +45,7 @@ export function MessageLog({ store, chat }: { store: StaffStore; chat: StaffChat
           }}
         >
           {t("earlierMessages")}
-        </button>
+        </Button>
       )}
       <div class="message-log" role="log" aria-live="polite" aria-label={t("messages")}>
         {lines.map((line) => (

@@ -1,6 +1,7 @@
 // The lines of a conversation: messages, private notes and notices.
 
 import type { Answer, ConversationEvent } from "@frontdesk/client";
+import { Button } from "../../ui/buttons";
 import { emptyStars, filledStars, formatDay, formatTimeOfDay } from "../../ui/format";
 import {
   AlertIcon,
@@ -178,12 +179,12 @@ function StaffFailedMessageActions({
   return (
     <>
       <span class="send-error">{t("notSent")}</span>
-      <button type="button" class="link-button" onClick={() => store.retryMessage(outboxEntryId)}>
+      <Button class="link-button" onClick={() => store.retryMessage(outboxEntryId)}>
         {t("tryAgain")}
-      </button>
-      <button type="button" class="link-button" onClick={() => store.discardMessage(outboxEntryId)}>
+      </Button>
+      <Button class="link-button" onClick={() => store.discardMessage(outboxEntryId)}>
         {t("remove")}
-      </button>
+      </Button>
     </>
   );
 }

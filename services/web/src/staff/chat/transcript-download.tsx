@@ -1,16 +1,16 @@
 // Downloads the transcript of a chat, with times in a chosen zone.
 
 import { useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { DownloadIcon } from "../../ui/icons";
 import { saveBlob } from "../../ui/save-blob";
-import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatProps } from "../store/chat-props";
 import { t } from "../texts";
 import { MailTranscriptButton } from "../tickets/mail-transcript";
 
 const OWN_TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-export function TranscriptDownload({ store, chat }: { store: StaffStore; chat: StaffChat }) {
+export function TranscriptDownload({ store, chat }: ChatProps) {
   const zoneNames = new Map([[OWN_TIME_ZONE, t("ownTimeZone", { zone: OWN_TIME_ZONE })]]);
   if (chat.timeZone && !zoneNames.has(chat.timeZone))
     zoneNames.set(chat.timeZone, t("visitorTimeZone", { zone: chat.timeZone }));
@@ -39,12 +39,12 @@ export function TranscriptDownload({ store, chat }: { store: StaffStore; chat: S
         ))}
       </select>
       <div class="transcript-buttons">
-        <button type="button" class="secondary" onClick={() => saveTranscript("text")}>
+        <Button onClick={() => saveTranscript("text")}>
           <DownloadIcon /> {t("asText")}
-        </button>
-        <button type="button" class="secondary" onClick={() => saveTranscript("json")}>
+        </Button>
+        <Button onClick={() => saveTranscript("json")}>
           <DownloadIcon /> JSON
-        </button>
+        </Button>
       </div>
       <MailTranscriptButton store={store} chat={chat} />
     </section>

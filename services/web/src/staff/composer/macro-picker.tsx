@@ -5,6 +5,7 @@ import { createRandomId, type Macro } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { ruleActionsText } from "../chat/staff-notices";
 import { FormDialog } from "../dialog";
+import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
@@ -87,7 +88,7 @@ function countUse(store: StaffStore, { name }: Macro): void {
 export function MacroList({ picker }: { picker: MacroPicker }) {
   if (picker.isEmpty) {
     return (
-      <p class="suggestion-list empty-suggestions muted" role="status">
+      <p class="suggestion-list empty-suggestions muted popup" role="status">
         {t("noCannedReplies")}
       </p>
     );
@@ -100,7 +101,7 @@ export function MacroList({ picker }: { picker: MacroPicker }) {
         <>
           <b>/{macro.name}</b>
           {!isCannedReply(macro) && <small> {ruleActionsText(macro.actions)}</small>}
-          <span class="muted" dir="auto">
+          <span class="muted truncated" dir="auto">
             {macro.text}
           </span>
         </>
@@ -109,9 +110,7 @@ export function MacroList({ picker }: { picker: MacroPicker }) {
   );
 }
 
-interface MacroDialogProps {
-  store: StaffStore;
-  chat: StaffChat;
+interface MacroDialogProps extends ChatProps {
   macro: Macro;
   close(): void;
 }

@@ -2,13 +2,14 @@
 // looks different, so that nobody writes to the wrong people.
 
 import { useLayoutEffect } from "preact/hooks";
+import { IconButton } from "../../ui/buttons";
 import { EmojiPicker } from "../../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../../ui/file-upload";
 import { LockIcon, SendIcon, SlashIcon, WhisperIcon } from "../../ui/icons";
 import type { UploadList } from "../../ui/uploads";
 import { shortcutLabel } from "../shortcut-keys";
-import type { ComposerMode, StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatProps } from "../store/chat-props";
+import type { ComposerMode } from "../store/staff-chat";
 import { t } from "../texts";
 import { type ComposerField, useComposerField } from "./composer-field";
 import { ExcessNotice } from "./excess-notice";
@@ -16,11 +17,6 @@ import { MacroDialog, MacroList, useMacroPicker } from "./macro-picker";
 import { useMentionPicker } from "./mention-picker";
 import { SuggestionList } from "./suggestion-list";
 import { VisitorLeftNotice } from "./visitor-left-notice";
-
-interface StaffComposerProps {
-  store: StaffStore;
-  chat: StaffChat;
-}
 
 interface ComposerModeTexts {
   label: string;
@@ -67,7 +63,7 @@ function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
   };
 }
 
-export function StaffComposer({ store, chat }: StaffComposerProps) {
+export function StaffComposer({ store, chat }: ChatProps) {
   const { uploads, activeMode } = chat;
   const texts = COMPOSER_MODE_TEXTS[activeMode];
   const field = useComposerField(store, chat);
@@ -131,7 +127,7 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
           {isReply && <FilePicker label={t("attachFile")} addFiles={addFiles} />}
           <EmojiPicker label={t("emoji")} insert={field.replaceText} />
           {isReply && <CannedRepliesButton field={field} />}
-          <span class="muted keyboard-hint">{t("keyboardHint")}</span>
+          <span class="muted keyboard-hint truncated">{t("keyboardHint")}</span>
           <button type="submit" class="primary" disabled={!chat.canSendDraft}>
             {texts.send} <SendIcon />
           </button>
@@ -149,7 +145,7 @@ export function StaffComposer({ store, chat }: StaffComposerProps) {
   );
 }
 
-function ComposerModes({ store, chat }: StaffComposerProps) {
+function ComposerModes({ store, chat }: ChatProps) {
   const { hint } = COMPOSER_MODE_TEXTS[chat.activeMode];
   return (
     <fieldset class="composer-modes" aria-label={t("messageType")}>
@@ -179,14 +175,11 @@ function CannedRepliesButton({ field }: { field: ComposerField }) {
     field.handleInput();
   };
   return (
-    <button
-      type="button"
-      class="icon-button"
-      aria-label={t("cannedReplies")}
+    <IconButton
+      Icon={SlashIcon}
+      label={t("cannedReplies")}
       title={`${t("cannedReplies")} (/)`}
       onClick={openList}
-    >
-      <SlashIcon />
-    </button>
+    />
   );
 }

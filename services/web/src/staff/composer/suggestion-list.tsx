@@ -68,7 +68,7 @@ export function SuggestionList<Item>({
   return (
     <div
       ref={list}
-      class="suggestion-list"
+      class="suggestion-list popup"
       id={LIST_ID}
       role="listbox"
       aria-label={label}

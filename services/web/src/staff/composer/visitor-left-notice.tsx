@@ -3,13 +3,13 @@
 
 import { AlertIcon } from "../../ui/icons";
 import { useCurrentTime } from "../../ui/observable-store";
+import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
 import { replyByMailText } from "../tickets/mail-labels";
 import { EnvelopeIcon } from "../tickets/ticket-icons";
 
-export function VisitorLeftNotice({ store, chat }: { store: StaffStore; chat: StaffChat }) {
+export function VisitorLeftNotice({ store, chat }: ChatProps) {
   useCurrentTime(1_000, chat.visitorLeftAt !== undefined);
   const mailText = replyByMailText(store, chat);
   if (mailText) {

@@ -1,5 +1,6 @@
 // Tells an agent that the server has set them to Away after missed offers.
 
+import { Button } from "../../ui/buttons";
 import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
 
@@ -8,20 +9,12 @@ export function MissedOffersNotice({ store }: { store: StaffStore }) {
   return (
     <div class="missed-offers-notice" role="alert">
       <p>{t("wasSetToAway")}</p>
-      <button
-        type="button"
-        class="link-button"
-        onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}
-      >
+      <Button class="link-button" onClick={() => void store.setStatus("AGENT_STATUS_ONLINE", "")}>
         {t("goOnline")}
-      </button>
-      <button
-        type="button"
-        class="link-button"
-        onClick={() => void store.setStatus("AGENT_STATUS_AWAY", "")}
-      >
+      </Button>
+      <Button class="link-button" onClick={() => void store.setStatus("AGENT_STATUS_AWAY", "")}>
         {t("stayAway")}
-      </button>
+      </Button>
     </div>
   );
 }

@@ -1,6 +1,7 @@
 // Cards that wait for the agent: offers with a countdown, and requests from colleagues.
 
 import type { OfferPush } from "@frontdesk/client/staff";
+import { Button } from "../../ui/buttons";
 import { useCurrentTime } from "../../ui/observable-store";
 import { languageName } from "../chat/staff-notices";
 import { formatSeconds, shortWaitText } from "../durations";
@@ -61,22 +62,19 @@ function OfferCard({ store, offer, isFirst }: OfferCardProps) {
           .join(" · ")}
       </p>
       <div class="actions">
-        <button
-          type="button"
-          class="secondary"
+        <Button
           title={isFirst ? shortcutLabel("D") : undefined}
           onClick={() => void store.declineOffer(offer)}
         >
           {t("decline")}
-        </button>
-        <button
-          type="button"
+        </Button>
+        <Button
           class="primary"
           title={isFirst ? shortcutLabel("A") : undefined}
           onClick={() => void store.acceptOffer(offer)}
         >
           {t("accept")}
-        </button>
+        </Button>
       </div>
     </article>
   );
@@ -101,20 +99,12 @@ function StaffRequestCard({ store, request }: { store: StaffStore; request: Staf
         </p>
       )}
       <div class="actions">
-        <button type="button" class="secondary" onClick={() => store.dismissStaffRequest(request)}>
-          {t("notNow")}
-        </button>
-        <button type="button" class="secondary" onClick={() => store.openStaffRequest(request)}>
-          {t("open")}
-        </button>
+        <Button onClick={() => store.dismissStaffRequest(request)}>{t("notNow")}</Button>
+        <Button onClick={() => store.openStaffRequest(request)}>{t("open")}</Button>
         {isInvitation && (
-          <button
-            type="button"
-            class="primary"
-            onClick={() => void store.joinChat(request.conversationId)}
-          >
+          <Button class="primary" onClick={() => void store.joinChat(request.conversationId)}>
             {t("join")}
-          </button>
+          </Button>
         )}
       </div>
     </article>

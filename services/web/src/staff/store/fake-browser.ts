@@ -41,10 +41,11 @@ export async function waitForSocket(server: FakeChatServer): Promise<void> {
 
 export async function replyToNextRequest(
   server: FakeChatServer,
-  kind: Parameters<FakeChatServer["lastSocket"]["takeFrame"]>[0],
-  reply: Parameters<FakeChatServer["lastSocket"]["replyToFrame"]>[1],
+  kind: string,
+  reply: ServerFrame,
 ): Promise<void> {
-  server.lastSocket.replyToFrame(server.lastSocket.takeFrame(kind), reply);
+  await runPendingPromises();
+  server.lastSocket.replyToNext(kind, reply);
   await runPendingPromises();
 }
 
@@ -71,13 +72,14 @@ export async function connectAsParticipant(
   await acceptClient(server.lastSocket, { participant, site: "demo", ...welcomeFields });
 }
 
-/** Events in order from `firstSeq`, as the server pushes them. */
-export function createEventFrames(
+/** Pushes events in order from `firstSeq`. */
+export function pushEvents(
+  server: FakeChatServer,
   conversationId: string,
   eventBodies: Partial<ConversationEvent>[],
   firstSeq = 1,
-) {
-  return eventBodies.map(
+): void {
+  const frames = eventBodies.map(
     (body, index): ServerFrame => ({
       event: {
         event: { conversationId, seq: firstSeq + index, at: "2026-01-01T00:00:00Z", ...body },
@@ -85,4 +87,5 @@ export function createEventFrames(
       },
     }),
   );
+  server.lastSocket.pushFrames(...frames);
 }

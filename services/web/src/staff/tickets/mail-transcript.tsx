@@ -1,31 +1,26 @@
 // The button and the dialog that send the transcript by mail.
 
 import { useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import { FormDialog } from "../dialog";
-import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatDialogProps, ChatProps } from "../store/chat-props";
 import { t } from "./texts";
 import { EnvelopeIcon } from "./ticket-icons";
 
-interface MailTranscriptProps {
-  store: StaffStore;
-  chat: StaffChat;
-}
-
-export function MailTranscriptButton({ store, chat }: MailTranscriptProps) {
+export function MailTranscriptButton({ store, chat }: ChatProps) {
   const [isOpen, setOpen] = useState(false);
   if (!store.welcome?.sendsMail || chat.isReadOnly) return null;
   return (
     <>
-      <button type="button" class="secondary mail-transcript" onClick={() => setOpen(true)}>
+      <Button class="secondary mail-transcript" onClick={() => setOpen(true)}>
         <EnvelopeIcon /> {t("mailTranscript")}
-      </button>
+      </Button>
       {isOpen && <MailTranscriptDialog store={store} chat={chat} close={() => setOpen(false)} />}
     </>
   );
 }
 
-function MailTranscriptDialog({ store, chat, close }: MailTranscriptProps & { close(): void }) {
+function MailTranscriptDialog({ store, chat, close }: ChatDialogProps) {
   const [address, setAddress] = useState(chat.ticket.mailAddress);
   return (
     <FormDialog

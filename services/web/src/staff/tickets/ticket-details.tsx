@@ -3,19 +3,13 @@
 import type { FieldDefinition } from "@frontdesk/client/staff";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { CheckIcon, CopyIcon } from "../../ui/icons";
-import type { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatProps } from "../store/chat-props";
 import { FieldInput } from "./field-input";
 import { t } from "./texts";
 import { DueBadge } from "./ticket-badges";
 import { formatMoment, getDueMs, priorityText, targetName } from "./ticket-texts";
 
-interface TicketDetailsProps {
-  store: StaffStore;
-  chat: StaffChat;
-}
-
-export function TicketDetails({ store, chat }: TicketDetailsProps) {
+export function TicketDetails({ store, chat }: ChatProps) {
   const { reference, dueTimes } = chat.ticket;
   return (
     <section class="ticket-details" aria-label={t("ticket")}>
@@ -75,7 +69,7 @@ function ReferenceButton({ reference }: { reference: string }) {
   );
 }
 
-function PrioritySelect({ store, chat }: TicketDetailsProps) {
+function PrioritySelect({ store, chat }: ChatProps) {
   const id = useId();
   const [, rerender] = useState<object>();
   const named = (store.welcome?.priorities ?? []).map(({ minutes }) => minutes);
@@ -105,7 +99,7 @@ function PrioritySelect({ store, chat }: TicketDetailsProps) {
 }
 
 /** Saves when the agent leaves the field, also by leaving the chat. */
-function SavedField({ store, chat, field }: TicketDetailsProps & { field: FieldDefinition }) {
+function SavedField({ store, chat, field }: ChatProps & { field: FieldDefinition }) {
   const { name } = field;
   const storedValue = chat.ticket.getFieldValue(name);
   const [typed, setTyped] = useState<string>();

@@ -2,12 +2,12 @@
 
 import type { Delivery } from "@frontdesk/client";
 import { useRef } from "preact/hooks";
+import type { ChatViewProps } from "../conversation-view";
+import type { PanelStore } from "../panel-store";
+import { refusalText, useDelivery } from "../use-delivery";
+import { needsDefaultSurvey } from "../visitor-lines";
 import { PERSON_CHOICE } from "./answer-texts";
-import type { ChatViewProps } from "./conversation-view";
-import type { PanelStore } from "./panel-store";
 import { QuestionForm } from "./question-form";
-import { refusalText, useDelivery } from "./use-delivery";
-import { needsDefaultSurvey } from "./visitor-lines";
 
 export function OpenQuestion({ store, chat }: ChatViewProps) {
   const { question, loaded } = chat.state;

@@ -2,11 +2,11 @@
 
 import type { Ask } from "@frontdesk/client";
 import { useState } from "preact/hooks";
-import { StarIcon } from "../ui/icons";
-import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
+import { StarIcon } from "../../ui/icons";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
+import { EMAIL_PATTERN, excessText, FieldError, FormField } from "../form-field";
+import type { PanelStore } from "../panel-store";
 import { choiceLabel, scoreText } from "./answer-texts";
-import { EMAIL_PATTERN, excessText, FieldError, FormField } from "./form-field";
-import type { PanelStore } from "./panel-store";
 
 interface QuestionFormProps {
   store: PanelStore;

@@ -1,8 +1,8 @@
 // The texts of choices and answers, in the visitor's language. Pure.
 
 import type { Answer, Ask, Choice } from "@frontdesk/client";
-import { emptyStars, filledStars } from "../ui/format";
-import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
+import { emptyStars, filledStars } from "../../ui/format";
+import { fillPlaceholders, type WidgetTexts } from "../widget-texts";
 
 /** The choice that the server adds to every list. */
 export const PERSON_CHOICE = "person";
