@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { hasOpenChat, Refused } from "./index.js";
-import { FakeSite, settle, VISITOR } from "./testing/fake-site.js";
+import { FakeSite, type FakeTab, settle, VISITOR } from "./testing/fake-site.js";
 
 const ALEX = { kind: "PARTICIPANT_KIND_AGENT", id: "alex" } as const;
 let site: FakeSite;
@@ -39,7 +39,7 @@ describe("starting a chat", () => {
     chat?.send("More");
     await tab.accept();
     const error = { code: "ERROR_CODE_FAILED_PRECONDITION" } as const;
-    tab.socket.replyToFrame(tab.socket.takeFrame("start"), { error });
+    tab.socket.replyToNext("start", { error });
     expect(await outcome).toBeInstanceOf(Refused);
     await settle();
     expect(chat?.messages.map((message) => message.status)).toEqual(["failed", "sending"]);
@@ -47,7 +47,7 @@ describe("starting a chat", () => {
     chat?.retry(chat.messages[0]?.id ?? "");
     await settle();
     const conversation = { conversationId: chat?.id ?? "", warnings: ["unknown queue"] };
-    tab.socket.replyToFrame(tab.socket.takeFrame("start"), { conversation });
+    tab.socket.replyToNext("start", { conversation });
     await settle();
     expect(tab.socket.takeFrame("send").send.text).toBe("More");
     expect(tab.warnings).toEqual([{ code: "server", message: "unknown queue" }]);
@@ -55,16 +55,20 @@ describe("starting a chat", () => {
 });
 
 describe("a chat", () => {
+  let tab: FakeTab;
+  let chat: Awaited<ReturnType<FakeTab["startChat"]>>;
+
+  beforeEach(async () => {
+    tab = await site.openTab();
+    chat = await tab.startChat("Hello");
+  });
+
   it("follows a message from sending to read under one id", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     const { id, stored } = chat.send("More");
     const status = () => chat.messages.find((message) => message.id === id)?.status;
     await settle();
     expect(status()).toBe("sending");
-    tab.socket.replyToFrame(tab.socket.takeFrame("send"), {
-      sent: { conversationId: chat.id, clientMsgId: id, seq: 2 },
-    });
+    tab.socket.replyToNext("send", { sent: { conversationId: chat.id, clientMsgId: id, seq: 2 } });
     expect([await stored, status()]).toEqual([2, "stored"]);
     tab.pushEvent(2, { by: VISITOR, message: { clientMsgId: id, text: "More" } });
     tab.socket.pushFrames({ readReceipt: { conversationId: chat.id, by: ALEX, seq: 2 } });
@@ -72,28 +76,20 @@ describe("a chat", () => {
   });
 
   it("does not take another participant's message with the same id for its own", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     chat.send({ text: "Mine", id: "same" });
     tab.pushEvent(2, { by: ALEX, message: { clientMsgId: "same", text: "Theirs" } });
     expect(tab.texts).toEqual(["Hello", "Theirs", "Mine"]);
   });
 
   it("fetches the event of a stored message if it does not arrive", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     const { id } = chat.send("More");
     await settle();
-    tab.socket.replyToFrame(tab.socket.takeFrame("send"), {
-      sent: { conversationId: chat.id, clientMsgId: id, seq: 2 },
-    });
+    tab.socket.replyToNext("send", { sent: { conversationId: chat.id, clientMsgId: id, seq: 2 } });
     await vi.advanceTimersByTimeAsync(3_000);
     expect(tab.socket.takeFrame("subscribe").subscribe.cursor?.seq).toBe(1);
   });
 
   it("sends the typed text at most once a second, and the last one always", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     for (const text of ["W", "Wh", "Whe"]) chat.setTyping(true, text);
     await vi.advanceTimersByTimeAsync(999);
     expect(tab.socket.takeFrame("typing").typing.text).toBe("W");
@@ -104,8 +100,6 @@ describe("a chat", () => {
   });
 
   it("has the newest question open until its answer, and a survey after the end", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     const choice = { kind: "QUESTION_KIND_CHOICE", beforeQueue: true } as const;
     tab.pushEvent(2, { message: { ask: choice } });
     chat.answer("delivery");
@@ -129,8 +123,6 @@ describe("a chat", () => {
   });
 
   it("derives its state from events and pushes, in snapshots that do not change", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     const before = chat.state;
     tab.pushEvent(2, { assigned: { agent: ALEX } });
     tab.pushEvent(3, { by: ALEX, message: { text: "Hi" } });
@@ -147,8 +139,6 @@ describe("a chat", () => {
   });
 
   it("yields past and future events once, and ends with the client", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     tab.pushEvent(2, {});
     const seqs: number[] = [];
     const reading = (async () => {
@@ -162,8 +152,6 @@ describe("a chat", () => {
   });
 
   it("sends a message with a file after its upload, and later messages after that", async () => {
-    const tab = await site.openTab();
-    const chat = await tab.startChat("Hello");
     const answers = [{ status: 503, headers: new Headers() }, { ok: true }];
     vi.stubGlobal("fetch", async () => ({ ...answers.shift(), text: async () => '{"id":"f1"}' }));
     chat.send({ files: [new File(["x"], "a.txt")] });

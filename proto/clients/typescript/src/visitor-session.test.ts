@@ -88,7 +88,7 @@ describe("a customer", () => {
     const tab = await site.openTab({ identity: ADA });
     await tab.accept();
     const conversationList = { conversations: [{ conversationId: "c" }] };
-    tab.socket.replyToFrame(tab.socket.takeFrame("listConversations"), { conversationList });
+    tab.socket.replyToNext("listConversations", { conversationList });
     await settle();
     expect(tab.desk.state.chat?.id).toBe("c");
   });
@@ -99,7 +99,7 @@ describe("a customer", () => {
     await tab.accept({ tokenExpiresAt: new Date(Date.now() + 5_000).toISOString() });
     await vi.advanceTimersByTimeAsync(2_500);
     const error = { code: "ERROR_CODE_UNAUTHENTICATED" } as const;
-    tab.socket.replyToFrame(tab.socket.takeFrame("refreshToken"), { error });
+    tab.socket.replyToNext("refreshToken", { error });
     await settle();
     expect(tab.socket.takeFrame("refreshToken").refreshToken.token).toBe("ada/2");
     expect([identity.mock.calls.length, tab.server.sockets.length]).toEqual([2, 1]);

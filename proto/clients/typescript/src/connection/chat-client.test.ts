@@ -200,7 +200,7 @@ describe("reconnecting after a close code", () => {
     server.lastSocket.openByServer();
     await advanceTime(0);
     const error = { code: "ERROR_CODE_PERMISSION_DENIED" } as const;
-    server.lastSocket.replyToFrame(server.lastSocket.takeFrame("hello"), { error });
+    server.lastSocket.replyToNext("hello", { error });
     await advanceTime(0);
     server.lastSocket.closeByServer(4200);
     await advanceTime(3_600_000);
@@ -438,7 +438,7 @@ describe("the token", () => {
     expect(server.lastSocket.hasFrame("refreshToken")).toBe(false);
     await advanceTime(1_000);
     const expiresAt = new Date(Date.now() + 3_600_000).toISOString();
-    server.lastSocket.replyToFrame(server.lastSocket.takeFrame("refreshToken"), {
+    server.lastSocket.replyToNext("refreshToken", {
       tokenRefreshed: { token: "newer", expiresAt },
     });
     await runPendingPromises();

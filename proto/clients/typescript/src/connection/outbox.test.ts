@@ -39,6 +39,13 @@ function createOutbox(store = new MemoryStore()) {
   return { store, outbox, sentRequests, refused, addMessage, sentIds, statuses };
 }
 
+function createSendingOutbox(...messageIds: string[]) {
+  const setup = createOutbox();
+  setup.outbox.resumeSending();
+  for (const id of messageIds) setup.addMessage(id);
+  return setup;
+}
+
 function requestError(code: ErrorCode, retryable: boolean, retryAfter?: string): Refused {
   return new Refused({ code, retryable, ...(retryAfter && { retryAfter }) });
 }
@@ -76,10 +83,7 @@ describe("Outbox", () => {
   });
 
   it("retries with the same id after the server's delay", async () => {
-    const { outbox, sentRequests, addMessage, sentIds } = createOutbox();
-    outbox.resumeSending();
-    addMessage("a");
-    addMessage("b");
+    const { sentRequests, sentIds } = createSendingOutbox("a", "b");
     sentRequests[0]?.reject(requestError("ERROR_CODE_RATE_LIMITED", true, "2s"));
     await vi.advanceTimersByTimeAsync(1_999);
     expect(sentIds()).toEqual(["a"]);
@@ -88,9 +92,7 @@ describe("Outbox", () => {
   });
 
   it("waits at least 500 ms before a retry", async () => {
-    const { outbox, sentRequests, addMessage, sentIds } = createOutbox();
-    outbox.resumeSending();
-    addMessage("a");
+    const { sentRequests, sentIds } = createSendingOutbox("a");
     sentRequests[0]?.reject(requestError("ERROR_CODE_UNAVAILABLE", true));
     await vi.advanceTimersByTimeAsync(499);
     expect(sentIds()).toEqual(["a"]);
@@ -99,10 +101,7 @@ describe("Outbox", () => {
   });
 
   it("marks a refused message as failed and sends the next", async () => {
-    const { outbox, sentRequests, refused, addMessage, sentIds, statuses } = createOutbox();
-    outbox.resumeSending();
-    addMessage("a");
-    addMessage("b");
+    const { outbox, sentRequests, refused, sentIds, statuses } = createSendingOutbox("a", "b");
     sentRequests[0]?.reject(requestError("ERROR_CODE_FAILED_PRECONDITION", false));
     await runDueTimers();
     expect(refused).toEqual(["a"]);
@@ -114,9 +113,7 @@ describe("Outbox", () => {
   });
 
   it("retries an internal error once", async () => {
-    const { outbox, sentRequests, addMessage, statuses } = createOutbox();
-    outbox.resumeSending();
-    addMessage("a");
+    const { sentRequests, statuses } = createSendingOutbox("a");
     sentRequests[0]?.reject(requestError("ERROR_CODE_INTERNAL", true));
     await vi.advanceTimersByTimeAsync(1_000);
     sentRequests[1]?.reject(requestError("ERROR_CODE_INTERNAL", true));
@@ -125,18 +122,14 @@ describe("Outbox", () => {
   });
 
   it("keeps a message queued when the token has expired", async () => {
-    const { outbox, sentRequests, addMessage, statuses } = createOutbox();
-    outbox.resumeSending();
-    addMessage("a");
+    const { sentRequests, statuses } = createSendingOutbox("a");
     sentRequests[0]?.reject(requestError("ERROR_CODE_UNAUTHENTICATED", false));
     await runDueTimers();
     expect(statuses()).toEqual(["a queued"]);
   });
 
   it("keeps a sent message until its event arrives", async () => {
-    const { store, outbox, sentRequests, addMessage, statuses } = createOutbox();
-    outbox.resumeSending();
-    addMessage("a");
+    const { store, outbox, sentRequests, statuses } = createSendingOutbox("a");
     sentRequests[0]?.resolve({ sent: { seq: 1 } });
     await runDueTimers();
     expect(statuses()).toEqual(["a sent"]);

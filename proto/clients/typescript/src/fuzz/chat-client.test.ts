@@ -117,15 +117,14 @@ describe("any server messages", () => {
     );
     await runPendingPromises();
     const { lastSocket } = server;
-    if (lastSocket.hasFrame("listTeam"))
-      lastSocket.replyToFrame(lastSocket.takeFrame("listTeam"), { team: {} });
+    if (lastSocket.hasFrame("listTeam")) lastSocket.replyToNext("listTeam", { team: {} });
     expect(["answered", "refused"]).toContain(await outcome);
   }
 
   async function acceptAgain(socket: FakeWebSocket): Promise<void> {
     socket.onopen?.({} as never);
     await runPendingPromises();
-    if (socket.hasFrame("hello")) socket.replyToFrame(socket.takeFrame("hello"), { welcome: {} });
+    if (socket.hasFrame("hello")) socket.replyToNext("hello", { welcome: {} });
     await runPendingPromises();
   }
 });
@@ -166,9 +165,7 @@ describe("any Welcome", () => {
       if (!server.lastSocket.hasFrame("refreshToken")) continue;
       refreshRequests += 1;
       const tokenRefreshed = { token: "t", expiresAt: LONG_AGO };
-      server.lastSocket.replyToFrame(server.lastSocket.takeFrame("refreshToken"), {
-        tokenRefreshed,
-      });
+      server.lastSocket.replyToNext("refreshToken", { tokenRefreshed });
     }
     expect(refreshRequests).toBeGreaterThan(1);
     expect(refreshRequests).toBeLessThan(7);

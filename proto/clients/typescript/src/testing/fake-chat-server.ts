@@ -56,6 +56,11 @@ export class FakeWebSocket {
   replyToFrame(frame: ClientFrame, reply: ServerFrame): void {
     this.pushFrames({ id: frame.id ?? 0, ...reply });
   }
+
+  /** Takes the client's oldest frame of this kind, and answers it. */
+  replyToNext(kind: string, reply: ServerFrame): void {
+    this.replyToFrame(this.takeFrame(kind), reply);
+  }
 }
 
 function createSocketClass(sockets: FakeWebSocket[]) {
