@@ -4,23 +4,20 @@ import { test } from "node:test";
 import { expectAccessible } from "./support/browser.mjs";
 import {
   acceptOffer,
-  sendAgentMessage,
-  setStatusOnline,
   openWidget,
-  signIn,
-  submitStartForm,
+  sendAgentMessage,
   sendVisitorMessage,
+  signInAndGoOnline,
+  submitStartForm,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
-let frontdesk;
 let visitor;
 let agent;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async (openUsers) => {
   // The contrast of a colour cannot be measured during an animation.
-  [visitor, agent] = await fixture.openUsers(2, { reducedMotion: "reduce" });
+  [visitor, agent] = await openUsers(2, { reducedMotion: "reduce" });
 });
 
 const expectBothAccessible = () => expectAccessible(visitor, agent);
@@ -32,8 +29,7 @@ test("before a chat", async () => {
 });
 
 test("while an offer is open", async () => {
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+  await signInAndGoOnline(agent, frontdesk, "agent");
   await submitStartForm(visitor, "Ada", "Hello there");
   await agent.page.locator(".offer").waitFor();
   await visitor.page.locator(".queue-position").waitFor();

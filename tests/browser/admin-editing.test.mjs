@@ -12,7 +12,7 @@ import {
   signInToAdmin,
 } from "./support/admin.mjs";
 import { expectAccessible, expectEventually, saveScreenshot } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { signInOnPage } from "./support/user-actions.mjs";
 
 /** The pages have no field for `file_extensions` and `max_per_agent`. */
@@ -26,13 +26,11 @@ agents:
   - { email: agent@demo.example, name: Alex, role: supervisor }
 `;
 
-let frontdesk;
 let sam;
 let alex;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [sam, alex] = await fixture.openUsers(2, { reducedMotion: "reduce" });
+setUpFixture(async (openUsers) => {
+  [sam, alex] = await openUsers(2, { reducedMotion: "reduce" });
   await signInToAdmin(sam, frontdesk);
 });
 

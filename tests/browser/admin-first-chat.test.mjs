@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
 import { expectEventually, expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { startShop } from "./support/shop.mjs";
 import { acceptOffer, setStatusOnline, submitStartForm } from "./support/user-actions.mjs";
 
@@ -20,19 +20,17 @@ const LOGO = {
   ),
 };
 
-let frontdesk;
 let shop;
 let shopPage;
 let owner;
 let colleague;
 let visitor;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async (openUsers) => {
   shop = await startShop(frontdesk);
   // Unlike the owner's own machine, a real shop's address is not allowed at first.
   shop.url = shop.url.replace("localhost", "bakery.example");
-  [owner, colleague, visitor] = await fixture.openUsers(3, { timezoneId: "Europe/Berlin" });
+  [owner, colleague, visitor] = await openUsers(3, { timezoneId: "Europe/Berlin" });
   await owner.context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await signInToAdmin(owner, frontdesk);
 });

@@ -9,7 +9,7 @@ import {
   retryUntilPassing,
   saveScreenshot,
 } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
 const DOCUMENT = `
 title: Harbour & Pine
@@ -38,7 +38,7 @@ questions:
 let owner;
 let pendingRequests = 0;
 
-setUpFixture(async ({ frontdesk, openUsers }) => {
+setUpFixture(async (openUsers) => {
   await frontdesk.apply(DOCUMENT);
   // The contrast of a colour cannot be measured during an animation.
   [owner] = await openUsers(1, { reducedMotion: "reduce" });

@@ -11,7 +11,7 @@ import {
   retryUntilPassing,
   saveScreenshot,
 } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { openWidget, signInOnPage, submitStartForm } from "./support/user-actions.mjs";
 
 /** No form can create its condition on attributes. */
@@ -22,15 +22,13 @@ const HANDWRITTEN_RULE = {
   do: [{ priority: "5m" }, { tag: "gold" }],
 };
 
-let frontdesk;
 let owner;
 let visitor;
 let page;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async (openUsers) => {
   const options = { reducedMotion: "reduce", viewport: { width: 1280, height: 900 } };
-  [owner, visitor] = await fixture.openUsers(2, options);
+  [owner, visitor] = await openUsers(2, options);
   ({ page } = owner);
   const priorities = [{ name: "urgent", title: "Urgent", minutes: 240 }];
   await frontdesk.apply(JSON.stringify({ queues: [{ name: "general" }], priorities, rules: [HANDWRITTEN_RULE] }));

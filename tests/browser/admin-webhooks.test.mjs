@@ -9,19 +9,17 @@ import { Frontdesk } from "@frontdesk/client";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
 import { expectAccessible, expectEventually, saveScreenshot } from "./support/browser.mjs";
 import { expectAccessibleAtAllSizes } from "./support/console-fixture.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, signInOnPage } from "./support/user-actions.mjs";
 
 const RECEIVER = fileURLToPath(
   new URL("../../proto/clients/typescript/examples/webhook-receiver.mjs", import.meta.url),
 );
-let frontdesk;
 let owner;
 let supervisor;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [owner, supervisor] = await fixture.openUsers(2, { reducedMotion: "reduce" });
+setUpFixture(async (openUsers) => {
+  [owner, supervisor] = await openUsers(2, { reducedMotion: "reduce" });
   await signInToAdmin(owner, frontdesk);
 });
 

@@ -14,14 +14,13 @@ import {
 import { PICTURE } from "./support/samples.mjs";
 import {
   acceptOffer,
-  sendAgentMessage,
-  setStatusOnline,
   openWidget,
-  signIn,
-  submitStartForm,
+  sendAgentMessage,
   sendVisitorMessage,
+  signInAndGoOnline,
+  submitStartForm,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
 
 const MULTILINGUAL_MESSAGES = [
   ["visitor", "您好，我的茶叶什么时候到？"],
@@ -31,15 +30,11 @@ const MULTILINGUAL_MESSAGES = [
   ["visitor", "Спасибо <b>большое</b> & до свидания"],
   ["agent", "Ευχαριστώ! https://example.com/track?id=1&x=2"],
 ];
-// The smallest PNG: one transparent pixel.
 
-let browser;
-let frontdesk;
 let visitor;
 let agent;
 
-setUpFixture(async (fixture) => {
-  ({ browser, frontdesk } = fixture);
+setUpFixture(async () => {
   visitor = await openPage(browser, { viewport: { width: 1280, height: 860 } });
   agent = await openPage(browser, {
     viewport: { width: 1440, height: 900 },
@@ -73,8 +68,7 @@ test("a chat from start to rating", async (t) => {
   });
 
   await t.test("the agent accepts the offer", async () => {
-    await signIn(agent, frontdesk, "agent");
-    await setStatusOnline(agent);
+    await signInAndGoOnline(agent, frontdesk, "agent");
     await agent.page.locator(".offer", { hasText: firstMessage }).waitFor();
     assert.match(await agent.page.locator(".countdown").textContent(), /^\d+s$/);
     await saveScreenshot(agent.page, "console-offer");

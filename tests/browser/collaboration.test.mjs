@@ -5,30 +5,28 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, saveScreenshot } from "./support/browser.mjs";
 import {
-  ACCOUNT_NAMES,
   acceptOffer,
+  ACCOUNT_NAMES,
   sendAgentMessage,
-  startAcceptedChat,
+  sendVisitorMessage,
   setStatusOnline,
   signIn,
-  sendVisitorMessage,
+  signInAndGoOnline,
+  startAcceptedChat,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
 const INVITATION_NOTE = "You know the tax rules";
 const MENTION_NOTE = "is this a case for the lawyers?";
 
-let frontdesk;
 let visitor;
 let alex;
 let sam;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async (openUsers) => {
   const viewport = { width: 1360, height: 860 };
-  [visitor, alex, sam] = await fixture.openUsers(3, { reducedMotion: "reduce", viewport });
-  await signIn(alex, frontdesk, "agent");
-  await setStatusOnline(alex);
+  [visitor, alex, sam] = await openUsers(3, { reducedMotion: "reduce", viewport });
+  await signInAndGoOnline(alex, frontdesk, "agent");
   await startAcceptedChat(visitor, alex, frontdesk, "Emmy", "Who pays the tax?");
   await signIn(sam, frontdesk, "supervisor");
   await sam.page.getByText("No chat selected").waitFor();

@@ -8,26 +8,21 @@ import { expectEventually, expectMessages, retryUntilPassing, saveScreenshot } f
 import { PICTURE } from "./support/samples.mjs";
 import {
   acceptOffer,
-  sendAgentMessage,
-  setStatusOnline,
   openWidget,
-  signIn,
-  submitStartForm,
+  sendAgentMessage,
   sendVisitorMessage,
+  signInAndGoOnline,
+  submitStartForm,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
-// The smallest PNG: one transparent pixel.
-let frontdesk;
 let visitor;
 let agent;
 let shop;
 
-setUpFixture(async ({ frontdesk: started, openUsers }) => {
-  frontdesk = started;
+setUpFixture(async (openUsers) => {
   [visitor, agent] = await openUsers(2, { acceptDownloads: true });
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+  await signInAndGoOnline(agent, frontdesk, "agent");
 });
 
 before(async () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, openWidget, submitStartForm } from "./support/user-actions.mjs";
 
 const DESK = `
@@ -19,14 +19,12 @@ rules:
   - { name: rate us, on: closed, after: 1s, when: { rated: false }, do: [{ ask: csat }, { mail: rate-us }] }
 `;
 
-let frontdesk;
 let visitor;
 let reader;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async (openUsers) => {
   [[visitor, reader]] = await Promise.all([
-    fixture.openUsers(2, { reducedMotion: "reduce" }),
+    openUsers(2, { reducedMotion: "reduce" }),
     frontdesk.applyAndRestart(DESK),
   ]);
 });

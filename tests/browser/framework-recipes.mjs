@@ -9,8 +9,8 @@ import { test } from "node:test";
 import { build } from "esbuild";
 import { Liquid } from "liquidjs";
 import { compileScript, parse } from "vue/compiler-sfc";
-import { retryUntilPassing } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { openPage, retryUntilPassing } from "./support/browser.mjs";
+import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   expectAnonymousChat,
   expectChatFollowsSignIn,
@@ -22,12 +22,10 @@ const PAGE_START = '<!doctype html><html lang="en"><meta charset="utf-8"><title>
 const MEDIA_TYPES = { css: "text/css", js: "text/javascript" };
 
 let readRecipe;
-let openUsers;
 let sendChatIdentity;
 
-setUpFixture(async (fixture) => {
-  openUsers = fixture.openUsers;
-  readRecipe = await prepareRecipes(fixture.frontdesk);
+setUpFixture(async () => {
+  readRecipe = await prepareRecipes(frontdesk);
   const backEnd = await readRecipe("html", "chat-identity.mjs");
   ({ sendChatIdentity } = await import(`data:text/javascript,${encodeURIComponent(backEnd)}`));
 });
@@ -56,7 +54,7 @@ async function openShop(t, render, headers = {}) {
     response.end(await render(request.url, customer));
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const [{ context, page, problems }] = await openUsers(1);
+  const { context, page, problems } = await openPage(browser);
   t.after(async () => {
     await context.close();
     server.close();

@@ -10,29 +10,26 @@ import {
   retryUntilPassing,
   saveScreenshot,
 } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   acceptOffer,
   click,
   openWidget,
   sendAgentMessage,
-  setStatusOnline,
-  signIn,
+  signInAndGoOnline,
   submitStartForm,
 } from "./support/user-actions.mjs";
 
 const DAY_MS = 86_400_000;
 const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
-let frontdesk;
 let visitor;
 let reader;
 let agent;
 let owner;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [visitor, reader, agent, owner] = await fixture.openUsers(4, { reducedMotion: "reduce" });
+setUpFixture(async (openUsers) => {
+  [visitor, reader, agent, owner] = await openUsers(4, { reducedMotion: "reduce" });
   const day = WEEKDAYS[new Date(Date.now() + 2 * DAY_MS).getUTCDay()];
   await frontdesk.applyAndRestart(`
 calendars: [{ name: office, zone: UTC, week: { ${day}: ["12:00-13:00"] } }]
@@ -68,8 +65,7 @@ test("the visitor leaves an address at night and closes the browser", async () =
 });
 
 test("the agent's answer arrives as a mail", async () => {
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+  await signInAndGoOnline(agent, frontdesk, "agent");
   await acceptOffer(agent, "My invoice is wrong");
   await sendAgentMessage(agent, "Good morning, Emmy. Which order is it?");
   await openMail("Which order is it?");

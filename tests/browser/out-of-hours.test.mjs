@@ -6,23 +6,20 @@ import { test } from "node:test";
 import { expectAccessible, saveScreenshot } from "./support/browser.mjs";
 import {
   acceptOffer,
-  setStatusOnline,
   openWidget,
-  signIn,
+  signInAndGoOnline,
   submitStartForm,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
 const DAY_MS = 86_400_000;
 const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
-let frontdesk;
 let visitor;
 let agent;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [visitor, agent] = await fixture.openUsers(2, { reducedMotion: "reduce" });
+setUpFixture(async (openUsers) => {
+  [visitor, agent] = await openUsers(2, { reducedMotion: "reduce" });
   const day = WEEKDAYS[new Date(Date.now() + 2 * DAY_MS).getUTCDay()];
   await frontdesk.apply(`
 calendars:
@@ -75,8 +72,7 @@ test("the address is saved and the chat keeps waiting", async () => {
 });
 
 test("the agent sees the address", async () => {
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+  await signInAndGoOnline(agent, frontdesk, "agent");
   await acceptOffer(agent, "My invoice is wrong");
   await agent.page.getByText("emmy@shop.example").first().waitFor();
   await agent.page.getByText(/^version 7, /).waitFor();

@@ -3,20 +3,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectGoodPage, expectOnlyRefusal, retryUntilPassing } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, sendAgentMessage, setStatusOnline, signInOnPage, startAcceptedChat } from "./support/user-actions.mjs";
 
 const EMAIL = "kim@shop.example";
 
-let frontdesk;
 let supervisor;
 let kim;
 let visitor;
 let link;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [supervisor, kim, visitor] = await fixture.openUsers(3, { reducedMotion: "reduce" });
+setUpFixture(async (openUsers) => {
+  [supervisor, kim, visitor] = await openUsers(3, { reducedMotion: "reduce" });
 });
 
 test("a supervisor invites a colleague", async () => {

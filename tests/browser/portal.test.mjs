@@ -3,33 +3,29 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   click,
   sendAgentMessage,
   sendVisitorMessage,
-  setStatusOnline,
-  signIn,
+  signInAndGoOnline,
   startAcceptedChat,
 } from "./support/user-actions.mjs";
 
-let frontdesk;
 let visitor;
 let customer;
 let agent;
 let link;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [visitor, customer, agent] = await fixture.openUsers(3, { reducedMotion: "reduce" });
+setUpFixture(async (openUsers) => {
+  [visitor, customer, agent] = await openUsers(3, { reducedMotion: "reduce" });
   await frontdesk.applyAndRestart(`
 queues: [{ name: general }]
 questions: [{ name: address, kind: email, text: { en: "What is your address?" } }]
 rules: [{ name: ask first, on: started, do: [{ ask: address }] }]
 mail: { sender_address: support@demo.example, unread_after: 1s }
 `);
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+  await signInAndGoOnline(agent, frontdesk, "agent");
   await startAcceptedChat(visitor, agent, frontdesk, "Emmy", "My invoice is wrong");
   await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
   await click(visitor, "Send answer");

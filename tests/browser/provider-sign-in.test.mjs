@@ -80,10 +80,7 @@ test("an agent signs in with the provider and stays signed in", async () => {
 });
 
 test("a supervisor signs in on the board with the role of the provider's group", async () => {
-  const supervisor = await openProviderUser();
-  await supervisor.page.goto(new URL("/supervisor/", frontdesk.console).href);
-  await supervisor.page.getByRole("link", { name: "Sign in with Acme" }).click();
-  await signInAtProvider(supervisor.page, "lea");
+  const supervisor = await signInThroughProvider("lea", new URL("/supervisor/", frontdesk.console).href);
   await supervisor.page.getByRole("heading", { name: "Queues" }).waitFor();
   assert.deepEqual(supervisor.problems, []);
   await supervisor.context.close();
@@ -95,10 +92,7 @@ test("a refused person sees the reason", async () => {
     ["joe", /not allowed to sign in here/],
   ];
   for (const [login, reason] of cases) {
-    const user = await openProviderUser();
-    await user.page.goto(frontdesk.console);
-    await user.page.getByRole("link", { name: "Sign in with Acme" }).click();
-    await signInAtProvider(user.page, login);
+    const user = await signInThroughProvider(login);
     const alert = user.page.getByRole("alert");
     await retryUntilPassing(async () => assert.match(await alert.innerText(), reason));
     assert.equal(user.page.url(), frontdesk.console);
@@ -129,10 +123,7 @@ test("an account stays with its person after a change of e-mail address", async 
 
   // The e-mail address now belongs to another person.
   PROVIDER_ACCOUNTS.heir.email = "kim@acme.example";
-  const heir = await openProviderUser();
-  await heir.page.goto(frontdesk.console);
-  await heir.page.getByRole("link", { name: "Sign in with Acme" }).click();
-  await signInAtProvider(heir.page, "heir");
+  const heir = await signInThroughProvider("heir");
   const alert = heir.page.getByRole("alert");
   await retryUntilPassing(async () =>
     assert.match(await alert.innerText(), /not allowed to sign in here/),
@@ -155,10 +146,7 @@ test("an account stays with its person after a change of e-mail address", async 
 
 /** Signs in through the provider and returns the id of the account. */
 async function signInAndGetAccountId(login) {
-  const agent = await openProviderUser();
-  await agent.page.goto(frontdesk.console);
-  await agent.page.getByRole("link", { name: "Sign in with Acme" }).click();
-  await signInAtProvider(agent.page, login);
+  const agent = await signInThroughProvider(login);
   await agent.page.locator(".status-button").waitFor();
   const storedToken = await agent.page.evaluate(() =>
     sessionStorage.getItem("frontdesk:console:token"),
@@ -166,6 +154,14 @@ async function signInAndGetAccountId(login) {
   const [, claims] = JSON.parse(storedToken).token.split(".");
   await agent.context.close();
   return JSON.parse(Buffer.from(claims, "base64url").toString()).sub;
+}
+
+async function signInThroughProvider(login, address = frontdesk.console) {
+  const user = await openProviderUser();
+  await user.page.goto(address);
+  await user.page.getByRole("link", { name: "Sign in with Acme" }).click();
+  await signInAtProvider(user.page, login);
+  return user;
 }
 
 async function openProviderUser() {

@@ -5,27 +5,23 @@ import { after, test } from "node:test";
 import { getMessageTexts, openPage, saveScreenshot, expectMessages } from "./support/browser.mjs";
 import {
   sendAgentMessage,
-  startAcceptedChat,
-  setStatusOnline,
-  signIn,
   sendVisitorMessage,
+  signInAndGoOnline,
+  startAcceptedChat,
 } from "./support/user-actions.mjs";
 import { startProxy } from "./support/network-proxy.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
 
-let frontdesk;
 let proxy;
 let visitor;
 let agent;
 const expectedMessages = ["I was about to say"];
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async () => {
   proxy = await startProxy();
-  visitor = await openPage(fixture.browser, { proxy: { server: proxy.url } });
-  agent = await openPage(fixture.browser);
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+  visitor = await openPage(browser, { proxy: { server: proxy.url } });
+  agent = await openPage(browser);
+  await signInAndGoOnline(agent, frontdesk, "agent");
   await startAcceptedChat(visitor, agent, frontdesk, "Grace", expectedMessages[0]);
   await expectMessages(agent.page, expectedMessages);
 });

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
-import { expectAccessible, saveScreenshot } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { expectAccessible, openPage, saveScreenshot } from "./support/browser.mjs";
+import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { signInOnPage } from "./support/user-actions.mjs";
 
 /** Its hours and days differ from those of UTC and of this machine. */
@@ -37,12 +37,9 @@ const LABELS = {
   agent: (row) => row.agent_name || "No agent",
   tag: (row) => row.tag || "No tag",
 };
-let frontdesk;
 let supervisor;
-let openUsers;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk, openUsers } = fixture);
+setUpFixture(async (openUsers) => {
   await frontdesk.applyAndRestart(DOCUMENT);
   await recordChats();
   [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
@@ -176,7 +173,7 @@ test("chosen days are checked, and a period without chats says so", async () => 
 });
 
 test("a German file has semicolons and decimal commas, and no formula", async () => {
-  const [user] = await openUsers(1);
+  const user = await openPage(browser);
   await signInOnPage(user, frontdesk, "supervisor", `${frontdesk.listen}/admin/`);
   await user.page.evaluate(() => localStorage.setItem("frontdesk.language", '"de"'));
   await user.page.getByRole("link", { name: "Reports" }).click();

@@ -14,19 +14,17 @@ import {
   submitStartForm,
   sendVisitorMessage,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
 const WHISPER_TEXT = "Offer her a refund";
 
-let frontdesk;
 let visitor;
 let agent;
 let supervisor;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
+setUpFixture(async (openUsers) => {
   const viewport = { width: 1440, height: 900 };
-  [visitor, agent, supervisor] = await fixture.openUsers(3, { reducedMotion: "reduce", viewport });
+  [visitor, agent, supervisor] = await openUsers(3, { reducedMotion: "reduce", viewport });
 });
 
 const summaryTile = (name) =>

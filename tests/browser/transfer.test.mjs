@@ -5,26 +5,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findAccessibilityProblems, saveScreenshot, expectMessages } from "./support/browser.mjs";
 import {
-  ACCOUNT_NAMES,
   acceptOffer,
+  ACCOUNT_NAMES,
   sendAgentMessage,
-  startAcceptedChat,
-  setStatusOnline,
-  signIn,
   sendVisitorMessage,
+  signInAndGoOnline,
+  startAcceptedChat,
 } from "./support/user-actions.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
 const TRANSFER_NOTE = "Wants the invoice on paper";
 
-let frontdesk;
 let visitor;
 let firstAgent;
 let secondAgent;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [visitor, firstAgent, secondAgent] = await fixture.openUsers(3);
+setUpFixture(async (openUsers) => {
+  [visitor, firstAgent, secondAgent] = await openUsers(3);
   const { email } = frontdesk.loginOf("supervisor");
   await frontdesk.apply(`
 queues:
@@ -32,14 +29,12 @@ queues:
 agents:
   - { email: ${email}, name: ${ACCOUNT_NAMES.supervisor}, role: supervisor, skills: { tax: 4, german: 2 } }
 `);
-  await signIn(firstAgent, frontdesk, "agent");
-  await setStatusOnline(firstAgent);
+  await signInAndGoOnline(firstAgent, frontdesk, "agent");
   await startAcceptedChat(visitor, firstAgent, frontdesk, "Emmy", "I need an invoice");
 });
 
 test("an agent transfers a chat with a note", async () => {
-  await signIn(secondAgent, frontdesk, "supervisor");
-  await setStatusOnline(secondAgent);
+  await signInAndGoOnline(secondAgent, frontdesk, "supervisor");
   await firstAgent.page.getByRole("button", { name: "Transfer" }).click();
   const dialog = firstAgent.page.getByRole("dialog");
   // The dialog offers only skills and levels that available colleagues have.

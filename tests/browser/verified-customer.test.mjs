@@ -4,18 +4,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { callApi } from "@frontdesk/client/api";
 import { findAccessibilityProblems, saveScreenshot } from "./support/browser.mjs";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { signJwt } from "./support/samples.mjs";
-import { acceptOffer, setStatusOnline, signIn } from "./support/user-actions.mjs";
+import { acceptOffer, signInAndGoOnline } from "./support/user-actions.mjs";
 
-let frontdesk;
 let agent;
 
-setUpFixture(async (fixture) => {
-  ({ frontdesk } = fixture);
-  [agent] = await fixture.openUsers(1);
-  await signIn(agent, frontdesk, "agent");
-  await setStatusOnline(agent);
+setUpFixture(async (openUsers) => {
+  [agent] = await openUsers(1);
+  await signInAndGoOnline(agent, frontdesk, "agent");
 });
 
 function requestToken(fields) {

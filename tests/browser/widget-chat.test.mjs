@@ -14,8 +14,7 @@ import {
   acceptOffer,
   sendAgentMessage,
   sendVisitorMessage,
-  setStatusOnline,
-  signIn,
+  signInAndGoOnline,
 } from "./support/user-actions.mjs";
 import {
   expectConsoleMessage,
@@ -49,8 +48,7 @@ let patientVisitor;
 
 const fixture = setUpWidgetFixture(DESK, async () => {
   sam = await openPage(fixture.browser);
-  await signIn(sam, fixture.frontdesk, "supervisor");
-  await setStatusOnline(sam);
+  await signInAndGoOnline(sam, fixture.frontdesk, "supervisor");
   patientVisitor = await openPage(fixture.browser);
   await patientVisitor.page.goto(pageWithTag('data-queue="slow"'));
   await openPanel(patientVisitor.page);

@@ -10,7 +10,7 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
-import { setUpFixture } from "./support/fixture.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   expectAnonymousChat,
   expectChatFollowsSignIn,
@@ -27,7 +27,7 @@ let folder;
 let url;
 let visitor;
 
-setUpFixture(async ({ frontdesk, openUsers }) => {
+setUpFixture(async (openUsers) => {
   folder = await mkdtemp(path.join(tmpdir(), "frontdesk-wordpress-"));
   const readRecipe = await prepareRecipes(frontdesk);
   url = await startWordPress(await startDatabase());

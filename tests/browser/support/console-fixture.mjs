@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { Frontdesk } from "@frontdesk/client";
 import { expectAccessible, openPage, saveScreenshot } from "./browser.mjs";
-import { setUpFixture } from "./fixture.mjs";
+import { browser, frontdesk, setUpFixture } from "./fixture.mjs";
 import { acceptOffer, signIn } from "./user-actions.mjs";
 
 export const PHONE = { width: 390, height: 844 };
@@ -59,7 +59,7 @@ export function setUpConsoleFixture(desk) {
       return chat;
     },
   };
-  setUpFixture(async ({ frontdesk, browser, openUsers }) => {
+  setUpFixture(async (openUsers) => {
     const [[agent]] = await Promise.all([
       openUsers(1, { reducedMotion: "reduce", timezoneId: "Europe/Berlin" }),
       frontdesk.applyAndRestart(desk),

@@ -5,13 +5,15 @@ import { after, before } from "node:test";
 import { launchBrowser, openPage } from "./browser.mjs";
 import { startFrontdesk } from "./frontdesk.mjs";
 
+/** Both are set once the tests run. Each test file has a process of its own. */
+export let frontdesk;
+export let browser;
+
 /**
- * Starts everything before the tests and then calls `prepare` with `frontdesk`, `browser` and
- * `openUsers`. `openUsers` opens several pages, each in its own context.
+ * Starts everything before the tests and then calls `prepare` with `openUsers`, which opens several
+ * pages, each in its own context.
  */
 export function setUpFixture(prepare) {
-  let frontdesk;
-  let browser;
   before(async () => {
     frontdesk = await startFrontdesk();
     browser = await launchBrowser();
@@ -23,7 +25,7 @@ export function setUpFixture(prepare) {
       return newUsers;
     };
     try {
-      await prepare({ frontdesk, browser, openUsers });
+      await prepare(openUsers);
     } catch (error) {
       // All tests of the file will fail now. Add the state of the pages to the error, because the
       // tests cannot report it.

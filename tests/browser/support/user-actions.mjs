@@ -47,6 +47,11 @@ export async function setStatusOnline(agent) {
   await page.locator(".status-button", { hasText: "Online" }).waitFor();
 }
 
+export async function signInAndGoOnline(agent, frontdesk, role) {
+  await signIn(agent, frontdesk, role);
+  await setStatusOnline(agent);
+}
+
 export async function acceptOffer(agent, preview) {
   const offer = agent.page.locator(".offer", { hasText: preview });
   await offer.getByRole("button", { name: "Accept" }).click();

@@ -4,9 +4,9 @@
 import assert from "node:assert/strict";
 import { after } from "node:test";
 import { expectEventually, expectMessages, openPage, retryUntilPassing } from "./browser.mjs";
-import { setUpFixture } from "./fixture.mjs";
+import { browser, frontdesk, setUpFixture } from "./fixture.mjs";
 import { startShop } from "./shop.mjs";
-import { acceptOffer, sendAgentMessage, setStatusOnline, signIn } from "./user-actions.mjs";
+import { acceptOffer, sendAgentMessage, signInAndGoOnline } from "./user-actions.mjs";
 
 const PAGE_EVENTS = "ready open close start message unread end identity error".split(" ");
 
@@ -46,12 +46,11 @@ export function setUpWidgetFixture(desk, prepare, { hasAgent = true } = {}) {
       await page.locator(".message-bubble", { hasText: text }).waitFor();
     },
   };
-  setUpFixture(async ({ frontdesk, browser, openUsers }) => {
+  setUpFixture(async (openUsers) => {
     Object.assign(fixture, { frontdesk, browser, shop: await startShop(frontdesk) });
     [[fixture.agent]] = await Promise.all([openUsers(hasAgent ? 1 : 0), frontdesk.applyAndRestart(desk)]);
     if (hasAgent) {
-      await signIn(fixture.agent, frontdesk, "agent");
-      await setStatusOnline(fixture.agent);
+      await signInAndGoOnline(fixture.agent, frontdesk, "agent");
     }
     await prepare?.();
   });
