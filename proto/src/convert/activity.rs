@@ -1,17 +1,11 @@
 //! Activities, in both directions. On the wire, the audience stands beside the activity.
 
+use super::enums::WireEnum as _;
 use super::event::parse_field;
 use super::{ConvertError, string_map_from_proto, string_map_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::Activity;
 use frontdesk_core::principal::Audience;
-
-pub(super) fn audience_to_proto(audience: Audience) -> v1::Audience {
-    match audience {
-        Audience::Public => v1::Audience::Public,
-        Audience::Internal => v1::Audience::Internal,
-    }
-}
 
 pub(super) fn activity_to_proto(activity: &Activity) -> v1::Activity {
     v1::Activity {
@@ -26,11 +20,10 @@ pub(super) fn activity_from_proto(
     audience: v1::Audience,
     activity: v1::Activity,
 ) -> Result<Box<Activity>, ConvertError> {
-    let is_public = audience == v1::Audience::Public;
     Ok(Box::new(Activity {
         id: parse_field(&activity.id, "activity.id")?,
         kind: activity.kind.into(),
-        audience: if is_public { Audience::Public } else { Audience::Internal },
+        audience: Audience::from_proto(audience).unwrap_or(Audience::Internal),
         data: string_map_from_proto(activity.data),
         text: activity.text.into(),
     }))

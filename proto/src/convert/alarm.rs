@@ -1,37 +1,16 @@
 //! Alarms, in both directions.
 
-use super::{ConvertError, millis_to_proto, timestamp_from_proto, timestamp_to_proto};
+use super::enums::{WireEnum as _, required_enum};
+use super::event::{parse_field, required_timestamp};
+use super::{ConvertError, millis_to_proto, timestamp_to_proto};
 use crate::{protobuf_time, v1};
-use frontdesk_core::conversation::{AlarmKind, RaisedAlarm};
+use frontdesk_core::conversation::RaisedAlarm;
 use frontdesk_core::time::Millis;
-
-/// To the wire.
-pub(super) fn alarm_kind_to_proto(kind: AlarmKind) -> v1::AlarmKind {
-    match kind {
-        AlarmKind::AnswerOverdue => v1::AlarmKind::AnswerOverdue,
-        AlarmKind::LongWait => v1::AlarmKind::LongWait,
-        AlarmKind::Unanswered => v1::AlarmKind::Unanswered,
-        AlarmKind::Abandoned => v1::AlarmKind::Abandoned,
-        AlarmKind::VisitorLost => v1::AlarmKind::VisitorLost,
-    }
-}
-
-/// From the wire.
-pub(super) fn alarm_kind_from_proto(kind: v1::AlarmKind) -> Result<AlarmKind, ConvertError> {
-    match kind {
-        v1::AlarmKind::AnswerOverdue => Ok(AlarmKind::AnswerOverdue),
-        v1::AlarmKind::LongWait => Ok(AlarmKind::LongWait),
-        v1::AlarmKind::Unanswered => Ok(AlarmKind::Unanswered),
-        v1::AlarmKind::Abandoned => Ok(AlarmKind::Abandoned),
-        v1::AlarmKind::VisitorLost => Ok(AlarmKind::VisitorLost),
-        v1::AlarmKind::Unspecified => Err(ConvertError::InvalidField("alarm_raised.kind")),
-    }
-}
 
 /// To the wire.
 pub(super) fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
     v1::AlarmRaised {
-        kind: alarm_kind_to_proto(raised.kind).into(),
+        kind: raised.kind.to_proto().into(),
         actions: raised.actions.iter().map(|action| action.as_str().to_owned()).collect(),
         queue: raised.queue.to_string(),
         after: Some(millis_to_proto(raised.after)),
@@ -43,19 +22,15 @@ pub(super) fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
 pub(super) fn raised_alarm_from_proto(
     raised: v1::AlarmRaised,
 ) -> Result<RaisedAlarm, ConvertError> {
-    let since = raised.since.as_ref().and_then(timestamp_from_proto);
     Ok(RaisedAlarm {
-        kind: alarm_kind_from_proto(raised.kind())?,
-        queue: raised
-            .queue
-            .parse()
-            .map_err(|_| ConvertError::InvalidField("alarm_raised.queue"))?,
+        kind: required_enum(raised.kind(), "alarm_raised.kind")?,
+        queue: parse_field(&raised.queue, "alarm_raised.queue")?,
         after: raised
             .after
             .as_ref()
             .and_then(millis_from_proto)
             .ok_or(ConvertError::InvalidField("alarm_raised.after"))?,
-        since: since.ok_or(ConvertError::InvalidField("alarm_raised.since"))?,
+        since: required_timestamp(raised.since.as_ref(), "alarm_raised.since")?,
         actions: super::rules::action_kinds_from_proto(&raised.actions),
     })
 }
@@ -69,7 +44,7 @@ pub(super) fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Opti
 /// Every kind there is, for the test that they survive the wire.
 #[cfg(test)]
 pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::EventBody> {
-    use frontdesk_core::conversation::{ClosedReason, EventBody, QueuedReason};
+    use frontdesk_core::conversation::{AlarmKind, ClosedReason, EventBody, QueuedReason};
     use frontdesk_core::principal::Participant;
     use frontdesk_core::rules::RuleActionKind;
     use frontdesk_core::time::Timestamp;

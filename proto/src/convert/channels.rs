@@ -1,20 +1,16 @@
 //! The origin of a message, in both directions.
 
+use super::enums::WireEnum as _;
 use super::{string_map_from_proto, string_map_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{MessageOrigin, SenderCheck};
 
 pub(super) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
-    let sender_check = match origin.sender_check {
-        SenderCheck::Verified => v1::SenderCheck::Verified,
-        SenderCheck::Unverified => v1::SenderCheck::Unverified,
-        SenderCheck::Failed => v1::SenderCheck::Failed,
-    };
     v1::MessageOrigin {
         channel: origin.channel.to_string(),
         external_id: origin.external_id.to_string(),
         sender: origin.sender.to_string(),
-        sender_check: sender_check.into(),
+        sender_check: origin.sender_check.to_proto().into(),
         may_be_robot: origin.may_be_robot,
         data: string_map_to_proto(&origin.data),
     }
@@ -22,11 +18,8 @@ pub(super) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
 
 pub(super) fn origin_from_proto(origin: v1::MessageOrigin) -> MessageOrigin {
     MessageOrigin {
-        sender_check: match origin.sender_check() {
-            v1::SenderCheck::Verified => SenderCheck::Verified,
-            v1::SenderCheck::Unspecified | v1::SenderCheck::Unverified => SenderCheck::Unverified,
-            v1::SenderCheck::Failed => SenderCheck::Failed,
-        },
+        sender_check: SenderCheck::from_proto(origin.sender_check())
+            .unwrap_or(SenderCheck::Unverified),
         channel: origin.channel.into(),
         external_id: origin.external_id.into(),
         sender: origin.sender.into(),

@@ -1,10 +1,10 @@
 //! What lists, queues and agents look like to clients.
 
-use super::alarm::alarm_kind_to_proto;
-use super::consent_and_erasure::consent_to_proto;
+use super::consent::consent_to_proto;
 use super::customer::customer_to_proto;
+use super::enums::WireEnum as _;
 use super::tickets;
-use super::{participant_to_proto, timestamp_to_proto};
+use super::{participant_to_proto, string_map_to_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{
     AlarmInputs, ConversationPhase, ConversationSummary, Offer, VisitorConnection,
@@ -60,7 +60,7 @@ pub fn summary_to_conversation_state(
         agent_read_seq: summary.agent_read_seq.get(),
         tags: if is_staff { strings(&summary.tags) } else { Vec::new() },
         attributes: if is_staff {
-            summary.attributes.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect()
+            string_map_to_proto(&summary.attributes)
         } else {
             Default::default()
         },
@@ -76,7 +76,7 @@ pub fn summary_to_conversation_state(
             true => AlarmInputs::inputs_from_summary(summary)
                 .alarm_kinds_for_supervisors()
                 .into_iter()
-                .map(|k| alarm_kind_to_proto(k).into())
+                .map(|k| k.to_proto().into())
                 .collect(),
             false => Vec::new(),
         },
@@ -84,7 +84,7 @@ pub fn summary_to_conversation_state(
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,
         reference: summary.reference.to_string(),
-        customer_state: tickets::customer_state_to_proto(summary.phase.customer_state()).into(),
+        customer_state: summary.phase.customer_state().to_proto().into(),
         parked: summary.phase.parking().map(|parking| {
             tickets::parked_to_proto(parking.owner.as_ref(), parking.until, parking.wakes_on)
         }),
@@ -121,25 +121,9 @@ pub fn build_offer_push(summary: &ConversationSummary, offer: &Offer) -> v1::Off
     }
 }
 
-/// To the wire.
-pub fn agent_status_to_proto(status: AgentStatus) -> v1::AgentStatus {
-    match status {
-        AgentStatus::Online => v1::AgentStatus::Online,
-        AgentStatus::Busy => v1::AgentStatus::Busy,
-        AgentStatus::Away => v1::AgentStatus::Away,
-        AgentStatus::Offline => v1::AgentStatus::Offline,
-    }
-}
-
 /// From the wire; `None` when unspecified.
 pub fn agent_status_from_proto(status: v1::AgentStatus) -> Option<AgentStatus> {
-    match status {
-        v1::AgentStatus::Online => Some(AgentStatus::Online),
-        v1::AgentStatus::Busy => Some(AgentStatus::Busy),
-        v1::AgentStatus::Away => Some(AgentStatus::Away),
-        v1::AgentStatus::Offline => Some(AgentStatus::Offline),
-        v1::AgentStatus::Unspecified => None,
-    }
+    AgentStatus::from_proto(status)
 }
 
 /// To the wire.
@@ -147,7 +131,7 @@ pub fn agent_view_to_agent_state(view: &AgentView) -> v1::AgentState {
     let agent = Participant::from_agent_profile(view.id, &view.profile);
     v1::AgentState {
         agent: Some(participant_to_proto(&agent)),
-        status: agent_status_to_proto(view.status).into(),
+        status: view.status.to_proto().into(),
         status_reason: view.status_reason.to_string(),
         status_since: Some(timestamp_to_proto(view.status_since)),
         capacity: view.profile.capacity,

@@ -1,15 +1,14 @@
 //! What came in a time, as a replay needs it: the record of a conversation without what
 //! was said.
 
-use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
-use crate::{protobuf_time, v1};
-use frontdesk_core::conversation::UnservedReason;
-use frontdesk_core::ids::{AgentId, QueueId};
+use super::enums::WireEnum as _;
+use super::event::{parse_field, required_timestamp};
+use super::{ConvertError, string_map_from_proto, string_map_to_proto, timestamp_to_proto};
+use crate::v1;
 use frontdesk_core::statistics::{
     AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, RecordedOffer, RecordedOfferOutcome,
     RoutingFacts,
 };
-use frontdesk_core::time::Timestamp;
 use std::sync::Arc;
 
 /// To the wire: the episodes that `is_wanted`.
@@ -19,13 +18,12 @@ pub fn conversation_record_to_proto(
     is_wanted: impl Fn(&Episode) -> bool,
 ) -> v1::RecordedConversation {
     let opening = &record.routing_facts;
-    let attributes = opening.attributes.iter().map(|(k, v)| (k.to_string(), v.to_string()));
     let episodes = record.episodes.iter().filter(|episode| is_wanted(episode));
     v1::RecordedConversation {
         conversation_id: record.conversation.to_string(),
         page: opening.page.to_string(),
         language: record.language.to_string(),
-        attributes: attributes.collect(),
+        attributes: string_map_to_proto(&opening.attributes),
         first_message: opening.first_message.to_string(),
         channel: record.channel.to_string(),
         matches_current_routes,
@@ -47,15 +45,7 @@ fn episode_to_proto(episode: &Episode) -> v1::RecordedEpisode {
         queue: offer.queue.to_string(),
         at: Some(timestamp_to_proto(offer.at)),
     };
-    let end = match episode.ended.map(|(_, end)| end) {
-        None => v1::EpisodeEnd::Unspecified,
-        Some(EpisodeEnd::ByVisitor) => v1::EpisodeEnd::ByVisitor,
-        Some(EpisodeEnd::ByStaff) => v1::EpisodeEnd::ByStaff,
-        Some(EpisodeEnd::VisitorLost) => v1::EpisodeEnd::VisitorLost,
-        Some(EpisodeEnd::Unserved(UnservedReason::OutOfHours)) => v1::EpisodeEnd::OutOfHours,
-        Some(EpisodeEnd::Unserved(UnservedReason::QueueFull)) => v1::EpisodeEnd::QueueFull,
-        Some(EpisodeEnd::Unserved(UnservedReason::WaitedTooLong)) => v1::EpisodeEnd::WaitedTooLong,
-    };
+    let end = episode.ended.map_or(v1::EpisodeEnd::Unspecified, |(_, end)| end.to_proto());
     v1::RecordedEpisode {
         began_at: Some(timestamp_to_proto(episode.began_at)),
         queue: episode.queue.to_string(),
@@ -70,21 +60,15 @@ fn episode_to_proto(episode: &Episode) -> v1::RecordedEpisode {
 pub fn conversation_record_from_proto(
     recorded: &v1::RecordedConversation,
 ) -> Result<(ConversationRecord, bool), ConvertError> {
-    let invalid_field = ConvertError::InvalidField;
-    let attributes = recorded.attributes.iter();
-    let attributes = attributes.map(|(k, v)| (Arc::from(k.as_str()), Arc::from(v.as_str())));
     let record = ConversationRecord {
-        conversation: recorded
-            .conversation_id
-            .parse()
-            .map_err(|_| invalid_field("conversation_id"))?,
+        conversation: parse_field(&recorded.conversation_id, "conversation_id")?,
         language: Arc::from(recorded.language.as_str()),
         tags: Vec::new(),
         episodes: recorded.episodes.iter().map(episode_from_proto).collect::<Result<_, _>>()?,
         channel: Arc::from(recorded.channel.as_str()),
         routing_facts: RoutingFacts {
             page: Arc::from(recorded.page.as_str()),
-            attributes: attributes.collect(),
+            attributes: string_map_from_proto(recorded.attributes.clone()),
             first_message: Arc::from(recorded.first_message.as_str()),
         },
     };
@@ -92,15 +76,6 @@ pub fn conversation_record_from_proto(
 }
 
 fn episode_from_proto(recorded: &v1::RecordedEpisode) -> Result<Episode, ConvertError> {
-    let end = match recorded.end() {
-        v1::EpisodeEnd::Unspecified => None,
-        v1::EpisodeEnd::ByVisitor => Some(EpisodeEnd::ByVisitor),
-        v1::EpisodeEnd::ByStaff => Some(EpisodeEnd::ByStaff),
-        v1::EpisodeEnd::VisitorLost => Some(EpisodeEnd::VisitorLost),
-        v1::EpisodeEnd::OutOfHours => Some(EpisodeEnd::Unserved(UnservedReason::OutOfHours)),
-        v1::EpisodeEnd::QueueFull => Some(EpisodeEnd::Unserved(UnservedReason::QueueFull)),
-        v1::EpisodeEnd::WaitedTooLong => Some(EpisodeEnd::Unserved(UnservedReason::WaitedTooLong)),
-    };
     let assignments: Vec<AssignmentPeriod> =
         recorded.assignments.iter().map(assignment_from_proto).collect::<Result<_, _>>()?;
     let ended_at = recorded
@@ -108,31 +83,17 @@ fn episode_from_proto(recorded: &v1::RecordedEpisode) -> Result<Episode, Convert
         .as_ref()
         .map(|at| required_timestamp(Some(at), "ended_at"))
         .transpose()?;
+    let began_at = required_timestamp(recorded.began_at.as_ref(), "began_at")?;
     Ok(Episode {
-        began_at: required_timestamp(recorded.began_at.as_ref(), "began_at")?,
-        queue: parse_queue_id(&recorded.queue)?,
         first_assigned: assignments.first().map(|stint| (stint.from, stint.agent)),
-        first_response: None,
-        ended: ended_at.zip(end),
+        ended: ended_at.zip(EpisodeEnd::from_proto(recorded.end())),
         assignments,
-        repeated_waits: Vec::new(),
-        answers: Vec::new(),
         offers: recorded
             .declined_offers
             .iter()
             .map(declined_offer_from_proto)
             .collect::<Result<_, _>>()?,
-        transfers: Vec::new(),
-        agent_losses: Vec::new(),
-        visitor_messages: 0,
-        staff_messages: Vec::new(),
-        rating: None,
-        requeues: Vec::new(),
-        parkings: Vec::new(),
-        forced_releases: Vec::new(),
-        follow_ups: Vec::new(),
-        nps: None,
-        agent_at_survey: None,
+        ..Episode::new(began_at, parse_field(&recorded.queue, "queue")?)
     })
 }
 
@@ -140,9 +101,9 @@ fn assignment_from_proto(
     recorded: &v1::RecordedAssignment,
 ) -> Result<AssignmentPeriod, ConvertError> {
     Ok(AssignmentPeriod {
-        agent: parse_agent_id(&recorded.agent_id)?,
+        agent: parse_field(&recorded.agent_id, "agent_id")?,
         name: Arc::from(""),
-        queue: parse_queue_id(&recorded.queue)?,
+        queue: parse_field(&recorded.queue, "queue")?,
         from: required_timestamp(recorded.from.as_ref(), "from")?,
         to: recorded.to.as_ref().map(|at| required_timestamp(Some(at), "to")).transpose()?,
     })
@@ -152,32 +113,19 @@ fn declined_offer_from_proto(
     recorded: &v1::RecordedDecline,
 ) -> Result<RecordedOffer, ConvertError> {
     Ok(RecordedOffer {
-        agent: parse_agent_id(&recorded.agent_id)?,
-        queue: parse_queue_id(&recorded.queue)?,
+        agent: parse_field(&recorded.agent_id, "agent_id")?,
+        queue: parse_field(&recorded.queue, "queue")?,
         at: required_timestamp(recorded.at.as_ref(), "at")?,
         outcome: Some(RecordedOfferOutcome::Declined),
     })
 }
 
-fn parse_agent_id(id: &str) -> Result<AgentId, ConvertError> {
-    id.parse().map_err(|_| ConvertError::InvalidField("agent_id"))
-}
-
-fn parse_queue_id(name: &str) -> Result<QueueId, ConvertError> {
-    name.parse().map_err(|_| ConvertError::InvalidField("queue"))
-}
-
-fn required_timestamp(
-    at: Option<&protobuf_time::ProtoTimestamp>,
-    field: &'static str,
-) -> Result<Timestamp, ConvertError> {
-    at.and_then(timestamp_from_proto).ok_or(ConvertError::InvalidField(field))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::time::Millis;
+    use frontdesk_core::conversation::UnservedReason;
+    use frontdesk_core::ids::{AgentId, QueueId};
+    use frontdesk_core::time::{Millis, Timestamp};
 
     fn sample_record() -> ConversationRecord {
         let at = |secs| Timestamp::ZERO + Millis::from_secs(secs);
@@ -197,26 +145,10 @@ mod tests {
             outcome: Some(RecordedOfferOutcome::Declined),
         };
         let open = Episode {
-            began_at: at(1),
-            queue,
             first_assigned: Some((at(20), agent)),
-            first_response: None,
-            ended: None,
             assignments: vec![assignment],
-            repeated_waits: Vec::new(),
-            answers: Vec::new(),
             offers: vec![declined_offer],
-            transfers: Vec::new(),
-            agent_losses: Vec::new(),
-            visitor_messages: 0,
-            staff_messages: Vec::new(),
-            rating: None,
-            requeues: Vec::new(),
-            parkings: Vec::new(),
-            forced_releases: Vec::new(),
-            follow_ups: Vec::new(),
-            nps: None,
-            agent_at_survey: None,
+            ..Episode::new(at(1), queue)
         };
         let full = EpisodeEnd::Unserved(UnservedReason::QueueFull);
         let ends = [EpisodeEnd::ByVisitor, EpisodeEnd::ByStaff, EpisodeEnd::VisitorLost, full]

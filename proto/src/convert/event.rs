@@ -1,17 +1,15 @@
 //! Events: what the journal holds.
 
-use super::activity::{activity_from_proto, activity_to_proto, audience_to_proto};
+use super::activity::{activity_from_proto, activity_to_proto};
 use super::alarm;
 use super::channels::{origin_from_proto, origin_to_proto};
-use super::consent_and_erasure;
+use super::consent::{consent_from_proto, consent_to_proto};
 use super::customer::{customer_from_proto, customer_to_proto};
+use super::enums::{WireEnum as _, required_enum};
 use super::fast_encoding::encode_event_into;
 use super::rules;
-use super::skills_and_invitations::{
-    released_reason_from_proto, released_reason_to_proto, skills_from_proto, skills_to_proto,
-};
+use super::skills_and_invitations::{skills_from_proto, skills_to_proto};
 use super::tickets;
-use super::unserved_reason;
 use super::{
     ConvertError, participant_from_proto, participant_to_proto, string_map_from_proto,
     string_map_to_proto, timestamp_from_proto, timestamp_to_proto,
@@ -19,10 +17,7 @@ use super::{
 use crate::protobuf_time;
 use crate::v1::{self, event::Body as ProtoEventBody};
 use bytes::{Bytes, BytesMut};
-use frontdesk_core::conversation::{
-    Attachment, ClosedReason, ContactDetails, Event, EventBody, MessageDelivery, OfferOutcome,
-    QueuedReason, WakeReason,
-};
+use frontdesk_core::conversation::{Attachment, ContactDetails, Event, EventBody, MessageDelivery};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Participant;
 use prost::Message as _;
@@ -46,7 +41,7 @@ pub fn event_to_proto(event: &Event) -> v1::Event {
         conversation_id: event.conversation.to_string(),
         seq: event.seq.get(),
         at: Some(timestamp_to_proto(event.at)),
-        audience: audience_to_proto(event.body.audience()).into(),
+        audience: event.body.audience().to_proto().into(),
         by: Some(participant_to_proto(&event.by)),
         body: Some(event_body_to_proto(&event.body)),
     }
@@ -85,7 +80,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             reference: reference.to_string(),
             channel: channel.to_string(),
             time_zone: time_zone.as_deref().unwrap_or_default().to_owned(),
-            consent: consent.as_deref().map(consent_and_erasure::consent_to_proto),
+            consent: consent.as_deref().map(consent_to_proto),
         }),
         EventBody::Message { client_msg_id, text, attachments, question, origin, delivery } => {
             ProtoEventBody::Message(v1::Message {
@@ -106,7 +101,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         }),
         EventBody::Queued { queue, reason } => ProtoEventBody::Queued(v1::Queued {
             queue: queue.to_string(),
-            reason: queued_reason_to_proto(*reason).into(),
+            reason: reason.to_proto().into(),
         }),
         EventBody::Offered { offer, agent, expires_at } => ProtoEventBody::Offered(v1::Offered {
             offer_id: offer.to_string(),
@@ -117,7 +112,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             ProtoEventBody::OfferEnded(v1::OfferEnded {
                 offer_id: offer.to_string(),
                 agent: Some(participant_to_proto(agent)),
-                outcome: offer_outcome_to_proto(*outcome).into(),
+                outcome: outcome.to_proto().into(),
                 reason: reason.to_string(),
             })
         }
@@ -127,7 +122,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::Released { agent, reason, next_agent_name } => {
             ProtoEventBody::Released(v1::Released {
                 agent: Some(participant_to_proto(agent)),
-                reason: released_reason_to_proto(*reason).into(),
+                reason: reason.to_proto().into(),
                 next_agent_name: next_agent_name.as_deref().unwrap_or_default().to_owned(),
             })
         }
@@ -143,20 +138,9 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::TagsChanged { tags } => ProtoEventBody::TagsChanged(v1::TagsChanged {
             tags: tags.iter().map(ToString::to_string).collect(),
         }),
-        EventBody::Closed { reason } => ProtoEventBody::Closed(v1::Closed {
-            reason: match reason {
-                ClosedReason::ByVisitor => v1::ClosedReason::ByVisitor,
-                ClosedReason::ByAgent => v1::ClosedReason::ByAgent,
-                ClosedReason::Unserved(unserved_reason) => {
-                    unserved_reason::unserved_to_closed_reason(*unserved_reason)
-                }
-                ClosedReason::ByRule => v1::ClosedReason::ByRule,
-                ClosedReason::VisitorLost => v1::ClosedReason::VisitorLost,
-                ClosedReason::Blocked => v1::ClosedReason::Blocked,
-                ClosedReason::Erased => v1::ClosedReason::Erased,
-            }
-            .into(),
-        }),
+        EventBody::Closed { reason } => {
+            ProtoEventBody::Closed(v1::Closed { reason: reason.to_proto().into() })
+        }
         EventBody::Parked { owner, until, wakes_on } => {
             ProtoEventBody::Parked(tickets::parked_to_proto(owner.as_ref(), *until, *wakes_on))
         }
@@ -166,17 +150,17 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::DueTimesChanged { due_times, paused_for } => {
             ProtoEventBody::DueTimesChanged(tickets::due_times_to_proto(due_times, *paused_for))
         }
-        EventBody::TargetMissed { target } => ProtoEventBody::TargetMissed(v1::TargetMissed {
-            target: tickets::target_to_proto(*target).into(),
-        }),
+        EventBody::TargetMissed { target } => {
+            ProtoEventBody::TargetMissed(v1::TargetMissed { target: target.to_proto().into() })
+        }
         EventBody::Reopened => ProtoEventBody::Reopened(v1::Reopened {}),
         EventBody::Rated { score, comment } => ProtoEventBody::Rated(v1::Rated {
             score: u32::from(*score),
             comment: comment.to_string(),
         }),
-        EventBody::ContactRequested { reason: unserved_reason, opens_at } => {
+        EventBody::ContactRequested { reason, opens_at } => {
             ProtoEventBody::ContactRequested(v1::ContactRequested {
-                reason: unserved_reason::unserved_reason_to_proto(*unserved_reason).into(),
+                reason: reason.to_proto().into(),
                 opens_at: opens_at.map(timestamp_to_proto),
             })
         }
@@ -218,8 +202,8 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 to_agent: Some(participant_to_proto(to_agent)),
             })
         }
-        EventBody::Erased { reason: erased_reason } => {
-            ProtoEventBody::Erased(consent_and_erasure::erased_reason_to_proto(*erased_reason))
+        EventBody::Erased { reason } => {
+            ProtoEventBody::Erased(v1::Erased { reason: reason.to_proto().into() })
         }
     }
 }
@@ -237,12 +221,7 @@ fn event_body_from_proto(
             language: b.language.into(),
             channel: b.channel.into(),
             time_zone: (!b.time_zone.is_empty()).then(|| b.time_zone.into()),
-            consent: b
-                .consent
-                .as_ref()
-                .map(consent_and_erasure::consent_from_proto)
-                .transpose()?
-                .map(Box::new),
+            consent: b.consent.as_ref().map(consent_from_proto).transpose()?.map(Box::new),
         },
         ProtoEventBody::Message(b) => EventBody::Message {
             question: rules::question_part_from_proto(&b)?,
@@ -266,7 +245,7 @@ fn event_body_from_proto(
                 .collect::<Result<_, _>>()?,
         },
         ProtoEventBody::Queued(b) => EventBody::Queued {
-            reason: queued_reason_from_proto(b.reason())?,
+            reason: required_enum(b.reason(), "queued.reason")?,
             queue: parse_field(&b.queue, "queued.queue")?,
         },
         ProtoEventBody::Offered(b) => EventBody::Offered {
@@ -275,7 +254,7 @@ fn event_body_from_proto(
             expires_at: required_timestamp(b.expires_at.as_ref(), "offered.expires_at")?,
         },
         ProtoEventBody::OfferEnded(b) => EventBody::OfferEnded {
-            outcome: offer_outcome_from_proto(b.outcome())?,
+            outcome: required_enum(b.outcome(), "offer_ended.outcome")?,
             offer: parse_field(&b.offer_id, "offer_ended.offer_id")?,
             agent: required_participant(b.agent, "offer_ended.agent")?,
             reason: b.reason.into(),
@@ -284,7 +263,7 @@ fn event_body_from_proto(
             EventBody::Assigned { agent: required_participant(b.agent, "assigned.agent")? }
         }
         ProtoEventBody::Released(b) => EventBody::Released {
-            reason: released_reason_from_proto(b.reason())?,
+            reason: required_enum(b.reason(), "released.reason")?,
             agent: required_participant(b.agent, "released.agent")?,
             next_agent_name: (!b.next_agent_name.is_empty()).then(|| b.next_agent_name.into()),
         },
@@ -298,19 +277,9 @@ fn event_body_from_proto(
         ProtoEventBody::TagsChanged(b) => {
             EventBody::TagsChanged { tags: b.tags.into_iter().map(Into::into).collect() }
         }
-        ProtoEventBody::Closed(b) => EventBody::Closed {
-            reason: match b.reason() {
-                v1::ClosedReason::ByVisitor => ClosedReason::ByVisitor,
-                v1::ClosedReason::ByAgent => ClosedReason::ByAgent,
-                v1::ClosedReason::ByRule => ClosedReason::ByRule,
-                v1::ClosedReason::VisitorLost => ClosedReason::VisitorLost,
-                v1::ClosedReason::Blocked => ClosedReason::Blocked,
-                v1::ClosedReason::Erased => ClosedReason::Erased,
-                reason => {
-                    ClosedReason::Unserved(unserved_reason::unserved_from_closed_reason(reason)?)
-                }
-            },
-        },
+        ProtoEventBody::Closed(b) => {
+            EventBody::Closed { reason: required_enum(b.reason(), "closed.reason")? }
+        }
         ProtoEventBody::Parked(b) => tickets::parked_event_from_proto(b)?,
         ProtoEventBody::FieldsChanged(b) => {
             EventBody::FieldsChanged { values: tickets::field_values_from_proto(b.values)? }
@@ -320,7 +289,7 @@ fn event_body_from_proto(
             EventBody::DueTimesChanged { due_times, paused_for }
         }
         ProtoEventBody::TargetMissed(b) => {
-            EventBody::TargetMissed { target: tickets::target_from_proto(b.target())? }
+            EventBody::TargetMissed { target: required_enum(b.target(), "target")? }
         }
         ProtoEventBody::Reopened(_) => EventBody::Reopened,
         ProtoEventBody::Rated(b) => EventBody::Rated {
@@ -328,7 +297,7 @@ fn event_body_from_proto(
             comment: b.comment.into(),
         },
         ProtoEventBody::ContactRequested(b) => EventBody::ContactRequested {
-            reason: unserved_reason::unserved_reason_from_proto(b.reason())?,
+            reason: required_enum(b.reason(), "contact_requested.reason")?,
             opens_at: b
                 .opens_at
                 .as_ref()
@@ -366,66 +335,9 @@ fn event_body_from_proto(
             to_agent: required_participant(b.to_agent, "transfer_returned.to_agent")?,
         },
         ProtoEventBody::Erased(b) => {
-            EventBody::Erased { reason: consent_and_erasure::erased_reason_from_proto(&b)? }
+            EventBody::Erased { reason: required_enum(b.reason(), "erased.reason")? }
         }
     })
-}
-
-fn queued_reason_to_proto(reason: QueuedReason) -> v1::QueuedReason {
-    match reason {
-        QueuedReason::Started => v1::QueuedReason::Started,
-        QueuedReason::Reopened => v1::QueuedReason::Reopened,
-        QueuedReason::Transferred => v1::QueuedReason::Transferred,
-        QueuedReason::AgentLost => v1::QueuedReason::AgentLost,
-        QueuedReason::Unserved(unserved_reason) => {
-            unserved_reason::unserved_to_queued_reason(unserved_reason)
-        }
-        QueuedReason::ContactProvided => v1::QueuedReason::ContactProvided,
-        QueuedReason::Released => v1::QueuedReason::Released,
-        QueuedReason::TransferReturned => v1::QueuedReason::TransferReturned,
-        QueuedReason::Alarm => v1::QueuedReason::Alarm,
-        QueuedReason::Rule => v1::QueuedReason::Rule,
-        QueuedReason::QuickReplies => v1::QueuedReason::QuickReplies,
-        QueuedReason::Woken(WakeReason::Time) => v1::QueuedReason::WakeTime,
-        QueuedReason::Woken(WakeReason::VisitorReplied) => v1::QueuedReason::VisitorReplied,
-        QueuedReason::Woken(WakeReason::Staff) => v1::QueuedReason::WokenByStaff,
-    }
-}
-
-fn queued_reason_from_proto(reason: v1::QueuedReason) -> Result<QueuedReason, ConvertError> {
-    match reason {
-        v1::QueuedReason::Started => Ok(QueuedReason::Started),
-        v1::QueuedReason::Reopened => Ok(QueuedReason::Reopened),
-        v1::QueuedReason::Transferred => Ok(QueuedReason::Transferred),
-        v1::QueuedReason::AgentLost => Ok(QueuedReason::AgentLost),
-        v1::QueuedReason::ContactProvided => Ok(QueuedReason::ContactProvided),
-        v1::QueuedReason::Released => Ok(QueuedReason::Released),
-        v1::QueuedReason::TransferReturned => Ok(QueuedReason::TransferReturned),
-        v1::QueuedReason::Alarm => Ok(QueuedReason::Alarm),
-        v1::QueuedReason::Rule => Ok(QueuedReason::Rule),
-        v1::QueuedReason::QuickReplies => Ok(QueuedReason::QuickReplies),
-        v1::QueuedReason::WakeTime => Ok(QueuedReason::Woken(WakeReason::Time)),
-        v1::QueuedReason::VisitorReplied => Ok(QueuedReason::Woken(WakeReason::VisitorReplied)),
-        v1::QueuedReason::WokenByStaff => Ok(QueuedReason::Woken(WakeReason::Staff)),
-        reason => unserved_reason::unserved_from_queued_reason(reason).map(QueuedReason::Unserved),
-    }
-}
-
-fn offer_outcome_to_proto(outcome: OfferOutcome) -> v1::OfferOutcome {
-    match outcome {
-        OfferOutcome::Declined => v1::OfferOutcome::Declined,
-        OfferOutcome::Expired => v1::OfferOutcome::Expired,
-        OfferOutcome::Withdrawn => v1::OfferOutcome::Withdrawn,
-    }
-}
-
-fn offer_outcome_from_proto(outcome: v1::OfferOutcome) -> Result<OfferOutcome, ConvertError> {
-    match outcome {
-        v1::OfferOutcome::Declined => Ok(OfferOutcome::Declined),
-        v1::OfferOutcome::Expired => Ok(OfferOutcome::Expired),
-        v1::OfferOutcome::Withdrawn => Ok(OfferOutcome::Withdrawn),
-        v1::OfferOutcome::Unspecified => Err(ConvertError::InvalidField("offer_ended.outcome")),
-    }
 }
 
 fn contact_to_proto(contact: &ContactDetails) -> v1::ContactProvided {

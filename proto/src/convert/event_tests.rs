@@ -2,7 +2,8 @@
 
 use super::*;
 use frontdesk_core::conversation::{
-    Activity, Consent, ErasedReason, ReleasedReason, UnservedReason,
+    Activity, ClosedReason, Consent, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason,
+    UnservedReason,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
 use frontdesk_core::matching::skills::{SkillLevel, Skills};

@@ -2,18 +2,19 @@
 //! the event of what was said, its delivery over the bus and its answer. The
 //! bytes are those of the generated types.
 
+use super::enums::WireEnum as _;
 use super::event::event_to_proto;
 use super::field_encoding::{
     bytes_field_len, message_field_len, number_field_len, write_bytes_field, write_message_header,
     write_number_field,
 };
-use super::{participant_kind_to_proto, timestamp_to_proto};
+use super::timestamp_to_proto;
 use crate::{protobuf_time, v1};
 use bytes::{BufMut, BytesMut};
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, VisitorId};
-use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
 use prost::Message as _;
 use uuid::Uuid;
@@ -63,10 +64,7 @@ fn encode_text_event_into(
 ) {
     let conversation = uuid_to_text(event.conversation.as_uuid());
     let at = timestamp_to_proto(event.at);
-    let audience = match event.body.audience() {
-        Audience::Public => v1::Audience::Public,
-        Audience::Internal => v1::Audience::Internal,
-    };
+    let audience = event.body.audience().to_proto();
     let author = ParticipantFields::new(&event.by);
     let (id, text) = (id.as_str().as_bytes(), text.as_bytes());
     let body_len = bytes_field_len(1, id.len()) + bytes_field_len(2, text.len());
@@ -98,7 +96,7 @@ struct ParticipantFields<'a> {
 
 impl<'a> ParticipantFields<'a> {
     fn new(by: &'a Participant) -> Self {
-        let kind = u64::from((participant_kind_to_proto(by.kind) as i32).unsigned_abs());
+        let kind = u64::from((by.kind.to_proto() as i32).unsigned_abs());
         let id = (!by.id.is_nil()).then(|| uuid_to_text(by.id));
         Self { kind, id, name: by.name.as_bytes() }
     }

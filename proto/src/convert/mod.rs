@@ -7,9 +7,10 @@ mod activity;
 mod alarm;
 mod channels;
 mod client_views;
-mod consent_and_erasure;
+mod consent;
 mod conversation_record;
 mod customer;
+mod enums;
 mod envelope;
 mod event;
 mod failure;
@@ -19,13 +20,12 @@ mod rules;
 mod skills_and_invitations;
 mod tickets;
 mod trace;
-mod unserved_reason;
 
 pub use client_views::{
-    agent_status_from_proto, agent_status_to_proto, agent_view_to_agent_state, build_offer_push,
-    phase_to_client_phase, summary_to_conversation_state,
+    agent_status_from_proto, agent_view_to_agent_state, build_offer_push, phase_to_client_phase,
+    summary_to_conversation_state,
 };
-pub use consent_and_erasure::consent_text_to_proto;
+pub use consent::consent_text_to_proto;
 pub use conversation_record::{conversation_record_from_proto, conversation_record_to_proto};
 pub use customer::customer_to_proto;
 pub use envelope::{
@@ -50,6 +50,7 @@ pub use trace::{trace_context_from_proto, trace_context_to_proto};
 
 use crate::{protobuf_time, v1};
 use bytes::Bytes;
+use enums::{WireEnum as _, required_enum};
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
 use serde::Serialize;
@@ -120,35 +121,16 @@ pub fn millis_to_proto(m: Millis) -> protobuf_time::ProtoDuration {
     duration_to_proto(m.to_duration())
 }
 
-fn participant_kind_to_proto(kind: ParticipantKind) -> v1::ParticipantKind {
-    match kind {
-        ParticipantKind::Visitor => v1::ParticipantKind::Visitor,
-        ParticipantKind::Agent => v1::ParticipantKind::Agent,
-        ParticipantKind::Supervisor => v1::ParticipantKind::Supervisor,
-        ParticipantKind::System => v1::ParticipantKind::System,
-        ParticipantKind::Bot => v1::ParticipantKind::Bot,
-    }
-}
-
 /// To the wire; the system has an empty id.
 pub fn participant_to_proto(p: &Participant) -> v1::Participant {
-    let kind = participant_kind_to_proto(p.kind);
+    let kind = p.kind.to_proto();
     let id = if p.id.is_nil() { String::new() } else { p.id.to_string() };
     v1::Participant { kind: kind.into(), id, name: p.name.to_string() }
 }
 
 /// From the wire.
 pub fn participant_from_proto(p: v1::Participant) -> Result<Participant, ConvertError> {
-    let kind = match p.kind() {
-        v1::ParticipantKind::Visitor => ParticipantKind::Visitor,
-        v1::ParticipantKind::Agent => ParticipantKind::Agent,
-        v1::ParticipantKind::Supervisor => ParticipantKind::Supervisor,
-        v1::ParticipantKind::System => ParticipantKind::System,
-        v1::ParticipantKind::Bot => ParticipantKind::Bot,
-        v1::ParticipantKind::Unspecified => {
-            return Err(ConvertError::InvalidField("participant.kind"));
-        }
-    };
+    let kind = required_enum(p.kind(), "participant.kind")?;
     let id = match (kind, p.id.as_str()) {
         (ParticipantKind::System, "") => Uuid::nil(),
         (_, id) => Uuid::try_parse(id).map_err(|_| ConvertError::InvalidField("participant.id"))?,

@@ -1,5 +1,6 @@
 //! Questions, answers and fired rules, in both directions.
 
+use super::enums::{WireEnum as _, required_enum};
 use super::event::parse_field;
 use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
 use crate::v1;
@@ -8,32 +9,7 @@ use frontdesk_core::conversation::{
     QuestionPart,
 };
 use frontdesk_core::ids::{ClientMsgId, Seq};
-use frontdesk_core::rules::{QuestionKind, RuleActionKind, RuleTrigger};
-
-fn question_kind_to_proto(kind: QuestionKind) -> v1::QuestionKind {
-    match kind {
-        QuestionKind::Choice => v1::QuestionKind::Choice,
-        QuestionKind::Text => v1::QuestionKind::Text,
-        QuestionKind::Email => v1::QuestionKind::Email,
-        QuestionKind::Phone => v1::QuestionKind::Phone,
-        QuestionKind::Stars => v1::QuestionKind::Stars,
-        QuestionKind::Score => v1::QuestionKind::Score,
-        QuestionKind::Code => v1::QuestionKind::Code,
-    }
-}
-
-fn question_kind_from_proto(kind: v1::QuestionKind) -> Result<QuestionKind, ConvertError> {
-    match kind {
-        v1::QuestionKind::Choice => Ok(QuestionKind::Choice),
-        v1::QuestionKind::Text => Ok(QuestionKind::Text),
-        v1::QuestionKind::Email => Ok(QuestionKind::Email),
-        v1::QuestionKind::Phone => Ok(QuestionKind::Phone),
-        v1::QuestionKind::Stars => Ok(QuestionKind::Stars),
-        v1::QuestionKind::Score => Ok(QuestionKind::Score),
-        v1::QuestionKind::Code => Ok(QuestionKind::Code),
-        v1::QuestionKind::Unspecified => Err(ConvertError::InvalidField("question.kind")),
-    }
-}
+use frontdesk_core::rules::{RuleActionKind, RuleTrigger};
 
 /// A message with only its fields `ask` and `answer`.
 pub(super) fn question_part_to_proto(part: Option<&QuestionPart>) -> v1::Message {
@@ -46,7 +22,7 @@ pub(super) fn question_part_to_proto(part: Option<&QuestionPart>) -> v1::Message
             });
             message.ask = Some(Box::new(v1::Ask {
                 question: ask.question.to_string(),
-                kind: question_kind_to_proto(ask.kind).into(),
+                kind: ask.kind.to_proto().into(),
                 prompt: ask.prompt.to_string(),
                 choices: choices.collect(),
                 before_queue: ask.before_queue,
@@ -55,7 +31,7 @@ pub(super) fn question_part_to_proto(part: Option<&QuestionPart>) -> v1::Message
         Some(QuestionPart::Answer(answer)) => {
             message.answer = Some(Box::new(v1::Answer {
                 question: answer.question.to_string(),
-                kind: question_kind_to_proto(answer.kind).into(),
+                kind: answer.kind.to_proto().into(),
                 ..answer_input_to_proto(&answer.input)
             }));
         }
@@ -74,14 +50,14 @@ pub(super) fn question_part_from_proto(
     let part = match (&message.ask, &message.answer) {
         (Some(ask), _) => QuestionPart::Ask(AskedQuestion {
             question: parse_field(&ask.question, "ask.question")?,
-            kind: question_kind_from_proto(ask.kind())?,
+            kind: required_enum(ask.kind(), "question.kind")?,
             prompt: ask.prompt.as_str().into(),
             choices: ask.choices.iter().map(to_choice).collect(),
             before_queue: ask.before_queue,
         }),
         (None, Some(answer)) => QuestionPart::Answer(GivenAnswer {
             question: parse_field(&answer.question, "answer.question")?,
-            kind: question_kind_from_proto(answer.kind())?,
+            kind: required_enum(answer.kind(), "question.kind")?,
             input: answer_input_from_proto(answer),
         }),
         (None, None) => return Ok(None),
@@ -129,12 +105,12 @@ pub(super) fn fired_rule_to_proto(fired: &FiredRule) -> v1::RuleFired {
 }
 
 pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRule>, ConvertError> {
-    let trigger = RuleTrigger::ALL.into_iter().find(|trigger| trigger.as_str() == fired.trigger);
+    let trigger = RuleTrigger::ALL.iter().find(|trigger| trigger.as_str() == fired.trigger);
     let client_msg_id = (!fired.client_msg_id.is_empty())
         .then(|| parse_field(&fired.client_msg_id, "rule_fired.client_msg_id"));
     Ok(Box::new(FiredRule {
         rule: fired.rule.into(),
-        trigger: trigger.ok_or(ConvertError::InvalidField("rule_fired.trigger"))?,
+        trigger: *trigger.ok_or(ConvertError::InvalidField("rule_fired.trigger"))?,
         actions: action_kinds_from_proto(&fired.actions),
         variant: (!fired.variant.is_empty()).then(|| fired.variant.into()),
         client_msg_id: client_msg_id.transpose()?,
@@ -146,8 +122,8 @@ pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRul
 
 /// Leaves out unknown actions, because their effects are events of their own.
 pub(super) fn action_kinds_from_proto(names: &[String]) -> Vec<RuleActionKind> {
-    let by_name = |name: &String| RuleActionKind::ALL.into_iter().find(|a| a.as_str() == name);
-    names.iter().filter_map(by_name).collect()
+    let by_name = |name: &String| RuleActionKind::ALL.iter().find(|a| a.as_str() == name);
+    names.iter().filter_map(by_name).copied().collect()
 }
 
 #[cfg(test)]
@@ -157,7 +133,7 @@ mod tests {
 
     #[test]
     fn questions_and_answers_round_trip() {
-        use QuestionKind::{Choice, Code, Email, Phone, Score, Stars, Text};
+        use frontdesk_core::rules::QuestionKind::{Choice, Code, Email, Phone, Score, Stars, Text};
         for kind in [Choice, Text, Email, Phone, Stars, Score, Code] {
             let ask = QuestionPart::Ask(AskedQuestion {
                 question: "topic".parse().unwrap(),
@@ -178,7 +154,7 @@ mod tests {
 
     #[test]
     fn fired_rules_round_trip() {
-        for trigger in RuleTrigger::ALL {
+        for &trigger in RuleTrigger::ALL {
             let fired = FiredRule {
                 rule: "rate us".into(),
                 trigger,

@@ -1,8 +1,8 @@
-//! What the staff does beside talking to the visitor: skills, reasons, invitations.
+//! What the staff does beside talking to the visitor: skills, invitations.
 
 use super::{ConvertError, participant_to_proto};
 use crate::v1;
-use frontdesk_core::conversation::{ConversationSummary, MAX_PREVIEW_BYTES, ReleasedReason};
+use frontdesk_core::conversation::{ConversationSummary, MAX_PREVIEW_BYTES};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::matching::skills::{SkillLevel, Skills};
 use frontdesk_core::principal::Participant;
@@ -24,27 +24,6 @@ pub fn skills_from_proto(skills: HashMap<String, u32>) -> Result<Skills, Convert
         Ok((skill.parse().map_err(|_| ConvertError::InvalidField("skills.name"))?, level))
     };
     skills.into_iter().map(entry_from_proto).collect()
-}
-
-pub(super) fn released_reason_to_proto(reason: ReleasedReason) -> v1::ReleasedReason {
-    match reason {
-        ReleasedReason::Transferred => v1::ReleasedReason::Transferred,
-        ReleasedReason::AgentLost => v1::ReleasedReason::AgentLost,
-        ReleasedReason::TakenOver => v1::ReleasedReason::TakenOver,
-        ReleasedReason::Forced => v1::ReleasedReason::Forced,
-    }
-}
-
-pub(super) fn released_reason_from_proto(
-    reason: v1::ReleasedReason,
-) -> Result<ReleasedReason, ConvertError> {
-    match reason {
-        v1::ReleasedReason::Transferred => Ok(ReleasedReason::Transferred),
-        v1::ReleasedReason::AgentLost => Ok(ReleasedReason::AgentLost),
-        v1::ReleasedReason::TakenOver => Ok(ReleasedReason::TakenOver),
-        v1::ReleasedReason::Forced => Ok(ReleasedReason::Forced),
-        v1::ReleasedReason::Unspecified => Err(ConvertError::InvalidField("released.reason")),
-    }
 }
 
 /// An invitation as the invited agent sees it, for the first time.

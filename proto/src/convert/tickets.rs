@@ -1,35 +1,19 @@
 //! Parking, targets, fields and priorities, in both directions.
 
 use super::alarm::millis_from_proto;
+use super::enums::{WireEnum as _, required_enum};
 use super::event::{parse_field, required_timestamp};
 use super::{
     ConvertError, millis_to_proto, participant_from_proto, participant_to_proto, timestamp_to_proto,
 };
 use crate::protobuf_time::ProtoTimestamp;
 use crate::v1;
-use frontdesk_core::conversation::{CustomerState, EventBody, ParkRequest, WakesOn};
+use frontdesk_core::conversation::{EventBody, ParkRequest, WakesOn};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Participant;
-use frontdesk_core::tickets::{
-    DueTime, FieldDefinition, FieldKind, FieldValues, NamedPriority, Target,
-};
+use frontdesk_core::tickets::{DueTime, FieldDefinition, FieldValues, NamedPriority};
 use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::HashMap;
-
-fn wakes_on_to_proto(wakes_on: WakesOn) -> v1::WakesOn {
-    match wakes_on {
-        WakesOn::Time => v1::WakesOn::Time,
-        WakesOn::Reply => v1::WakesOn::Reply,
-    }
-}
-
-fn wakes_on_from_proto(wakes_on: v1::WakesOn) -> Result<WakesOn, ConvertError> {
-    match wakes_on {
-        v1::WakesOn::Time => Ok(WakesOn::Time),
-        v1::WakesOn::Reply => Ok(WakesOn::Reply),
-        v1::WakesOn::Unspecified => Err(ConvertError::InvalidField("wakes_on")),
-    }
-}
 
 fn wake_time_from_proto(until: Option<&ProtoTimestamp>) -> Result<Option<Timestamp>, ConvertError> {
     until.map(|until| required_timestamp(Some(until), "until")).transpose()
@@ -38,7 +22,7 @@ fn wake_time_from_proto(until: Option<&ProtoTimestamp>) -> Result<Option<Timesta
 /// From the wire, without the conversation's id.
 pub fn park_request_from_proto(park: &v1::ParkConversation) -> Result<ParkRequest, ConvertError> {
     Ok(ParkRequest {
-        wakes_on: wakes_on_from_proto(park.wakes_on())?,
+        wakes_on: required_enum(park.wakes_on(), "wakes_on")?,
         until: wake_time_from_proto(park.until.as_ref())?,
         seen_seq: (park.seen_seq != 0).then_some(Seq::new(park.seen_seq)),
     })
@@ -52,37 +36,16 @@ pub(super) fn parked_to_proto(
     v1::Parked {
         owner: owner.map(participant_to_proto),
         until: until.map(timestamp_to_proto),
-        wakes_on: wakes_on_to_proto(wakes_on).into(),
+        wakes_on: wakes_on.to_proto().into(),
     }
 }
 
 pub(super) fn parked_event_from_proto(parked: v1::Parked) -> Result<EventBody, ConvertError> {
     Ok(EventBody::Parked {
-        wakes_on: wakes_on_from_proto(parked.wakes_on())?,
+        wakes_on: required_enum(parked.wakes_on(), "wakes_on")?,
         until: wake_time_from_proto(parked.until.as_ref())?,
         owner: parked.owner.map(participant_from_proto).transpose()?,
     })
-}
-
-pub(super) fn customer_state_to_proto(state: CustomerState) -> v1::CustomerState {
-    match state {
-        CustomerState::InProgress => v1::CustomerState::InProgress,
-        CustomerState::YourTurn => v1::CustomerState::YourTurn,
-        CustomerState::Solved => v1::CustomerState::Solved,
-    }
-}
-
-pub(super) fn target_to_proto(target: Target) -> v1::Target {
-    match target {
-        Target::Answer => v1::Target::Answer,
-        Target::Reply => v1::Target::Reply,
-        Target::Solve => v1::Target::Solve,
-    }
-}
-
-pub(super) fn target_from_proto(target: v1::Target) -> Result<Target, ConvertError> {
-    let found = Target::ALL.into_iter().find(|known| target_to_proto(*known) == target);
-    found.ok_or(ConvertError::InvalidField("target"))
 }
 
 pub(super) fn due_times_to_proto(due_times: &[DueTime], paused_for: Millis) -> v1::DueTimesChanged {
@@ -93,7 +56,7 @@ pub(super) fn due_times_to_proto(due_times: &[DueTime], paused_for: Millis) -> v
 }
 
 pub(super) fn due_time_to_proto(due: &DueTime) -> v1::DueTime {
-    v1::DueTime { target: target_to_proto(due.target).into(), at: Some(timestamp_to_proto(due.at)) }
+    v1::DueTime { target: due.target.to_proto().into(), at: Some(timestamp_to_proto(due.at)) }
 }
 
 pub(super) fn due_times_from_proto(
@@ -102,7 +65,7 @@ pub(super) fn due_times_from_proto(
     let paused_for = changed.paused_for.as_ref().and_then(millis_from_proto);
     let due_times = changed.due_times.into_iter().map(|due| {
         let at = required_timestamp(due.at.as_ref(), "due_time.at")?;
-        Ok(DueTime { at, target: target_from_proto(due.target())? })
+        Ok(DueTime { at, target: required_enum(due.target(), "target")? })
     });
     let due_times = due_times.collect::<Result<_, ConvertError>>()?;
     Ok((due_times, paused_for.ok_or(ConvertError::InvalidField("paused_for"))?))
@@ -136,16 +99,10 @@ pub fn named_priorities_to_proto(priorities: &[NamedPriority]) -> Vec<v1::NamedP
 
 /// To the wire.
 pub fn field_definition_to_proto(field: &FieldDefinition) -> v1::FieldDefinition {
-    let kind = match field.kind {
-        FieldKind::Text => v1::FieldKind::Text,
-        FieldKind::Number => v1::FieldKind::Number,
-        FieldKind::Date => v1::FieldKind::Date,
-        FieldKind::Choice => v1::FieldKind::Choice,
-    };
     v1::FieldDefinition {
         name: field.name.to_string(),
         title: field.title.clone().unwrap_or_default(),
-        kind: kind.into(),
+        kind: field.kind.to_proto().into(),
         choices: field.choices.clone(),
         required: field.required,
     }
@@ -157,6 +114,7 @@ mod tests {
     use crate::convert::{decode_event, encode_event};
     use frontdesk_core::conversation::{Event, QueuedReason, WakeReason};
     use frontdesk_core::ids::{AgentId, ConversationId};
+    use frontdesk_core::tickets::Target;
     use uuid::Uuid;
 
     #[test]

@@ -4,9 +4,9 @@
 use crate::ids::{AgentId, AuditId, SiteId};
 use crate::principal::{Principal, UserRole};
 use crate::time::Timestamp;
+use derive_more::Display;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub const MAX_PAGE_ENTRIES: u32 = 100;
 
 /// An audited action. The methods of the API name further ones in the schema. Actions on
 /// conversations are recorded only when another agent has the conversation.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, Display)]
 #[serde(transparent)]
 pub struct AuditAction(Cow<'static, str>);
 
@@ -73,12 +73,6 @@ impl AuditAction {
 
     pub fn as_str(&self) -> &str {
         &self.0
-    }
-}
-
-impl fmt::Display for AuditAction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
     }
 }
 
@@ -146,19 +140,13 @@ impl AuditEntry {
     }
 }
 
-/// A position in the log of a site, which is ordered by time.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// A position in the log of a site, which is ordered by time. Its text is a page token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Display)]
+#[display("{}.{id}", at.as_millis())]
 pub struct AuditPosition {
     pub at: Timestamp,
     /// Orders entries of the same time.
     pub id: AuditId,
-}
-
-/// The form of a page token.
-impl fmt::Display for AuditPosition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.at.as_millis(), self.id)
-    }
 }
 
 impl FromStr for AuditPosition {

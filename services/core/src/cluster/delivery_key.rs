@@ -2,11 +2,11 @@
 //! appear in a log or pass through Redis.
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// A gateway draws its key at its start. The presence group passes it to the other processes.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
 #[serde(transparent)]
+#[debug("DeliveryKey(hidden)")]
 pub struct DeliveryKey([u8; 32]);
 
 impl DeliveryKey {
@@ -17,11 +17,5 @@ impl DeliveryKey {
 
     pub const fn as_bytes(&self) -> &[u8] {
         &self.0
-    }
-}
-
-impl fmt::Debug for DeliveryKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("DeliveryKey(hidden)")
     }
 }

@@ -1,9 +1,9 @@
 //! Checks which web pages may show a site's widget, by the `Origin` header of the browser.
 
 use crate::site::schema::Format;
+use derive_more::Display;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::str::FromStr;
 use url::{Host, Url};
 
@@ -13,7 +13,7 @@ const NO_ORIGIN: &str = "null";
 const MAX_ORIGIN_BYTES: usize = 300;
 
 /// The origin of a calling page: scheme, host and port as browsers write them, or `null`.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Display)]
 pub struct PageOrigin(String);
 
 impl PageOrigin {
@@ -52,12 +52,6 @@ impl PageOrigin {
             NO_ORIGIN => "serve the page from a web server: a file has no origin".into(),
             origin => format!("add to the site's document: origins: [{origin:?}]"),
         }
-    }
-}
-
-impl fmt::Display for PageOrigin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
     }
 }
 

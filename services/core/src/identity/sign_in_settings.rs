@@ -6,10 +6,10 @@ use crate::site::schema::Format;
 use crate::time::Timestamp;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use derive_more::Display;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
 
 /// Every JWT is checked against all of them, so they are few.
@@ -130,15 +130,11 @@ impl ApiKeyScope {
 }
 
 /// Counts a site's keys from 1.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Display,
+)]
 #[serde(transparent)]
 pub struct ApiKeyId(pub u32);
-
-impl fmt::Display for ApiKeyId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
 
 /// The revoked keys of a site at one moment. A cached copy accepts keys that are newer than it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

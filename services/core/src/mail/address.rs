@@ -2,9 +2,9 @@
 
 use crate::conversation::MAX_EMAIL_BYTES;
 use crate::site::schema::Format;
+use derive_more::Display;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ const MAX_LOCAL_PART_BYTES: usize = 64;
 const MAX_LABEL_BYTES: usize = 63;
 
 /// ASCII in lower case, without quotes, comments or a display name.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema, Display)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(transform = Format::MailAddress)]
 pub struct MailAddress(Arc<str>);
@@ -90,12 +90,6 @@ impl TryFrom<String> for MailAddress {
 impl From<MailAddress> for String {
     fn from(address: MailAddress) -> Self {
         address.0.to_string()
-    }
-}
-
-impl fmt::Display for MailAddress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
     }
 }
 

@@ -12,7 +12,8 @@ pub const SENT_MAIL_RETENTION: Millis = Millis::from_mins(7 * 24 * 60);
 pub type MailAddressHash = [u8; 16];
 
 /// Mails of one class share their limits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum MailClass {
     /// Contains a message that a person of the staff has written.
     Answer,
@@ -53,17 +54,8 @@ pub struct SentMailCounts {
 }
 
 impl MailClass {
-    pub const fn stored_name(self) -> &'static str {
-        match self {
-            Self::Answer => "answer",
-            Self::BotAnswer => "bot_answer",
-            Self::AutoReply => "auto_reply",
-            Self::Requested => "requested",
-            Self::ByAgent => "by_agent",
-            Self::Unrequested => "unrequested",
-            Self::Staff => "staff",
-            Self::PasswordReset => "password_reset",
-        }
+    pub fn stored_name(self) -> &'static str {
+        self.into()
     }
 
     /// Whether the mail has a link to unsubscribe, and is not sent after that was used.

@@ -175,14 +175,16 @@ pub struct ProposedAssignment {
 }
 
 /// Why an agent was not chosen for a conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum AgentRejection {
     /// The agent serves other queues.
     NotServing,
     /// The agent lacks a skill, or its level is too low.
     Unskilled,
     /// The agent does not speak the visitor's language.
+    #[strum(serialize = "language")]
     LanguageNotSpoken,
     /// The agent is busy, away or offline, or is not connected.
     NotOnline,
@@ -191,9 +193,11 @@ pub enum AgentRejection {
     /// The conversation waits for its previous agent.
     HeldForPrevious,
     /// The agent declined or missed an offer, and other agents can be asked.
+    #[strum(serialize = "refused_before")]
     Excluded,
     /// The agent declined or missed an offer. Nobody else can take the conversation, but it is too
     /// early to ask again.
+    #[strum(serialize = "asked_too_recently")]
     AskedJustNow,
     /// All agents together have as many conversations of the queue as allowed.
     QueueLimitReached,
@@ -218,22 +222,10 @@ pub enum AgentVerdict {
 
 impl AgentVerdict {
     /// The name that users and clients see.
-    pub const fn as_str(self) -> &'static str {
-        let Self::Rejected(reason) = self else { return "chosen" };
-        match reason {
-            AgentRejection::NotServing => "not_serving",
-            AgentRejection::Unskilled => "unskilled",
-            AgentRejection::LanguageNotSpoken => "language",
-            AgentRejection::NotOnline => "not_online",
-            AgentRejection::HeldForTarget => "held_for_target",
-            AgentRejection::HeldForPrevious => "held_for_previous",
-            AgentRejection::Excluded => "refused_before",
-            AgentRejection::AskedJustNow => "asked_too_recently",
-            AgentRejection::QueueLimitReached => "queue_limit_reached",
-            AgentRejection::AgentLimitReached => "agent_limit_reached",
-            AgentRejection::NoRoom => "no_room",
-            AgentRejection::SavedForHeavier => "saved_for_heavier",
-            AgentRejection::Outranked => "outranked",
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Chosen => "chosen",
+            Self::Rejected(reason) => reason.into(),
         }
     }
 }

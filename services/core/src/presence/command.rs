@@ -8,9 +8,10 @@ use crate::cluster::delivery_key::DeliveryKey;
 use crate::cluster::shard::ShardId;
 use crate::ids::{AgentId, ConnectionId, ConversationId, Epoch, NodeId, SiteId};
 use crate::time::{Millis, Timestamp};
+use derive_more::Display;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::sync::Arc;
+use strum::IntoStaticStr;
 use uuid::Uuid;
 
 /// Identifies a request and all its retries. The caller chooses it.
@@ -32,7 +33,8 @@ pub struct AgentKey {
 }
 
 /// One entry of the Raft log.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Display)]
+#[display("{} {}", action.action_name(), request.0)]
 pub struct PresenceCommand {
     /// The outcome is remembered under this id.
     pub request: RequestId,
@@ -42,8 +44,9 @@ pub struct PresenceCommand {
 }
 
 /// The change that a command makes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum PresenceAction {
     /// Only advances the time. Proposed when a deadline is reached or the clock was set back.
     Expire,
@@ -146,28 +149,8 @@ pub enum PresenceAction {
 
 impl PresenceAction {
     /// A short, fixed name for logs and metrics.
-    pub const fn action_name(&self) -> &'static str {
-        match self {
-            Self::Expire => "expire",
-            Self::JoinNode { .. } => "join_node",
-            Self::DrainNode { .. } => "drain_node",
-            Self::RemoveNode { .. } => "remove_node",
-            Self::AssignShards { .. } => "assign_shards",
-            Self::MoveShards { .. } => "move_shards",
-            Self::ReleaseShards { .. } => "release_shards",
-            Self::Connect { .. } => "connect",
-            Self::Disconnect { .. } => "disconnect",
-            Self::SetStatus { .. } => "set_status",
-            Self::Reserve { .. } => "reserve",
-            Self::Confirm { .. } => "confirm",
-            Self::Release { .. } => "release",
-        }
-    }
-}
-
-impl fmt::Display for PresenceCommand {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.action.action_name(), self.request.0)
+    pub fn action_name(&self) -> &'static str {
+        self.into()
     }
 }
 
@@ -209,26 +192,19 @@ pub enum PresenceRefusal {
 }
 
 /// The answer to a command. A retry is answered from the current state.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Display)]
 #[serde(rename_all = "snake_case")]
 pub enum PresenceReply {
+    #[display("done")]
     Done,
     /// Done; this is the agent after the change.
+    #[display("agent {} r{}", _0.id, _0.revision)]
     Agent(Arc<AgentView>),
     /// Done; this is the new placement of the shards.
+    #[display("{} shards", _0.len())]
     Shards(Vec<(RoleShard, ShardPlacement)>),
+    #[display("refused: {_0}")]
     Refused(PresenceRefusal),
-}
-
-impl fmt::Display for PresenceReply {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Done => f.write_str("done"),
-            Self::Agent(agent) => write!(f, "agent {} r{}", agent.id, agent.revision),
-            Self::Shards(shards) => write!(f, "{} shards", shards.len()),
-            Self::Refused(refusal) => write!(f, "refused: {refusal}"),
-        }
-    }
 }
 
 /// The result of applying one command.

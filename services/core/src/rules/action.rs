@@ -8,6 +8,7 @@ use crate::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use strum::{IntoStaticStr, VariantArray};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -74,10 +75,25 @@ impl From<PriorityChange> for String {
 }
 
 /// An action without its values, as events store it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    VariantArray,
+)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum RuleActionKind {
+    #[strum(serialize = "priority")]
     RaisePriority,
+    #[strum(serialize = "queue")]
     MoveToQueue,
     Notify,
     Message,
@@ -93,37 +109,11 @@ pub enum RuleActionKind {
 }
 
 impl RuleActionKind {
-    pub const ALL: [Self; 12] = [
-        Self::RaisePriority,
-        Self::MoveToQueue,
-        Self::Notify,
-        Self::Message,
-        Self::Close,
-        Self::Ask,
-        Self::Tag,
-        Self::Invite,
-        Self::Mail,
-        Self::Transcript,
-        Self::Webhook,
-        Self::Park,
-    ];
+    pub const ALL: &[Self] = Self::VARIANTS;
 
     /// The name in the document and in the client protocol.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::RaisePriority => "priority",
-            Self::MoveToQueue => "queue",
-            Self::Notify => "notify",
-            Self::Message => "message",
-            Self::Close => "close",
-            Self::Ask => "ask",
-            Self::Tag => "tag",
-            Self::Invite => "invite",
-            Self::Mail => "mail",
-            Self::Transcript => "transcript",
-            Self::Webhook => "webhook",
-            Self::Park => "park",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

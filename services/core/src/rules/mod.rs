@@ -35,6 +35,7 @@ use crate::time::{Millis, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use strum::{IntoStaticStr, VariantArray};
 
 /// For one site.
 pub const MAX_RULES: usize = 256;
@@ -45,8 +46,20 @@ pub const MAX_ACTIONS: usize = 8;
 pub const MAX_RULES_PER_CAUSE: usize = 8;
 pub const MAX_RULE_NAME_BYTES: usize = 80;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    IntoStaticStr,
+    VariantArray,
+)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum RuleTrigger {
     /// A page is open. The widget evaluates it.
     Visit,
@@ -76,37 +89,11 @@ pub enum RuleTrigger {
 }
 
 impl RuleTrigger {
-    pub const ALL: [Self; 12] = [
-        Self::Visit,
-        Self::Event,
-        Self::Started,
-        Self::Message,
-        Self::Answered,
-        Self::Unanswered,
-        Self::Late,
-        Self::Due,
-        Self::Closed,
-        Self::Rated,
-        Self::Hand,
-        Self::Alarm,
-    ];
+    pub const ALL: &[Self] = Self::VARIANTS;
 
     /// The name in the document and in the client protocol.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Visit => "visit",
-            Self::Event => "event",
-            Self::Started => "started",
-            Self::Message => "message",
-            Self::Answered => "answered",
-            Self::Unanswered => "unanswered",
-            Self::Late => "late",
-            Self::Due => "due",
-            Self::Closed => "closed",
-            Self::Rated => "rated",
-            Self::Hand => "hand",
-            Self::Alarm => "alarm",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

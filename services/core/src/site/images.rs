@@ -2,6 +2,7 @@
 
 use crate::ids::AgentId;
 use crate::site::schema::Format;
+use derive_more::Display;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -50,23 +51,14 @@ impl From<ImageId> for String {
     }
 }
 
-/// Selects a stored image.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+/// Selects a stored image. Its text is the key under which the image is stored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Display)]
 #[serde(rename_all = "snake_case")]
 pub enum ImageKey {
     /// An image that a document can name. Its content never changes.
     Uploaded(ImageId),
+    #[display("agent:{_0}")]
     AgentPicture(AgentId),
-}
-
-/// The text under which the image is stored.
-impl fmt::Display for ImageKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Uploaded(id) => id.fmt(f),
-            Self::AgentPicture(agent) => write!(f, "agent:{agent}"),
-        }
-    }
 }
 
 /// `None` unless the content begins like a PNG, JPEG or WebP file. These cannot contain scripts.

@@ -2,16 +2,19 @@
 //! because they do not matter for the choice of an agent.
 
 use crate::site::schema::Format;
+use derive_more::Display;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
 /// A language code such as `de`: two or three lower-case letters.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema)]
+#[derive(
+    Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema, Display, derive_more::Debug,
+)]
 #[serde(transparent)]
 #[schemars(transform = Format::Language)]
+#[debug("Language({_0})")]
 pub struct Language(Arc<str>);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -59,18 +62,6 @@ impl<'de> Deserialize<'de> for Language {
         Self::from_tag(&text)
             .filter(|language| *language.0 == *text)
             .ok_or_else(|| serde::de::Error::custom(InvalidLanguage(text)))
-    }
-}
-
-impl fmt::Display for Language {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl fmt::Debug for Language {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Language({})", self.0)
     }
 }
 

@@ -4,25 +4,31 @@ use super::record::{ConversationRecord, Episode, EpisodeEnd, RecordedOfferOutcom
 use crate::conversation::UnservedReason;
 use crate::ids::{AgentId, QueueId};
 use crate::time::{Millis, Timestamp};
+use strum::{EnumCount, EnumIter, IntoEnumIterator as _, IntoStaticStr};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, EnumCount, EnumIter, IntoStaticStr)]
 #[repr(usize)]
+#[strum(serialize_all = "snake_case")]
 pub enum CountStatistic {
     Arrivals,
     Served,
     Abandoned,
     Unserved,
+    #[strum(serialize = "in_target")]
     ServedInTarget,
     CountedForTarget,
     Transfers,
+    #[strum(serialize = "agents_lost")]
     AgentLosses,
     Offers,
     Declined,
     Missed,
     VisitorMessages,
     StaffMessages,
+    #[strum(serialize = "requeued")]
     Requeues,
     Resolved,
+    #[strum(serialize = "bot_only")]
     BotOnlyEpisodes,
     Rated,
     NpsAnswers,
@@ -35,36 +41,15 @@ pub enum CountStatistic {
 }
 
 impl CountStatistic {
-    /// The number of counts.
-    pub const VARIANT_COUNT: usize = Self::RatingSum as usize + 1;
-
     /// The counts that users see, with the names from the table in the module `statistics`.
-    pub const WITH_NAMES: [(&str, Self); 20] = [
-        ("arrivals", Self::Arrivals),
-        ("served", Self::Served),
-        ("abandoned", Self::Abandoned),
-        ("unserved", Self::Unserved),
-        ("in_target", Self::ServedInTarget),
-        ("counted_for_target", Self::CountedForTarget),
-        ("transfers", Self::Transfers),
-        ("agents_lost", Self::AgentLosses),
-        ("offers", Self::Offers),
-        ("declined", Self::Declined),
-        ("missed", Self::Missed),
-        ("visitor_messages", Self::VisitorMessages),
-        ("staff_messages", Self::StaffMessages),
-        ("requeued", Self::Requeues),
-        ("resolved", Self::Resolved),
-        ("bot_only", Self::BotOnlyEpisodes),
-        ("rated", Self::Rated),
-        ("nps_answers", Self::NpsAnswers),
-        ("promoters", Self::Promoters),
-        ("detractors", Self::Detractors),
-    ];
+    pub fn with_names() -> impl Iterator<Item = (&'static str, Self)> {
+        Self::iter().filter(|count| *count != Self::RatingSum).map(|count| (count.into(), count))
+    }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, EnumCount, EnumIter, IntoStaticStr)]
 #[repr(usize)]
+#[strum(serialize_all = "snake_case")]
 pub enum DurationStatistic {
     Wait,
     AbandonedAfter,
@@ -76,19 +61,10 @@ pub enum DurationStatistic {
 }
 
 impl DurationStatistic {
-    /// The number of durations.
-    pub const VARIANT_COUNT: usize = Self::RepeatedWait as usize + 1;
-
     /// With the names from the table in the module `statistics`.
-    pub const WITH_NAMES: [(&str, Self); Self::VARIANT_COUNT] = [
-        ("wait", Self::Wait),
-        ("abandoned_after", Self::AbandonedAfter),
-        ("first_response", Self::FirstResponse),
-        ("response", Self::Response),
-        ("handling", Self::Handling),
-        ("resolution", Self::Resolution),
-        ("repeated_wait", Self::RepeatedWait),
-    ];
+    pub fn with_names() -> impl Iterator<Item = (&'static str, Self)> {
+        Self::iter().map(|duration| (duration.into(), duration))
+    }
 }
 
 /// The parts of the configuration on which statistics depend.

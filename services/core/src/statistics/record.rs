@@ -82,6 +82,34 @@ pub struct Episode {
     pub follow_ups: Vec<(Timestamp, AgentId)>,
 }
 
+impl Episode {
+    /// An episode in which nothing has happened yet.
+    pub fn new(began_at: Timestamp, queue: QueueId) -> Self {
+        Self {
+            began_at,
+            queue,
+            first_assigned: None,
+            first_response: None,
+            ended: None,
+            assignments: Vec::new(),
+            repeated_waits: Vec::new(),
+            answers: Vec::new(),
+            offers: Vec::new(),
+            transfers: Vec::new(),
+            agent_losses: Vec::new(),
+            forced_releases: Vec::new(),
+            visitor_messages: 0,
+            staff_messages: Vec::new(),
+            rating: None,
+            nps: None,
+            agent_at_survey: None,
+            requeues: Vec::new(),
+            parkings: Vec::new(),
+            follow_ups: Vec::new(),
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EpisodeEnd {

@@ -158,28 +158,9 @@ impl RecordBuilder {
             self.begin_episode(at);
         }
         if let Some((began_at, visitor_messages)) = self.unqueued_episode.take() {
-            self.record.episodes.push(Episode {
-                began_at,
-                queue: queue.clone(),
-                first_assigned: None,
-                first_response: None,
-                ended: None,
-                assignments: Vec::new(),
-                repeated_waits: Vec::new(),
-                answers: Vec::new(),
-                offers: Vec::new(),
-                transfers: Vec::new(),
-                agent_losses: Vec::new(),
-                forced_releases: Vec::new(),
-                visitor_messages,
-                staff_messages: Vec::new(),
-                rating: None,
-                requeues: Vec::new(),
-                parkings: Vec::new(),
-                follow_ups: Vec::new(),
-                nps: None,
-                agent_at_survey: None,
-            });
+            self.record
+                .episodes
+                .push(Episode { visitor_messages, ..Episode::new(began_at, queue.clone()) });
             return;
         }
         let Some(episode) = self.unfinished_episode() else { return };

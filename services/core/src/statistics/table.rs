@@ -11,10 +11,12 @@ use crate::site::opening_hours::TIME_ZONES;
 use crate::time::{Millis, Timestamp};
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::str::FromStr;
+use strum::{EnumCount as _, EnumString};
 
 /// The dimensions by which statistics can be grouped.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, EnumString)]
+#[strum(serialize_all = "snake_case")]
+#[strum(parse_err_ty = UnknownDimensionError, parse_err_fn = unknown_dimension)]
 pub enum Dimension {
     Queue,
     /// By id.
@@ -37,22 +39,8 @@ pub enum Dimension {
 #[error("{0:?} is not one of queue, agent, tag, language, channel, hour, hour_of_day, day")]
 pub struct UnknownDimensionError(String);
 
-impl FromStr for Dimension {
-    type Err = UnknownDimensionError;
-
-    fn from_str(name: &str) -> Result<Self, UnknownDimensionError> {
-        Ok(match name {
-            "queue" => Self::Queue,
-            "agent" => Self::Agent,
-            "tag" => Self::Tag,
-            "language" => Self::Language,
-            "channel" => Self::Channel,
-            "hour" => Self::Hour,
-            "hour_of_day" => Self::HourOfDay,
-            "day" => Self::Day,
-            _ => return Err(UnknownDimensionError(name.to_owned())),
-        })
-    }
+fn unknown_dimension(name: &str) -> UnknownDimensionError {
+    UnknownDimensionError(name.to_owned())
 }
 
 /// Values of the dimensions, in their order; empty where there is none.
@@ -61,9 +49,9 @@ pub type RowKey = Vec<String>;
 /// The statistics of a group of episodes.
 #[derive(Debug, Clone, Default)]
 pub struct StatisticsRow {
-    counts: [u64; CountStatistic::VARIANT_COUNT],
+    counts: [u64; CountStatistic::COUNT],
     /// In milliseconds. Longer durations count as 49 days.
-    durations: [Vec<u32>; DurationStatistic::VARIANT_COUNT],
+    durations: [Vec<u32>; DurationStatistic::COUNT],
     busy_periods: Vec<BusyPeriod>,
 }
 

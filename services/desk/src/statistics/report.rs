@@ -99,12 +99,10 @@ fn row_to_proto(
     agent_concurrency: &AgentConcurrency,
     present_slot_millis: &BTreeMap<AgentId, u64>,
 ) -> v1::StatisticsRow {
-    let counts = CountStatistic::WITH_NAMES
-        .iter()
-        .map(|(name, c)| ((*name).into(), saturate_to_u32(row.count_of(*c))));
-    let durations = DurationStatistic::WITH_NAMES
-        .iter()
-        .map(|(name, span)| (*name, row.duration_distribution(*span)));
+    let counts = CountStatistic::with_names()
+        .map(|(name, c)| (name.into(), saturate_to_u32(row.count_of(c))));
+    let durations =
+        DurationStatistic::with_names().map(|(name, span)| (name, row.duration_distribution(span)));
     let durations = durations.filter(|(_, durations)| durations.count > 0);
     v1::StatisticsRow {
         key: key.to_vec(),

@@ -125,11 +125,6 @@ pub struct RouteDecision<'r> {
 }
 
 impl RouteConditions {
-    /// Whether the rule applies to every conversation.
-    pub fn matches_every_visit(&self) -> bool {
-        *self == Self::default()
-    }
-
     /// Returns the first condition that does not hold. `message` indexes `visit.text`.
     pub(crate) fn find_failed_condition(
         &self,

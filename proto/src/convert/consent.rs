@@ -1,8 +1,8 @@
-//! What a visitor has agreed to, and that what was said is gone.
+//! What a visitor has agreed to.
 
 use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
 use crate::v1;
-use frontdesk_core::conversation::{Consent, ErasedReason};
+use frontdesk_core::conversation::Consent;
 use frontdesk_core::site::privacy::ConsentText;
 
 /// To the wire.
@@ -30,23 +30,5 @@ pub fn consent_text_to_proto(consent: &ConsentText) -> v1::ConsentText {
             .map(|(tag, text)| (tag.to_owned(), text.to_owned()))
             .collect(),
         link: consent.link.to_string(),
-    }
-}
-
-/// To the wire.
-pub(crate) fn erased_reason_to_proto(erased_reason: ErasedReason) -> v1::Erased {
-    let reason = match erased_reason {
-        ErasedReason::Request => v1::ErasedReason::Request,
-        ErasedReason::Retention => v1::ErasedReason::Retention,
-    };
-    v1::Erased { reason: reason.into() }
-}
-
-/// From the wire.
-pub(crate) fn erased_reason_from_proto(erased: &v1::Erased) -> Result<ErasedReason, ConvertError> {
-    match erased.reason() {
-        v1::ErasedReason::Request => Ok(ErasedReason::Request),
-        v1::ErasedReason::Retention => Ok(ErasedReason::Retention),
-        v1::ErasedReason::Unspecified => Err(ConvertError::InvalidField("erased.reason")),
     }
 }

@@ -1,0 +1,89 @@
+//! The enums of `core` that the schema has under the same name. One table for each gives both
+//! directions, and the compiler checks that it lacks no variant of either side.
+
+use super::ConvertError;
+use crate::v1;
+use frontdesk_core::conversation::{
+    AlarmKind, ClosedReason, CustomerState, ErasedReason, OfferOutcome, QueuedReason,
+    ReleasedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
+};
+use frontdesk_core::presence::AgentStatus;
+use frontdesk_core::principal::{Audience, ParticipantKind};
+use frontdesk_core::rules::QuestionKind;
+use frontdesk_core::statistics::EpisodeEnd;
+use frontdesk_core::tickets::{FieldKind, Target};
+
+pub(super) trait WireEnum: Copy {
+    type Proto;
+
+    fn to_proto(self) -> Self::Proto;
+
+    /// `None` when unspecified.
+    fn from_proto(value: Self::Proto) -> Option<Self>;
+}
+
+pub(super) fn required_enum<T: WireEnum>(
+    value: T::Proto,
+    field: &'static str,
+) -> Result<T, ConvertError> {
+    T::from_proto(value).ok_or(ConvertError::InvalidField(field))
+}
+
+/// First come the variants with the same name on both sides. After a semicolon come those that
+/// `core` nests, as `NameOnTheWire = Variant(value)`.
+macro_rules! wire_enum {
+    ($name:ident: $($same:ident),+ $(; $($flat:ident = $nested:ident($value:path)),+)?) => {
+        impl WireEnum for $name {
+            type Proto = v1::$name;
+
+            fn to_proto(self) -> v1::$name {
+                match self {
+                    $(Self::$same => v1::$name::$same,)+
+                    $($(Self::$nested($value) => v1::$name::$flat,)+)?
+                }
+            }
+
+            fn from_proto(value: v1::$name) -> Option<Self> {
+                match value {
+                    v1::$name::Unspecified => None,
+                    $(v1::$name::$same => Some(Self::$same),)+
+                    $($(v1::$name::$flat => Some(Self::$nested($value)),)+)?
+                }
+            }
+        }
+    };
+}
+
+wire_enum!(AgentStatus: Online, Busy, Away, Offline);
+wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered, Abandoned, VisitorLost);
+wire_enum!(Audience: Public, Internal);
+wire_enum!(CustomerState: InProgress, YourTurn, Solved);
+wire_enum!(ErasedReason: Request, Retention);
+wire_enum!(FieldKind: Text, Number, Date, Choice);
+wire_enum!(OfferOutcome: Declined, Expired, Withdrawn);
+wire_enum!(ParticipantKind: Visitor, Agent, Supervisor, System, Bot);
+wire_enum!(QuestionKind: Choice, Text, Email, Phone, Stars, Score, Code);
+wire_enum!(ReleasedReason: Transferred, AgentLost, TakenOver, Forced);
+wire_enum!(SenderCheck: Verified, Unverified, Failed);
+wire_enum!(Target: Answer, Reply, Solve);
+wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
+wire_enum!(WakesOn: Time, Reply);
+wire_enum!(ClosedReason: ByVisitor, ByAgent, ByRule, VisitorLost, Blocked, Erased;
+    OutOfHours = Unserved(UnservedReason::OutOfHours),
+    QueueFull = Unserved(UnservedReason::QueueFull),
+    WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)
+);
+wire_enum!(EpisodeEnd: ByVisitor, ByStaff, VisitorLost;
+    OutOfHours = Unserved(UnservedReason::OutOfHours),
+    QueueFull = Unserved(UnservedReason::QueueFull),
+    WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)
+);
+wire_enum!(QueuedReason: Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
+    TransferReturned, Alarm, Rule, QuickReplies;
+    OutOfHours = Unserved(UnservedReason::OutOfHours),
+    QueueFull = Unserved(UnservedReason::QueueFull),
+    WaitedTooLong = Unserved(UnservedReason::WaitedTooLong),
+    WakeTime = Woken(WakeReason::Time),
+    VisitorReplied = Woken(WakeReason::VisitorReplied),
+    WokenByStaff = Woken(WakeReason::Staff)
+);
