@@ -14,7 +14,6 @@ mod command;
 mod command_rules;
 mod customer;
 mod delayed_rules;
-mod due_times;
 mod erase;
 mod event;
 mod guests;
@@ -33,8 +32,7 @@ mod summary;
 mod supervisor_commands;
 #[cfg(test)]
 mod tests;
-mod ticket_commands;
-mod ticket_state;
+mod ticket;
 mod transfer;
 mod unserved;
 
@@ -64,5 +62,5 @@ pub use questions::{AnswerInput, AskedQuestion, GivenAnswer, OfferedChoice, Ques
 pub use rule_state::{FiredRule, QuickReplyHold};
 pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;
-pub use ticket_state::TicketState;
+pub use ticket::TicketState;
 pub use unserved::{ContactStatus, QueueArrival};

@@ -12,7 +12,7 @@ use super::parking::Parking;
 use super::recent_messages::RecentMessageIds;
 use super::rule_reaction::is_rule_message_id;
 use super::rule_state::RuleState;
-use super::ticket_state::TicketState;
+use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
 use crate::matching::skills::Skills;

@@ -5,7 +5,7 @@ use super::customer::Customer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
 use super::state::{Conversation, ConversationPhase};
-use super::ticket_state::TicketState;
+use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
 use crate::matching::skills::Skills;

@@ -1,5 +1,8 @@
 //! The due times and fields of a conversation. They are computed from its events.
 
+mod commands;
+mod due_times;
+
 use super::event::{Event, EventBody, QueuedReason};
 use super::parking::WakesOn;
 use super::state::{Conversation, ConversationPhase};

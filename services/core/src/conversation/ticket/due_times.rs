@@ -4,9 +4,9 @@
 //! configuration therefore reaches a conversation when its clocks next change. On a site without
 //! targets a command must cost nothing here.
 
-use super::event::{Event, EventBody};
-use super::parking::{WakeReason, WakesOn};
-use super::state::Conversation;
+use crate::conversation::event::{Event, EventBody};
+use crate::conversation::parking::{WakeReason, WakesOn};
+use crate::conversation::state::Conversation;
 use crate::ids::QueueId;
 use crate::principal::Participant;
 use crate::queue::open_time_since;
@@ -17,7 +17,7 @@ use crate::time::{Millis, Timestamp};
 
 /// Everything in a conversation on which its due times depend.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct TargetClocks {
+pub(in crate::conversation) struct TargetClocks {
     queue: QueueId,
     /// `None` while the conversation is closed or in the quick replies.
     opened_at: Option<Timestamp>,
@@ -61,7 +61,10 @@ impl TargetClocks {
 
 impl Conversation {
     /// `None` if no due time can change.
-    pub(super) fn target_clocks(&self, engine: Option<&RuleEngine>) -> Option<TargetClocks> {
+    pub(in crate::conversation) fn target_clocks(
+        &self,
+        engine: Option<&RuleEngine>,
+    ) -> Option<TargetClocks> {
         let has_targets = engine.is_some_and(|engine| !engine.ticket_policy().targets.is_empty());
         (has_targets || !self.ticket.due_times.is_empty()).then(|| self.current_clocks())
     }
@@ -79,7 +82,7 @@ impl Conversation {
     }
 
     /// Appends `DueTimesChanged` if a command has changed the clocks. `before` is `None` for a start.
-    pub(super) fn update_due_times(
+    pub(in crate::conversation) fn update_due_times(
         &mut self,
         before: Option<&TargetClocks>,
         engine: Option<&RuleEngine>,
@@ -106,7 +109,10 @@ impl Conversation {
         Some(self.create_and_apply_event(Participant::system_participant(), body, now))
     }
 
-    pub(super) fn events_for_ended_timers(&self, now: Timestamp) -> Vec<EventBody> {
+    pub(in crate::conversation) fn events_for_ended_timers(
+        &self,
+        now: Timestamp,
+    ) -> Vec<EventBody> {
         let wake_time = self.phase.parking().and_then(|parking| parking.until);
         let woken = wake_time.filter(|at| *at <= now).and(self.event_for_waking(WakeReason::Time));
         let missed = self.ticket.unmissed_due_times().filter(|due| due.at <= now);

@@ -1,9 +1,9 @@
 //! Checks commands against the site's fields and named priorities.
 
-use super::command::{Command, CommandError};
-use super::event::EventBody;
-use super::rule_reaction::find_macro;
-use super::state::Conversation;
+use crate::conversation::command::{Command, CommandError};
+use crate::conversation::event::EventBody;
+use crate::conversation::rule_reaction::find_macro;
+use crate::conversation::state::Conversation;
 use crate::principal::{Participant, ParticipantKind};
 use crate::rules::{RuleAction, RuleEngine};
 use crate::tickets::{FieldValues, MAX_FIELDS};
@@ -12,7 +12,7 @@ use crate::tickets::{FieldValues, MAX_FIELDS};
 const MAX_STORED_FIELDS: usize = 2 * MAX_FIELDS;
 
 impl Conversation {
-    pub(super) fn events_for_fields(
+    pub(in crate::conversation) fn events_for_fields(
         &self,
         values: &FieldValues,
         engine: Option<&RuleEngine>,
@@ -39,7 +39,7 @@ impl Conversation {
         Ok(event.into_iter().collect())
     }
 
-    pub(super) fn check_ticket_policy(
+    pub(in crate::conversation) fn check_ticket_policy(
         &self,
         by: &Participant,
         command: &Command,
