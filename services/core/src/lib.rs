@@ -20,6 +20,8 @@ pub mod rules;
 pub mod search;
 pub mod site;
 pub mod statistics;
+#[cfg(test)]
+mod test_support;
 pub mod tickets;
 pub mod time;
 pub mod webhooks;

@@ -55,24 +55,18 @@ fn visitor_language_is_required_until_it_relaxes() {
     let candidates = [busy, candidate_speaking(2, &["en"])];
     let decision = run_round(&[german_request(Some(10), 995)], &candidates);
     assert_eq!((chosen_agents(&decision), decision.recheck_at), (vec![], Some(at_secs(1_005))));
-    assert_eq!(verdict_of(&decision, 0, 1), AgentVerdict::Rejected(AgentRejection::NoRoom));
-    assert_eq!(
-        verdict_of(&decision, 0, 2),
-        AgentVerdict::Rejected(AgentRejection::LanguageNotSpoken)
-    );
+    assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::NoRoom);
+    assert_eq!(rejection_of(&decision, 0, 2), AgentRejection::LanguageNotSpoken);
     assert_eq!(decision.traces[0].language, parse_language("de"));
+    assert_eq!(agents_chosen_for(&[german_request(Some(10), 990)], &candidates), [agent_id(2)]);
     assert_eq!(
-        chosen_agents(&run_round(&[german_request(Some(10), 990)], &candidates)),
-        [agent_id(2)]
-    );
-    assert_eq!(
-        chosen_agents(&run_round(&[german_request(None, 1)], &candidates)),
+        agents_chosen_for(&[german_request(None, 1)], &candidates),
         [],
         "the language rule never relaxes"
     );
     let mut unknown = german_request(None, 1);
     unknown.entry.language = None;
-    assert_eq!(chosen_agents(&run_round(&[unknown], &candidates)), [agent_id(2)]);
+    assert_eq!(agents_chosen_for(&[unknown], &candidates), [agent_id(2)]);
 }
 
 #[test]
@@ -83,10 +77,7 @@ fn language_that_nobody_speaks_is_not_required() {
         candidate_from_view(agent)
     };
     assert_eq!(
-        chosen_agents(&run_round(
-            &[german_request(None, 1_000)],
-            &[offline_speaker, free_candidate(2)]
-        )),
+        agents_chosen_for(&[german_request(None, 1_000)], &[offline_speaker, free_candidate(2)]),
         [agent_id(2)]
     );
 }
@@ -98,10 +89,7 @@ fn conversation_limit_per_agent_is_respected() {
     let requests = [waiting_request(1, 1), waiting_request(2, 2)];
     let decision = run_round(&requests, &[candidate_from_view(one.clone())]);
     assert_eq!(chosen_agents(&decision), [agent_id(1)]);
-    assert_eq!(
-        verdict_of(&decision, 1, 1),
-        AgentVerdict::Rejected(AgentRejection::AgentLimitReached)
-    );
+    assert_eq!(rejection_of(&decision, 1, 1), AgentRejection::AgentLimitReached);
     // Wrap-up counts, and so do slots that the agent's view does not show yet. A conversation of
     // another queue does not.
     let wraps_up = candidate_from_view(agent_with_conversation(
@@ -110,16 +98,16 @@ fn conversation_limit_per_agent_is_respected() {
         9,
         ReservationState::WrapUp(at_secs(2_000)),
     ));
-    assert_eq!(chosen_agents(&run_round(&requests, &[wraps_up])), []);
+    assert_eq!(agents_chosen_for(&requests, &[wraps_up]), []);
     let with_pending_slot = AgentCandidate {
         pending_slots: 1,
         pending_queues: vec![queue_id("sales")],
         ..candidate_from_view(one.clone())
     };
-    assert_eq!(chosen_agents(&run_round(&requests, &[with_pending_slot])), []);
+    assert_eq!(agents_chosen_for(&requests, &[with_pending_slot]), []);
     let with_other_queue =
         candidate_from_view(agent_with_conversation(one, "support", 9, ReservationState::Active));
-    assert_eq!(chosen_agents(&run_round(&requests, &[with_other_queue])), [agent_id(1)]);
+    assert_eq!(agents_chosen_for(&requests, &[with_other_queue]), [agent_id(1)]);
 }
 
 #[test]
@@ -136,10 +124,7 @@ fn conversation_limit_per_queue_is_respected() {
     ));
     let decision = run_round(&requests, &[busy, candidate_from_view(free())]);
     assert_eq!(chosen_agents(&decision), [agent_id(2)]);
-    assert_eq!(
-        verdict_of(&decision, 1, 2),
-        AgentVerdict::Rejected(AgentRejection::QueueLimitReached)
-    );
+    assert_eq!(rejection_of(&decision, 1, 2), AgentRejection::QueueLimitReached);
     let over = agent_with_conversation(
         agent_view(1, 1, 0, AgentStatus::Online),
         "sales",
@@ -147,11 +132,8 @@ fn conversation_limit_per_queue_is_respected() {
         ReservationState::WrapUp(at_secs(2_000)),
     );
     assert_eq!(
-        chosen_agents(&run_round(
-            &requests,
-            &[candidate_from_view(over), candidate_from_view(free())]
-        ))
-        .len(),
+        agents_chosen_for(&requests, &[candidate_from_view(over), candidate_from_view(free())])
+            .len(),
         2
     );
 }
@@ -170,7 +152,7 @@ fn round_robin_offers_in_turn() {
     let candidates =
         [candidate_assigned_at(1, 30), candidate_assigned_at(2, 10), candidate_assigned_at(3, 20)];
     let order = [2, 3, 1, 2].map(agent_id);
-    assert_eq!(chosen_agents(&run_round(&requests, &candidates)), order);
+    assert_eq!(agents_chosen_for(&requests, &candidates), order);
     // An agent with an open offer has had its turn.
     let open = candidate_from_view(agent_with_conversation(
         AgentView::clone(&candidates[1].agent),
@@ -178,10 +160,7 @@ fn round_robin_offers_in_turn() {
         9,
         ReservationState::Reserved(at_secs(2_000)),
     ));
-    assert_eq!(
-        chosen_agents(&run_round(&requests[..1], &[candidates[0].clone(), open])),
-        [agent_id(1)]
-    );
+    assert_eq!(agents_chosen_for(&requests[..1], &[candidates[0].clone(), open]), [agent_id(1)]);
 }
 
 #[test]
@@ -429,7 +408,7 @@ proptest! {
         // One more conversation comes each minute, with a priority of up to five minutes.
         loop {
             let now = at_secs(1_000_000 + rounds * 60);
-            let decision = run_matching_round(&waiting_requests, &[candidate_from_view(agent_view(1, 1, 0, AgentStatus::Online))], now);
+            let decision = run_matching_round(&waiting_requests, &[online_candidate(1, 1, 0)], now);
             let served = decision.assignments[0].conversation;
             if served == tested_conversation {
                 break;

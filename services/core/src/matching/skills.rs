@@ -172,19 +172,6 @@ impl SkillRequirements {
         &self.0
     }
 
-    /// The skills required after this waiting time; `None`: nothing is required. A step that no
-    /// available agent fulfils is skipped at once. The requirements of the last step stay.
-    pub fn skills_required_after(
-        &self,
-        waited: Millis,
-        somebody_has: impl Fn(&Skills) -> bool,
-    ) -> Option<&Skills> {
-        let current_step = self.0.iter().rposition(|step| step.after <= waited)?;
-        let remaining = &self.0[current_step..];
-        let step = remaining.iter().find(|step| somebody_has(&step.skills)).or(remaining.last())?;
-        Some(&step.skills)
-    }
-
     /// The waiting time after which the next step begins.
     pub fn next_step_after(&self, waited: Millis) -> Option<Millis> {
         self.0.iter().map(|step| step.after).find(|after| *after > waited)
@@ -207,22 +194,10 @@ impl From<SkillRequirements> for Vec<SkillRequirementStep> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use proptest::prelude::*;
-
-    fn skills(all: &[(&str, u8)]) -> Skills {
-        let one = |(name, level): &(&str, u8)| {
-            (name.parse().unwrap(), SkillLevel::try_from(*level).unwrap())
-        };
-        all.iter().map(one).collect()
-    }
+    use crate::test_support::skills;
 
     fn step(secs: u64, all: &[(&str, u8)]) -> SkillRequirementStep {
         SkillRequirementStep { after: Millis::from_secs(secs), skills: skills(all) }
-    }
-
-    fn sample_requirements() -> SkillRequirements {
-        let steps = vec![step(0, &[("tax", 4), ("de", 1)]), step(30, &[("tax", 2)]), step(90, &[])];
-        SkillRequirements::new(steps).unwrap()
     }
 
     #[test]
@@ -240,32 +215,11 @@ mod tests {
     }
 
     #[test]
-    fn requirements_relax_with_waiting_time() {
-        let requirements = sample_requirements();
-        let at = |secs| {
-            requirements.skills_required_after(Millis::from_secs(secs), |_| true).unwrap().clone()
-        };
-        assert_eq!(at(29), skills(&[("tax", 4), ("de", 1)]));
-        assert_eq!(at(30), skills(&[("tax", 2)]));
-        assert_eq!(at(9_000), Skills::default());
-        assert_eq!(
-            requirements.next_step_after(Millis::from_secs(30)),
-            Some(Millis::from_secs(90))
-        );
-        assert_eq!(requirements.next_step_after(Millis::from_secs(90)), None);
-    }
-
-    #[test]
-    fn unsatisfiable_step_is_skipped() {
-        let requirements = sample_requirements();
-        let novice = skills(&[("tax", 2)]);
-        let required_now =
-            requirements.skills_required_after(Millis::ZERO, |required| novice.satisfy(required));
-        assert_eq!(required_now, Some(&skills(&[("tax", 2)])));
-        assert_eq!(
-            requirements.skills_required_after(Millis::ZERO, |_| false),
-            Some(&Skills::default())
-        );
+    fn next_step_is_the_first_that_has_not_begun() {
+        let requirements = SkillRequirements::new(vec![step(0, &[]), step(30, &[]), step(90, &[])]);
+        let next_after =
+            |secs| requirements.as_ref().unwrap().next_step_after(Millis::from_secs(secs));
+        assert_eq!([30, 90].map(next_after), [Some(Millis::from_secs(90)), None]);
     }
 
     #[test]
@@ -279,42 +233,5 @@ mod tests {
         );
         let twice = SkillRequirements::new(vec![step(0, &[]), step(0, &[])]);
         assert_eq!(twice, Err(InvalidSkillRequirements::StepNotLater(2)));
-    }
-
-    fn any_skills() -> impl Strategy<Value = Skills> {
-        prop::collection::btree_map(0..4_u8, 1..=5_u8, 0..4).prop_map(|all| {
-            let named = |(n, l): (u8, u8)| {
-                (format!("s{n}").parse().unwrap(), SkillLevel::try_from(l).unwrap())
-            };
-            all.into_iter().map(named).collect()
-        })
-    }
-
-    proptest! {
-        /// An agent who is suitable for a conversation now is also suitable later.
-        #[test]
-        fn suitable_agent_stays_suitable(
-            first in any_skills(),
-            later in prop::collection::vec((1..40_u64, 0..4_u8), 0..5),
-            team in prop::collection::vec(any_skills(), 0..4),
-            times in (0..120_u64, 0..120_u64),
-        ) {
-            let mut steps = vec![SkillRequirementStep { after: Millis::ZERO, skills: first }];
-            for (gap, dropped) in later {
-                let last = steps.last().unwrap();
-                let dropped: SkillId = format!("s{dropped}").parse().unwrap();
-                let skills = last.skills.iter().filter(|(skill, _)| **skill != dropped);
-                let skills = skills.map(|(skill, level)| (skill.clone(), level)).collect();
-                steps.push(SkillRequirementStep { after: Millis::new(last.after.get() + gap), skills });
-            }
-            let requirements = SkillRequirements::new(steps).unwrap();
-            let somebody = |required: &Skills| team.iter().any(|has| has.satisfy(required));
-            let (early, late) = (times.0.min(times.1), times.0.max(times.1));
-            let required_after = |waited| requirements.skills_required_after(Millis::new(waited), somebody);
-            for has in &team {
-                let suits = |required: Option<&Skills>| required.is_none_or(|r| has.satisfy(r));
-                prop_assert!(!suits(required_after(early)) || suits(required_after(late)));
-            }
-        }
     }
 }

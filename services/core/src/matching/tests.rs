@@ -4,52 +4,20 @@ use super::*;
 use crate::conversation::{ContactStatus, QueueArrival, QueuedReason};
 use crate::ids::Seq;
 use crate::matching::skills::SkillRequirementStep;
-use crate::presence::AgentProfile;
 pub(super) use crate::presence::AgentStatus;
+pub(super) use crate::test_support::{agent_id, agent_view, at_secs, queue_id, skills};
 use uuid::Uuid;
-
-pub(super) fn at_secs(secs: u64) -> Timestamp {
-    Timestamp::from_millis(secs * 1_000)
-}
-
-pub(super) fn agent_id(id: u128) -> AgentId {
-    AgentId::from_uuid(Uuid::from_u128(id))
-}
-
-pub(super) fn queue_id(name: &str) -> QueueId {
-    name.parse().unwrap()
-}
-
-pub(super) fn agent_view(id: u128, capacity: u32, load: u32, status: AgentStatus) -> AgentView {
-    AgentView {
-        site: "shop".parse().unwrap(),
-        id: agent_id(id),
-        profile: AgentProfile {
-            name: "".into(),
-            capacity,
-            queues: vec![queue_id("sales")],
-            supervisor: false,
-            ..AgentProfile::default()
-        },
-        status,
-        status_reason: "".into(),
-        status_since: at_secs(0),
-        used_slots: load,
-        reservations: vec![],
-        idle_since: at_secs(0),
-        last_assigned_at: at_secs(0),
-        missed_offers: 0,
-        gateways: vec![("gw-1".parse().unwrap(), 1)],
-        revision: 1,
-    }
-}
 
 pub(super) fn candidate_from_view(view: AgentView) -> AgentCandidate {
     AgentCandidate::new(Arc::new(view))
 }
 
+pub(super) fn online_candidate(id: u128, capacity: u32, load: u32) -> AgentCandidate {
+    candidate_from_view(agent_view(id, capacity, load, AgentStatus::Online))
+}
+
 pub(super) fn free_candidate(id: u128) -> AgentCandidate {
-    candidate_from_view(agent_view(id, 3, 0, AgentStatus::Online))
+    online_candidate(id, 3, 0)
 }
 
 pub(super) fn waiting_request(id: u128, since: u64) -> MatchRequest {
@@ -87,14 +55,23 @@ pub(super) fn chosen_agents(decision: &MatchOutcome) -> Vec<AgentId> {
     decision.assignments.iter().map(|a| a.agent).collect()
 }
 
-pub(super) fn verdict_of(decision: &MatchOutcome, request: usize, agent: u128) -> AgentVerdict {
-    let found = decision.traces[request].candidates.iter().find(|c| c.0 == agent_id(agent));
-    found.unwrap().1
+pub(super) fn agents_chosen_for(
+    requests: &[MatchRequest],
+    candidates: &[AgentCandidate],
+) -> Vec<AgentId> {
+    chosen_agents(&run_round(requests, candidates))
+}
+
+pub(super) fn rejection_of(decision: &MatchOutcome, request: usize, agent: u128) -> AgentRejection {
+    match decision.traces[request].candidates.iter().find(|c| c.0 == agent_id(agent)) {
+        Some((_, AgentVerdict::Rejected(rejection))) => *rejection,
+        other => panic!("the agent was not rejected: {other:?}"),
+    }
 }
 
 #[test]
 fn highest_score_gets_the_only_slot() {
-    let one_slot = [candidate_from_view(agent_view(1, 1, 0, AgentStatus::Online))];
+    let one_slot = [online_candidate(1, 1, 0)];
     let decision = run_round(&[waiting_request(2, 20), waiting_request(1, 10)], &one_slot);
     assert_eq!(decision.assignments.len(), 1);
     assert_eq!(decision.assignments[0].conversation, waiting_request(1, 10).entry.conversation);
@@ -102,13 +79,13 @@ fn highest_score_gets_the_only_slot() {
 
 #[test]
 fn least_loaded_then_longest_idle_is_chosen() {
-    let half = candidate_from_view(agent_view(1, 4, 2, AgentStatus::Online));
-    let third = candidate_from_view(agent_view(2, 3, 1, AgentStatus::Online));
-    assert_eq!(chosen_agents(&run_round(&[waiting_request(1, 1)], &[half, third])), [agent_id(2)]);
+    let half = online_candidate(1, 4, 2);
+    let third = online_candidate(2, 3, 1);
+    assert_eq!(agents_chosen_for(&[waiting_request(1, 1)], &[half, third]), [agent_id(2)]);
     let mut fresh = agent_view(1, 3, 0, AgentStatus::Online);
     fresh.idle_since = at_secs(500);
     let candidates = [candidate_from_view(fresh), free_candidate(2)];
-    assert_eq!(chosen_agents(&run_round(&[waiting_request(1, 1)], &candidates)), [agent_id(2)]);
+    assert_eq!(agents_chosen_for(&[waiting_request(1, 1)], &candidates), [agent_id(2)]);
 }
 
 #[test]
@@ -135,18 +112,15 @@ fn returned_agent_gets_lost_conversation_again() {
         ..MatchingRules::default()
     });
     let offline = || candidate_from_view(agent_view(2, 3, 0, AgentStatus::Offline));
-    let online_with_load = |load| candidate_from_view(agent_view(2, 3, load, AgentStatus::Online));
+    let online_with_load = |load| online_candidate(2, 3, load);
     // While the agent is offline, another agent takes the conversation. After signing in again, the
     // previous agent comes first.
     assert_eq!(
-        chosen_agents(&run_round(std::slice::from_ref(&lost), &[free_candidate(1), offline()])),
+        agents_chosen_for(std::slice::from_ref(&lost), &[free_candidate(1), offline()]),
         [agent_id(1)]
     );
     assert_eq!(
-        chosen_agents(&run_round(
-            std::slice::from_ref(&lost),
-            &[free_candidate(1), online_with_load(2)]
-        )),
+        agents_chosen_for(std::slice::from_ref(&lost), &[free_candidate(1), online_with_load(2)]),
         [agent_id(2)]
     );
     // For 20 s the conversation waits for this agent, even without free slots.
@@ -162,11 +136,9 @@ fn returned_agent_gets_lost_conversation_again() {
 fn previous_agent_with_free_slots_is_preferred() {
     let mut request = waiting_request(1, 1);
     request.entry.previous_agent = Some(agent_id(2));
-    let busy = |load| {
-        [free_candidate(1), candidate_from_view(agent_view(2, 3, load, AgentStatus::Online))]
-    };
-    assert_eq!(chosen_agents(&run_round(std::slice::from_ref(&request), &busy(2))), [agent_id(2)]);
-    assert_eq!(chosen_agents(&run_round(&[request], &busy(3))), [agent_id(1)]);
+    let busy = |load| [free_candidate(1), online_candidate(2, 3, load)];
+    assert_eq!(agents_chosen_for(std::slice::from_ref(&request), &busy(2)), [agent_id(2)]);
+    assert_eq!(agents_chosen_for(&[request], &busy(3)), [agent_id(1)]);
 }
 
 #[test]
@@ -180,10 +152,7 @@ fn returning_visitor_waits_for_previous_agent() {
     let with = |status| [free_candidate(1), candidate_from_view(agent_view(2, 3, 3, status))];
     let decision = run_round(std::slice::from_ref(&request), &with(AgentStatus::Online));
     assert_eq!((chosen_agents(&decision), decision.recheck_at), (vec![], Some(at_secs(1_010))));
-    assert_eq!(
-        verdict_of(&decision, 0, 1),
-        AgentVerdict::Rejected(AgentRejection::HeldForPrevious)
-    );
+    assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::HeldForPrevious);
     let decision_when_offline =
         run_round(std::slice::from_ref(&request), &with(AgentStatus::Offline));
     assert_eq!(
@@ -193,12 +162,6 @@ fn returning_visitor_waits_for_previous_agent() {
     );
     let later = run_matching_round(&[request], &with(AgentStatus::Online), at_secs(1_010));
     assert_eq!(chosen_agents(&later), [agent_id(1)]);
-}
-
-pub(super) fn skills(all: &[(&str, u8)]) -> Skills {
-    let skill_level =
-        |(name, level): &(&str, u8)| (name.parse().unwrap(), (*level).try_into().unwrap());
-    all.iter().map(skill_level).collect()
 }
 
 fn skilled_candidate(id: u128, load: u32, has: &[(&str, u8)]) -> AgentCandidate {
@@ -228,7 +191,7 @@ fn transfer_skills_do_not_relax() {
     assert_eq!(chosen_agents(&decision), [], "the last step still requires tax");
     assert_eq!(decision.traces[0].required_skills, skills(&[("tax", 1), ("law", 2)]));
     asks.rules = Arc::default();
-    assert_eq!(chosen_agents(&run_round(&[asks], &candidates)), [agent_id(2)]);
+    assert_eq!(agents_chosen_for(&[asks], &candidates), [agent_id(2)]);
 }
 
 #[test]
@@ -237,12 +200,12 @@ fn skill_levels_relax_over_time() {
     let candidates = [full_expert, skilled_candidate(2, 0, &[("tax", 1)]), free_candidate(3)];
     let decision = run_round(&[tax_request(995, SelectionPolicy::LeastLoaded)], &candidates);
     assert_eq!((chosen_agents(&decision), decision.recheck_at), (vec![], Some(at_secs(1_005))));
-    assert_eq!(verdict_of(&decision, 0, 1), AgentVerdict::Rejected(AgentRejection::NoRoom));
-    assert_eq!(verdict_of(&decision, 0, 2), AgentVerdict::Rejected(AgentRejection::Unskilled));
+    assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::NoRoom);
+    assert_eq!(rejection_of(&decision, 0, 2), AgentRejection::Unskilled);
     assert_eq!(decision.traces[0].required_skills, skills(&[("tax", 3)]));
     let later = run_round(&[tax_request(990, SelectionPolicy::LeastLoaded)], &candidates);
     assert_eq!(chosen_agents(&later), [agent_id(2)]);
-    assert_eq!(verdict_of(&later, 0, 3), AgentVerdict::Rejected(AgentRejection::Unskilled));
+    assert_eq!(rejection_of(&later, 0, 3), AgentRejection::Unskilled);
 }
 
 #[test]
@@ -251,7 +214,7 @@ fn unfulfillable_skill_step_is_skipped() {
     away.profile.skills = skills(&[("tax", 5)]);
     let candidates = [candidate_from_view(away), skilled_candidate(2, 0, &[("tax", 1)])];
     assert_eq!(
-        chosen_agents(&run_round(&[tax_request(1_000, SelectionPolicy::LeastLoaded)], &candidates)),
+        agents_chosen_for(&[tax_request(1_000, SelectionPolicy::LeastLoaded)], &candidates),
         [agent_id(2)]
     );
 }
@@ -260,7 +223,7 @@ fn unfulfillable_skill_step_is_skipped() {
 fn best_proficiency_policy_prefers_experts() {
     let candidates =
         [skilled_candidate(1, 0, &[("tax", 3)]), skilled_candidate(2, 2, &[("tax", 5)])];
-    let first = |policy| chosen_agents(&run_round(&[tax_request(1_000, policy)], &candidates));
+    let first = |policy| agents_chosen_for(&[tax_request(1_000, policy)], &candidates);
     assert_eq!(first(SelectionPolicy::BestProficiency), [agent_id(2)]);
     assert_eq!(first(SelectionPolicy::LeastLoaded), [agent_id(1)]);
 }
@@ -273,7 +236,7 @@ fn agents_who_list_the_queue_first_are_preferred() {
         candidate_from_view(agent)
     };
     let candidates = [serving(1, 0, &["support", "sales"]), serving(2, 2, &["sales", "support"])];
-    assert_eq!(chosen_agents(&run_round(&[waiting_request(1, 1)], &candidates)), [agent_id(2)]);
+    assert_eq!(agents_chosen_for(&[waiting_request(1, 1)], &candidates), [agent_id(2)]);
 }
 
 #[test]
@@ -286,12 +249,12 @@ fn transfer_waits_for_named_agent_until_timeout() {
     let decision = run_round(std::slice::from_ref(&meant), &full);
     assert_eq!(chosen_agents(&decision), []);
     assert_eq!(decision.recheck_at, Some(at_secs(1_060)));
-    assert_eq!(verdict_of(&decision, 0, 1), AgentVerdict::Rejected(AgentRejection::HeldForTarget));
-    assert_eq!(verdict_of(&decision, 0, 2), AgentVerdict::Rejected(AgentRejection::NoRoom));
+    assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::HeldForTarget);
+    assert_eq!(rejection_of(&decision, 0, 2), AgentRejection::NoRoom);
 
     elsewhere.used_slots = 0;
     let room = [free_candidate(1), candidate_from_view(elsewhere)];
-    assert_eq!(chosen_agents(&run_round(std::slice::from_ref(&meant), &room)), [agent_id(2)]);
+    assert_eq!(agents_chosen_for(std::slice::from_ref(&meant), &room), [agent_id(2)]);
     let later = run_matching_round(&[meant], &full, at_secs(1_060));
     assert_eq!(chosen_agents(&later), [agent_id(1)]);
 }
@@ -302,7 +265,7 @@ fn transfer_does_not_wait_for_offline_agent() {
     request.entry.reserved_for = Some((agent_id(2), at_secs(1_060)));
     let candidates =
         [free_candidate(1), candidate_from_view(agent_view(2, 3, 0, AgentStatus::Offline))];
-    assert_eq!(chosen_agents(&run_round(&[request], &candidates)), [agent_id(1)]);
+    assert_eq!(agents_chosen_for(&[request], &candidates), [agent_id(1)]);
 }
 
 #[test]
@@ -312,9 +275,9 @@ fn refusing_agent_is_asked_again_last_and_later() {
     let decision =
         run_round(std::slice::from_ref(&request), &[free_candidate(1), free_candidate(2)]);
     assert_eq!(chosen_agents(&decision), [agent_id(2)]);
-    assert_eq!(verdict_of(&decision, 0, 1), AgentVerdict::Rejected(AgentRejection::Excluded));
+    assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::Excluded);
 
-    let full = candidate_from_view(agent_view(2, 3, 3, AgentStatus::Online));
+    let full = online_candidate(2, 3, 3);
     let decision = run_round(std::slice::from_ref(&request), &[free_candidate(1), full]);
     assert_eq!(
         chosen_agents(&decision),
@@ -324,13 +287,13 @@ fn refusing_agent_is_asked_again_last_and_later() {
 
     let away = candidate_from_view(agent_view(2, 3, 0, AgentStatus::Away));
     let alone = [free_candidate(1), away];
-    assert_eq!(chosen_agents(&run_round(std::slice::from_ref(&request), &alone)), [agent_id(1)]);
+    assert_eq!(agents_chosen_for(std::slice::from_ref(&request), &alone), [agent_id(1)]);
 
     request.ask_again_at = Some(at_secs(1_005));
     let decision = run_round(&[request], &alone);
     assert_eq!(chosen_agents(&decision), []);
     assert_eq!(decision.recheck_at, Some(at_secs(1_005)));
-    assert_eq!(verdict_of(&decision, 0, 1), AgentVerdict::Rejected(AgentRejection::AskedJustNow));
+    assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::AskedJustNow);
 }
 
 #[test]
@@ -339,7 +302,7 @@ fn agent_with_oldest_refusal_is_asked_first() {
     refused.entry.excluded_agents = vec![agent_id(2), agent_id(1)];
     refused.entry.previous_agent = Some(agent_id(1));
     assert_eq!(
-        chosen_agents(&run_round(&[refused], &[free_candidate(1), free_candidate(2)])),
+        agents_chosen_for(&[refused], &[free_candidate(1), free_candidate(2)]),
         [agent_id(2)]
     );
 }
@@ -349,17 +312,17 @@ fn light_conversations_do_not_starve_heavy_one() {
     let mut heavy = waiting_request(1, 1);
     heavy.entry.weight = 3;
     let light = waiting_request(2, 2);
-    let candidates = [candidate_from_view(agent_view(1, 3, 1, AgentStatus::Online))];
+    let candidates = [online_candidate(1, 3, 1)];
     let decision = run_round(&[heavy.clone(), light.clone()], &candidates);
     assert_eq!(chosen_agents(&decision), []);
     // A conversation that fits nowhere does not block the others.
     heavy.entry.weight = 4;
-    assert_eq!(chosen_agents(&run_round(&[heavy, light], &candidates)), [agent_id(1)]);
+    assert_eq!(agents_chosen_for(&[heavy, light], &candidates), [agent_id(1)]);
 }
 
 #[test]
 fn pending_slots_count_as_taken() {
     let mut taken = free_candidate(1);
     taken.pending_slots = 3;
-    assert_eq!(chosen_agents(&run_round(&[waiting_request(1, 1)], &[taken])), []);
+    assert_eq!(agents_chosen_for(&[waiting_request(1, 1)], &[taken]), []);
 }

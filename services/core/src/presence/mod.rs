@@ -29,5 +29,5 @@ pub use command::{
 };
 pub use founding::{FoundingProgress, FoundingStep, next_founding_step};
 pub use placement::{PlacedBy, RoleShard, ShardMove, ShardPlacement};
-pub use plan::{count_shards_by_owner, plan_placement};
+pub use plan::plan_placement;
 pub use state::PresenceState;

@@ -7,7 +7,7 @@ use super::command::PresenceAction;
 use super::limits::{MAX_MOVING_SHARDS, SHARD_RELEASE_TIMEOUT};
 use super::placement::{PlacedBy, RoleShard, ShardPlacement};
 use super::state::PresenceState;
-use crate::cluster::shard::{SHARD_COUNT, ShardId};
+use crate::cluster::shard::ShardId;
 use crate::ids::NodeId;
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
@@ -170,14 +170,4 @@ impl<'s> PlacementPlanner<'s> {
 /// The owner after the move, if there is one.
 fn owner_after_move(placement: &ShardPlacement) -> &NodeId {
     placement.pending_move.as_ref().map_or(&placement.owner, |m| &m.to)
-}
-
-/// The number of shards of each owner, for display.
-pub fn count_shards_by_owner(state: &PresenceState, role: NodeRole) -> BTreeMap<NodeId, usize> {
-    let mut counts = BTreeMap::new();
-    for (_, placement) in state.all_placements().filter(|(place, _)| place.role == role) {
-        *counts.entry(placement.owner.clone()).or_insert(0) += 1;
-    }
-    debug_assert!(counts.values().sum::<usize>() <= usize::from(SHARD_COUNT));
-    counts
 }

@@ -1,23 +1,17 @@
 //! Tests when alarms are due. Also checks that the schedule misses none and does not ask owners
 //! more often than necessary.
 
-use super::tests::{at, build_summary, conversation, offered, queue};
+use super::tests::{ann, assigned, at, build_summary, conversation, offered, queue, waiting};
 use super::*;
 use crate::conversation::{
     AlarmKind, AlarmTracker, ConversationPhase, ConversationSummary, PendingTransfer, RaisedAlarm,
     RaisedAlarmWithTime, VisitorConnection,
 };
-use crate::ids::{AgentId, ConversationId, Seq};
-use crate::principal::Participant;
+use crate::ids::{ConversationId, Seq};
 use crate::rules::RuleAction;
 use crate::site::opening_hours::OpeningHours;
 use crate::time::{Millis, Timestamp};
 use proptest::prelude::*;
-use uuid::Uuid;
-
-fn ann() -> AgentId {
-    AgentId::from_uuid(Uuid::from_u128(1))
-}
 
 fn alarm_rule(kind: AlarmKind, after: u64) -> AlarmRule {
     AlarmRule { kind, after: Some(Millis::from_secs(after)), actions: vec![RuleAction::Notify] }
@@ -32,13 +26,6 @@ fn alarm_settings(rules: &[AlarmRule]) -> QueueAlarmSettings<'_> {
         return_transfer_after,
         hours: None,
         sends_mail: true,
-    }
-}
-
-fn assigned(since: u64) -> ConversationPhase {
-    ConversationPhase::Assigned {
-        agent: Participant::agent_participant(ann(), "Ann"),
-        since: at(since),
     }
 }
 
@@ -66,6 +53,19 @@ fn assess_at(
     (due_actions.into_iter().map(name).collect(), next_check_at.map(|at| at.as_millis() / 1_000))
 }
 
+/// With the usual settings, while an agent is available.
+fn assess_rules(
+    observed: &ObservedConversation,
+    rules: &[AlarmRule],
+    now: u64,
+) -> (Vec<String>, Option<u64>) {
+    assess_at(observed, &alarm_settings(rules), true, now)
+}
+
+fn raises_alarm(due: &[(ConversationId, Vec<DueAction>)]) -> bool {
+    matches!(due[0].1[..], [DueAction::RaiseAlarm(_)])
+}
+
 fn no_action(next: Option<u64>) -> (Vec<String>, Option<u64>) {
     (vec![], next)
 }
@@ -77,19 +77,16 @@ fn single_action(due: &str) -> (Vec<String>, Option<u64>) {
 #[test]
 fn late_and_long_waits_have_separate_limits() {
     let rules = [alarm_rule(AlarmKind::AnswerOverdue, 0), alarm_rule(AlarmKind::LongWait, 90)];
-    let observed = ObservedConversation::new(
-        &build_summary(1, 1, "sales", 100, ConversationPhase::Waiting),
-        at(100),
-    );
-    assert_eq!(assess_at(&observed, &alarm_settings(&rules), true, 159), no_action(Some(160)));
-    let (due, next) = assess_at(&observed, &alarm_settings(&rules), true, 160);
+    let observed = ObservedConversation::new(&waiting(1, 100), at(100));
+    assert_eq!(assess_rules(&observed, &rules, 159), no_action(Some(160)));
+    let (due, next) = assess_rules(&observed, &rules, 160);
     assert_eq!((&*due, next), (&["answer_overdue since 100".to_owned()][..], Some(190)));
-    assert_eq!(assess_at(&observed, &alarm_settings(&rules), true, 190).0.len(), 2);
+    assert_eq!(assess_rules(&observed, &rules, 190).0.len(), 2);
     let no_target = QueueAlarmSettings { answer_within: None, ..alarm_settings(&rules[..1]) };
     assert_eq!(assess_at(&observed, &no_target, true, 999), no_action(None));
     let taken =
         ObservedConversation::new(&build_summary(1, 2, "sales", 100, assigned(110)), at(110));
-    assert_eq!(assess_at(&taken, &alarm_settings(&rules), true, 999), no_action(None));
+    assert_eq!(assess_rules(&taken, &rules, 999), no_action(None));
 }
 
 #[test]
@@ -103,15 +100,12 @@ fn raised_alarm_is_not_raised_again() {
         actions: vec![],
     };
     let raised = vec![RaisedAlarmWithTime { alarm, at: at(190) }];
-    let mut summary = build_summary(1, 1, "sales", 100, ConversationPhase::Waiting);
+    let mut summary = waiting(1, 100);
     summary.alarm_tracker.raised_alarms = raised;
     let observed = ObservedConversation::new(&summary, at(100));
-    assert_eq!(assess_at(&observed, &alarm_settings(&rules), true, 999), no_action(None));
+    assert_eq!(assess_rules(&observed, &rules, 999), no_action(None));
     let longer = [alarm_rule(AlarmKind::LongWait, 200)];
-    assert_eq!(
-        assess_at(&observed, &alarm_settings(&longer), true, 300),
-        single_action("long_wait since 100")
-    );
+    assert_eq!(assess_rules(&observed, &longer, 300), single_action("long_wait since 100"));
 }
 
 #[test]
@@ -122,16 +116,13 @@ fn move_waits_while_an_offer_is_open() {
     let rules = [moves];
     let offered_conversation =
         ObservedConversation::new(&build_summary(1, 1, "sales", 100, offered()), at(100));
-    assert_eq!(
-        assess_at(&offered_conversation, &alarm_settings(&rules), true, 500),
-        no_action(None)
-    );
+    assert_eq!(assess_rules(&offered_conversation, &rules, 500), no_action(None));
     let waiting_conversation = ObservedConversation::new(
         &build_summary(1, 2, "sales", 100, ConversationPhase::Waiting),
         at(100),
     );
     assert_eq!(
-        assess_at(&waiting_conversation, &alarm_settings(&rules), true, 500),
+        assess_rules(&waiting_conversation, &rules, 500),
         single_action("long_wait since 100")
     );
 }
@@ -143,10 +134,7 @@ fn waits_count_only_opening_hours() {
     let rules = [alarm_rule(AlarmKind::LongWait, 600)];
     let plan = QueueAlarmSettings { hours: Some(&hours), ..alarm_settings(&rules) };
     // The Unix epoch was a Thursday. The queue opens at one o'clock for ten minutes.
-    let observed = ObservedConversation::new(
-        &build_summary(1, 1, "sales", 100, ConversationPhase::Waiting),
-        at(100),
-    );
+    let observed = ObservedConversation::new(&waiting(1, 100), at(100));
     assert_eq!(assess_at(&observed, &plan, true, 200), no_action(Some(4_200)));
     assert_eq!(assess_at(&observed, &plan, true, 4_199), no_action(Some(4_200)));
     assert_eq!(assess_at(&observed, &plan, true, 4_200), single_action("long_wait since 100"));
@@ -185,57 +173,40 @@ fn visitor_connection_is_checked_only_when_due() {
         &build_summary(1, 5, "sales", 0, ConversationPhase::Waiting),
         at(100),
     );
-    assert_eq!(assess_at(&observed, &alarm_settings(&rules), true, 100), no_action(Some(160)));
-    assert_eq!(
-        assess_at(&observed, &alarm_settings(&rules), true, 160),
-        single_action("ask owner")
-    );
+    assert_eq!(assess_rules(&observed, &rules, 100), no_action(Some(160)));
+    assert_eq!(assess_rules(&observed, &rules, 160), single_action("ask owner"));
     let set_connection = |sight: &mut ObservedConversation, seen, now| {
         sight.alarm_inputs.alarm_tracker.visitor_connection = seen;
         sight.connection_checked_at = Some(at(now));
     };
     set_connection(&mut observed, Some(VisitorConnection::Connected), 160);
-    assert_eq!(assess_at(&observed, &alarm_settings(&rules), true, 160), no_action(Some(220)));
-    assert_eq!(
-        assess_at(&observed, &alarm_settings(&rules), true, 220),
-        single_action("ask owner")
-    );
+    assert_eq!(assess_rules(&observed, &rules, 160), no_action(Some(220)));
+    assert_eq!(assess_rules(&observed, &rules, 220), single_action("ask owner"));
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 220);
-    assert_eq!(assess_at(&observed, &alarm_settings(&rules), true, 220), no_action(Some(260)));
+    assert_eq!(assess_rules(&observed, &rules, 220), no_action(Some(260)));
     assert_eq!(
-        assess_at(&observed, &alarm_settings(&rules), true, 260),
+        assess_rules(&observed, &rules, 260),
         single_action("ask owner"),
         "the visitor may have returned"
     );
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 261);
-    assert_eq!(
-        assess_at(&observed, &alarm_settings(&rules), true, 261),
-        single_action("visitor_lost since 200")
-    );
+    assert_eq!(assess_rules(&observed, &rules, 261), single_action("visitor_lost since 200"));
     rules[0].actions = vec![RuleAction::Close];
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Requested;
-    assert_ne!(assess_at(&observed, &alarm_settings(&rules), true, 999), no_action(None));
+    assert_ne!(assess_rules(&observed, &rules, 999), no_action(None));
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Provided;
-    assert_eq!(
-        assess_at(&observed, &alarm_settings(&rules), true, 999),
-        no_action(None),
-        "a notification is allowed"
-    );
+    assert_eq!(assess_rules(&observed, &rules, 999), no_action(None), "a notification is allowed");
 }
 
 #[test]
 fn transfer_returns_when_its_agent_is_available() {
     let mut summary = build_summary(1, 5, "sales", 0, ConversationPhase::Waiting);
-    let by = Participant::agent_participant(ann(), "Ann");
     let pending_transfer =
-        PendingTransfer { from_agent: by, from_queue: queue("tax"), at: at(100) };
+        PendingTransfer { from_agent: ann(), from_queue: queue("tax"), at: at(100) };
     summary.alarm_tracker.pending_transfer = Some(Box::new(pending_transfer));
     let observed = ObservedConversation::new(&summary, at(100));
-    assert_eq!(assess_at(&observed, &alarm_settings(&[]), true, 219), no_action(Some(220)));
-    assert_eq!(
-        assess_at(&observed, &alarm_settings(&[]), true, 220),
-        single_action("return of 100")
-    );
+    assert_eq!(assess_rules(&observed, &[], 219), no_action(Some(220)));
+    assert_eq!(assess_rules(&observed, &[], 220), single_action("return of 100"));
     assert_eq!(
         assess_at(&observed, &alarm_settings(&[]), false, 220),
         no_action(Some(235)),
@@ -243,7 +214,7 @@ fn transfer_returns_when_its_agent_is_available() {
     );
     summary.phase = offered();
     let observed = ObservedConversation::new(&summary, at(100));
-    assert_eq!(assess_at(&observed, &alarm_settings(&[]), true, 999), no_action(None));
+    assert_eq!(assess_rules(&observed, &[], 999), no_action(None));
 }
 
 fn take_due_actions(
@@ -258,24 +229,18 @@ fn take_due_actions(
 fn failed_action_is_checked_and_retried() {
     let rules = [alarm_rule(AlarmKind::AnswerOverdue, 0)];
     let mut schedule = AlarmSchedule::default();
-    let summary = build_summary(1, 1, "sales", 100, ConversationPhase::Waiting);
+    let summary = waiting(1, 100);
     schedule.apply_summary(&summary, at(100));
     assert_eq!(take_due_actions(&mut schedule, &rules, 100), []);
     assert_eq!(schedule.next_due_time(), Some(at(160)));
-    assert!(matches!(
-        &*take_due_actions(&mut schedule, &rules, 160)[0].1,
-        [DueAction::RaiseAlarm(_)]
-    ));
+    assert!(raises_alarm(&take_due_actions(&mut schedule, &rules, 160)));
     assert_eq!(take_due_actions(&mut schedule, &rules, 161), []);
     assert_eq!(
         take_due_actions(&mut schedule, &rules, 165),
         [(summary.id, vec![DueAction::AskOwner])]
     );
     schedule.apply_owner_answer(&summary, at(165));
-    assert!(matches!(
-        &*take_due_actions(&mut schedule, &rules, 165)[0].1,
-        [DueAction::RaiseAlarm(_)]
-    ));
+    assert!(raises_alarm(&take_due_actions(&mut schedule, &rules, 165)));
     schedule.apply_summary(&build_summary(1, 2, "sales", 100, assigned(166)), at(166));
     assert_eq!(take_due_actions(&mut schedule, &rules, 999), []);
     schedule.apply_summary(&summary, at(999));
@@ -293,10 +258,7 @@ fn abandoned_conversation_is_scheduled_for_a_while() {
     let mut summary = build_summary(1, 2, "sales", 100, ConversationPhase::Closed { at: at(200) });
     summary.alarm_tracker.abandoned_at = Some(at(200));
     schedule.apply_summary(&summary, at(200));
-    assert!(matches!(
-        &*take_due_actions(&mut schedule, &rules, 200)[0].1,
-        [DueAction::RaiseAlarm(_)]
-    ));
+    assert!(raises_alarm(&take_due_actions(&mut schedule, &rules, 200)));
     assert!(schedule.next_due_time().is_some());
     assert_eq!(take_due_actions(&mut schedule, &rules, 800).len(), 1);
     assert_eq!(schedule.next_due_time(), None, "the alarm is no longer retried");
@@ -310,10 +272,7 @@ fn due_actions_are_limited_per_call() {
     let rules = [alarm_rule(AlarmKind::AnswerOverdue, 0)];
     let mut schedule = AlarmSchedule::default();
     for id in 1..=5 {
-        schedule.apply_summary(
-            &build_summary(id, 1, "sales", 100, ConversationPhase::Waiting),
-            at(100),
-        );
+        schedule.apply_summary(&waiting(id, 100), at(100));
     }
     let mut take_count = |most| {
         schedule.take_due_actions(at(500), most, |_| Some(alarm_settings(&rules)), |_| true).len()
@@ -415,7 +374,7 @@ proptest! {
             alarm_rule(AlarmKind::Unanswered, 20),
             alarm_rule(AlarmKind::VisitorLost, 40),
         ];
-        let summary = build_summary(1, 1, "sales", 0, ConversationPhase::Waiting);
+        let summary = waiting(1, 0);
         let mut owner = SimulatedOwner { summary, connected: true, away_since: at(0) };
         let mut schedule = AlarmSchedule::default();
         schedule.apply_summary(&owner.summary, at(0));

@@ -1,11 +1,10 @@
 //! Tests which conversations a queue does not serve: single cases, and a comparison with a simple
 //! count.
 
-use super::tests::{NO_PRIORITY, at, build_summary, conversation, offered, queue};
+use super::tests::{at, build_summary, conversation, offered, queue, queues_with, waiting};
 use super::*;
 use crate::conversation::{
-    ContactStatus, ConversationPhase, ConversationSummary, QueueArrival, QueuedReason,
-    UnservedAction, UnservedReason,
+    ContactStatus, ConversationSummary, QueueArrival, QueuedReason, UnservedAction, UnservedReason,
 };
 use crate::site::opening_hours::OpeningHours;
 use crate::time::Millis;
@@ -16,18 +15,6 @@ fn hours() -> OpeningHours {
     let mut hours = OpeningHours::new("UTC").unwrap();
     hours.set_weekday_shifts("thu", &["01:00-02:00"]).unwrap();
     hours
-}
-
-fn site_queues(all: &[ConversationSummary]) -> SiteQueues {
-    let mut site_queues = SiteQueues::default();
-    for summary in all {
-        site_queues.apply_summary(summary, NO_PRIORITY);
-    }
-    site_queues
-}
-
-fn waiting(id: u128, since: u64) -> ConversationSummary {
-    build_summary(id, 1, "sales", since, ConversationPhase::Waiting)
 }
 
 fn arrived(id: u128, since: u64, reason: QueuedReason) -> ConversationSummary {
@@ -48,7 +35,7 @@ fn late_arrivals_find_the_queue_full() {
     let limits = QueueLimits { max_waiting: Some(2), ..QueueLimits::NONE };
     let offered = build_summary(1, 1, "sales", 10, offered());
     let lost = arrived(4, 40, QueuedReason::AgentLost);
-    let site_queues = site_queues(&[offered, waiting(2, 20), waiting(3, 30), lost]);
+    let site_queues = queues_with(&[offered, waiting(2, 20), waiting(3, 30), lost]);
     let entries = [(conversation(3), UnservedReason::QueueFull, UnservedAction::CloseWithForm)];
     assert_eq!(find_unserved(&site_queues, &limits, None, 50).entries, entries);
 }
@@ -59,7 +46,7 @@ fn arrivals_outside_opening_hours_are_unserved() {
     let limits =
         QueueLimits { when_closed: UnservedPolicy::Queue(queue("night")), ..QueueLimits::NONE };
     let transferred = arrived(3, 8_000, QueuedReason::Transferred);
-    let site_queues = site_queues(&[waiting(1, 4_000), waiting(2, 7_300), transferred.clone()]);
+    let site_queues = queues_with(&[waiting(1, 4_000), waiting(2, 7_300), transferred.clone()]);
     let reason = UnservedReason::OutOfHours;
     let both = [(conversation(2), reason, elsewhere.clone()), (conversation(3), reason, elsewhere)];
     assert_eq!(find_unserved(&site_queues, &limits, Some(&hours()), 8_000).entries, both);
@@ -83,7 +70,7 @@ fn waiting_time_counts_only_opening_hours() {
         when_max_wait_reached: UnservedPolicy::Callback,
         ..QueueLimits::NONE
     };
-    let one = site_queues(&[waiting(1, 7_000)]);
+    let one = queues_with(&[waiting(1, 7_000)]);
     assert_eq!(find_unserved(&one, &limits, None, 7_100).next_check_at, Some(at(7_600)));
     let callback =
         [(conversation(1), UnservedReason::WaitedTooLong, UnservedAction::OfferCallback)];
@@ -92,7 +79,7 @@ fn waiting_time_counts_only_opening_hours() {
     let patient = QueueLimits { when_closed: UnservedPolicy::Wait, ..limits.clone() };
     let due = find_unserved(&one, &patient, Some(&hours()), 8_000).next_check_at;
     assert_eq!(due, Some(at(7 * 86_400 + 3_600 + 400)));
-    let with_requested_contact = site_queues(&[ConversationSummary {
+    let with_requested_contact = queues_with(&[ConversationSummary {
         contact_status: ContactStatus::Requested,
         ..waiting(1, 7_000)
     }]);
@@ -105,7 +92,7 @@ fn waiting_time_counts_only_opening_hours() {
 #[test]
 fn visitor_with_contact_details_keeps_place() {
     let limits = QueueLimits { max_wait: Some(Millis::from_mins(1)), ..QueueLimits::NONE };
-    let with_contact = site_queues(&[ConversationSummary {
+    let with_contact = queues_with(&[ConversationSummary {
         contact_status: ContactStatus::Provided,
         ..waiting(1, 10)
     }]);
@@ -115,7 +102,7 @@ fn visitor_with_contact_details_keeps_place() {
 #[test]
 fn visitor_is_asked_for_contact_details_while_offers_expire() {
     let minute = Some(Millis::from_mins(1));
-    let offered = site_queues(&[build_summary(1, 1, "sales", 10, offered())]);
+    let offered = queues_with(&[build_summary(1, 1, "sales", 10, offered())]);
     let ask = [(conversation(1), UnservedReason::WaitedTooLong, UnservedAction::OfferCallback)];
     for limits in [
         QueueLimits { ask_for_contact_after: minute, ..QueueLimits::NONE },
@@ -136,7 +123,7 @@ proptest! {
     ) {
         let all: Vec<ConversationSummary> = (1..).zip(&since).map(|(id, s)| waiting(id, *s)).collect();
         let limits = QueueLimits { max_waiting: Some(max), ..QueueLimits::NONE };
-        let unserved = find_unserved(&site_queues(&all), &limits, None, now);
+        let unserved = find_unserved(&queues_with(&all), &limits, None, now);
         let remaining = all.len() - unserved.entries.len();
         prop_assert_eq!(remaining, all.len().min(max as usize));
         let is_unserved = |s: &ConversationSummary| unserved.entries.iter().any(|(id, _, _)| *id == s.id);
@@ -154,7 +141,7 @@ proptest! {
         let all: Vec<ConversationSummary> = (1..).zip(&since).map(|(id, s)| waiting(id, *s)).collect();
         let max_wait = Some(Millis::from_secs(max_secs));
         let limits = QueueLimits { max_wait, ..QueueLimits::NONE };
-        let site_queues = site_queues(&all);
+        let site_queues = queues_with(&all);
         let unserved = find_unserved(&site_queues, &limits, None, now);
         let expected = since.iter().filter(|s| now - **s >= max_secs).count();
         prop_assert_eq!(unserved.entries.len(), expected);

@@ -1,33 +1,17 @@
 //! Compares the slots that queues share with a count over all agents.
 
-use super::tests::{at, queue};
+use super::tests::queue;
 use super::{OnlineAgentCounts, QueueChatSlots, SharedCapacity};
-use crate::ids::{AgentId, QueueId};
-use crate::presence::{AgentProfile, AgentStatus, AgentView};
+use crate::ids::QueueId;
+use crate::presence::{AgentStatus, AgentView};
+use crate::test_support;
 use proptest::prelude::*;
 use std::collections::HashMap;
-use uuid::Uuid;
 
 fn agent_view(id: u128, queues: &[&str], capacity: u32, load: u32) -> AgentView {
-    AgentView {
-        site: "shop".parse().unwrap(),
-        id: AgentId::from_uuid(Uuid::from_u128(id)),
-        profile: AgentProfile {
-            capacity,
-            queues: queues.iter().map(|name| queue(name)).collect(),
-            ..AgentProfile::default()
-        },
-        status: AgentStatus::Online,
-        status_reason: "".into(),
-        status_since: at(0),
-        used_slots: load,
-        reservations: vec![],
-        idle_since: at(0),
-        gateways: vec![("gateway".parse().unwrap(), 1)],
-        revision: 1,
-        last_assigned_at: at(0),
-        missed_offers: 0,
-    }
+    let mut agent = test_support::agent_view(id, capacity, load, AgentStatus::Online);
+    agent.profile.queues = queues.iter().map(|name| queue(name)).collect();
+    agent
 }
 
 #[test]

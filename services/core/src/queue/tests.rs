@@ -28,7 +28,7 @@ pub(super) fn conversation(id: u128) -> ConversationId {
     ConversationId::from_uuid(Uuid::from_u128(id))
 }
 
-fn ann() -> Participant {
+pub(super) fn ann() -> Participant {
     Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(1)), "Ann")
 }
 
@@ -37,7 +37,7 @@ pub(super) fn offered() -> ConversationPhase {
     ConversationPhase::Offered(Offer { id, agent: ann(), expires_at: at(9_999) })
 }
 
-fn assigned(since: u64) -> ConversationPhase {
+pub(super) fn assigned(since: u64) -> ConversationPhase {
     ConversationPhase::Assigned { agent: ann(), since: at(since) }
 }
 
@@ -88,39 +88,44 @@ pub(super) fn build_summary(
     }
 }
 
+/// The first summary of a conversation that waits in `sales`.
+pub(super) fn waiting(id: u128, since: u64) -> ConversationSummary {
+    build_summary(id, 1, "sales", since, ConversationPhase::Waiting)
+}
+
+pub(super) fn queues_with(all: &[ConversationSummary]) -> SiteQueues {
+    let mut site_queues = SiteQueues::default();
+    for summary in all {
+        site_queues.apply_summary(summary, NO_PRIORITY);
+    }
+    site_queues
+}
+
 fn queued_ids(site_queues: &SiteQueues, name: &str) -> Vec<ConversationId> {
     site_queues.queued_conversations(&queue(name)).map(|p| p.entry.conversation).collect()
 }
 
 #[test]
 fn longest_wait_is_first_and_offer_keeps_place() {
-    let mut site_queues = SiteQueues::default();
-    site_queues
-        .apply_summary(&build_summary(2, 1, "sales", 20, ConversationPhase::Waiting), NO_PRIORITY);
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
+    let mut site_queues = queues_with(&[waiting(2, 20), waiting(1, 10)]);
     let change =
         site_queues.apply_summary(&build_summary(1, 2, "sales", 10, offered()), NO_PRIORITY);
     assert_eq!(change.changed_queues, [queue("sales")]);
     assert_eq!(queued_ids(&site_queues, "sales"), [conversation(1), conversation(2)]);
     assert_eq!(site_queues.queue_position(conversation(2)), Some((&queue("sales"), 2)));
-    let waiting: Vec<_> =
+    let unoffered: Vec<_> =
         site_queues.unoffered_conversations(&queue("sales")).map(|e| e.conversation).collect();
-    assert_eq!(waiting, [conversation(2)]);
+    assert_eq!(unoffered, [conversation(2)]);
     let counts = QueueCounts { waiting: 1, offered: 1, oldest_since: Some(at(10)) };
     assert_eq!(site_queues.queue_counts(&queue("sales")), counts);
 }
 
 #[test]
 fn priority_is_a_head_start_in_minutes() {
-    let mut site_queues = SiteQueues::default();
+    let mut site_queues = queues_with(&[waiting(1, 0)]);
     let urgent = PriorityAndWeight { priority_minutes: 10, weight: 1 };
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 0, ConversationPhase::Waiting), NO_PRIORITY);
-    site_queues
-        .apply_summary(&build_summary(2, 1, "sales", 599, ConversationPhase::Waiting), urgent);
-    site_queues
-        .apply_summary(&build_summary(3, 1, "sales", 601, ConversationPhase::Waiting), urgent);
+    site_queues.apply_summary(&waiting(2, 599), urgent);
+    site_queues.apply_summary(&waiting(3, 601), urgent);
     assert_eq!(
         queued_ids(&site_queues, "sales"),
         [conversation(2), conversation(1), conversation(3)]
@@ -129,11 +134,7 @@ fn priority_is_a_head_start_in_minutes() {
 
 #[test]
 fn supervisor_priority_reorders_the_queue() {
-    let mut site_queues = SiteQueues::default();
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
-    site_queues
-        .apply_summary(&build_summary(2, 1, "sales", 20, ConversationPhase::Waiting), NO_PRIORITY);
+    let mut site_queues = queues_with(&[waiting(1, 10), waiting(2, 20)]);
     let urgent = ConversationSummary {
         extra_priority_minutes: 1,
         ..build_summary(2, 2, "sales", 20, ConversationPhase::Waiting)
@@ -159,11 +160,8 @@ fn supervisor_priority_reorders_the_queue() {
 
 #[test]
 fn older_summary_never_replaces_newer() {
-    let mut site_queues = SiteQueues::default();
-    site_queues.apply_summary(
-        &build_summary(1, 5, "sales", 10, ConversationPhase::Closed { at: at(50) }),
-        NO_PRIORITY,
-    );
+    let mut site_queues =
+        queues_with(&[build_summary(1, 5, "sales", 10, ConversationPhase::Closed { at: at(50) })]);
     let late = site_queues
         .apply_summary(&build_summary(1, 4, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
     assert_eq!(late, SiteQueuesChange::default());
@@ -175,9 +173,7 @@ fn older_summary_never_replaces_newer() {
 
 #[test]
 fn transfer_changes_both_queues() {
-    let mut site_queues = SiteQueues::default();
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
+    let mut site_queues = queues_with(&[waiting(1, 10)]);
     let change = site_queues.apply_summary(
         &build_summary(1, 4, "support", 10, ConversationPhase::Waiting),
         NO_PRIORITY,
@@ -188,9 +184,7 @@ fn transfer_changes_both_queues() {
 
 #[test]
 fn message_changes_no_queue() {
-    let mut site_queues = SiteQueues::default();
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
+    let mut site_queues = queues_with(&[waiting(1, 10)]);
     let change = site_queues
         .apply_summary(&build_summary(1, 2, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
     assert_eq!(change, SiteQueuesChange::default());
@@ -202,11 +196,9 @@ fn message_changes_no_queue() {
 
 #[test]
 fn estimate_uses_measured_handling_times() {
-    let mut site_queues = SiteQueues::default();
+    let mut site_queues = queues_with(&[waiting(1, 0)]);
     let sales = queue("sales");
     let two = QueueChatSlots { online: 2, free: 0 };
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 0, ConversationPhase::Waiting), NO_PRIORITY);
     let served = site_queues
         .apply_summary(&build_summary(1, 2, "sales", 0, assigned(30)), NO_PRIORITY)
         .finished_wait;
@@ -263,10 +255,8 @@ fn estimate_widens_when_few_chats_are_known() {
 
 #[test]
 fn changed_priority_applies_to_waiting_conversations() {
-    let mut site_queues = SiteQueues::default();
+    let mut site_queues = queues_with(&[waiting(1, 10)]);
     let sales = queue("sales");
-    site_queues
-        .apply_summary(&build_summary(1, 1, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
     let heavy = PriorityAndWeight { priority_minutes: 5, weight: 3 };
     assert!(site_queues.set_priority_and_weight(&sales, heavy));
     assert!(!site_queues.set_priority_and_weight(&sales, heavy));
@@ -276,9 +266,8 @@ fn changed_priority_applies_to_waiting_conversations() {
 
 #[test]
 fn vanished_conversation_is_removed_unless_summary_is_newer() {
-    let mut site_queues = SiteQueues::default();
-    site_queues
-        .apply_summary(&build_summary(1, 5, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
+    let mut site_queues =
+        queues_with(&[build_summary(1, 5, "sales", 10, ConversationPhase::Waiting)]);
     assert_eq!(site_queues.remove_conversation(conversation(1), Seq::new(4)), None);
     assert_eq!(site_queues.remove_conversation(conversation(1), Seq::new(5)), Some(queue("sales")));
     assert_eq!(site_queues.non_empty_queues().count(), 0);
@@ -292,9 +281,14 @@ fn tombstones_are_limited() {
     for id in 1..=MAX_TOMBSTONES as u128 + 1 {
         site_queues.apply_summary(&closed(id), NO_PRIORITY);
     }
-    let late = |id: u128| build_summary(id, 1, "sales", 10, ConversationPhase::Waiting);
-    assert_eq!(site_queues.apply_summary(&late(2), NO_PRIORITY), SiteQueuesChange::default());
-    assert_ne!(site_queues.apply_summary(&late(1), NO_PRIORITY), SiteQueuesChange::default());
+    assert_eq!(
+        site_queues.apply_summary(&waiting(2, 10), NO_PRIORITY),
+        SiteQueuesChange::default()
+    );
+    assert_ne!(
+        site_queues.apply_summary(&waiting(1, 10), NO_PRIORITY),
+        SiteQueuesChange::default()
+    );
 }
 
 fn any_phase() -> impl Strategy<Value = ConversationPhase> {
@@ -413,7 +407,7 @@ proptest! {
         now in 10_000..1_000_000u64,
     ) {
         let entry = |(id, (since, priority_minutes, extra)): (usize, &(u64, u32, i32))| {
-            let seen = build_summary(id as u128 + 1, 1, "sales", *since, ConversationPhase::Waiting);
+            let seen = waiting(id as u128 + 1, *since);
             let summary = ConversationSummary { extra_priority_minutes: *extra, ..seen };
             WaitingConversation::from_summary(&summary, PriorityAndWeight { priority_minutes: *priority_minutes, weight: 1 })
         };
@@ -437,7 +431,6 @@ proptest! {
         put_back in 0..1_440i32,
         late_secs in 1..10_000u64,
     ) {
-        let waiting = |id, since| build_summary(id, 1, "sales", since, ConversationPhase::Waiting);
         let plain = ConversationSummary { extra_priority_minutes: -put_back, ..waiting(1, 0) };
         let plain = WaitingConversation::from_summary(&plain, NO_PRIORITY);
         let minutes = u64::from(priority_minutes) + u64::from((extra + put_back).unsigned_abs());

@@ -1,8 +1,9 @@
 //! Tests breakdowns and the net promoter score.
 
-use super::tests::{SixtySecondTarget, at_secs, eventful_record};
+use super::tests::{SixtySecondTarget, eventful_record};
 use super::{CountStatistic, Dimension, StatisticsGrouping, StatisticsTable};
 use crate::ids::ConversationId;
+use crate::test_support::at_secs;
 use uuid::Uuid;
 
 /// A table of one conversation for each score.

@@ -6,24 +6,13 @@ use crate::conversation::{
 };
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, VisitorId};
 use crate::principal::Participant;
+use crate::test_support::{agent_id, at_secs, queue_id};
 use crate::time::{Millis, Timestamp};
 use std::sync::Arc;
 use uuid::Uuid;
 
-pub(super) fn at_secs(secs: u64) -> Timestamp {
-    Timestamp::from_millis(secs * 1_000)
-}
-
 fn seconds(amount: u64) -> Millis {
     Millis::from_secs(amount)
-}
-
-fn queue_id(name: &str) -> QueueId {
-    name.parse().unwrap()
-}
-
-fn agent_id(id: u128) -> AgentId {
-    AgentId::from_uuid(Uuid::from_u128(id))
 }
 
 fn agent_participant(id: u128) -> Participant {
@@ -91,7 +80,34 @@ fn released_event(id: u128, reason: ReleasedReason) -> EventBody {
     EventBody::Released { agent: agent_participant(id), reason, next_agent_name: None }
 }
 
-fn build_record(id: u128, events: Vec<(u64, Participant, EventBody)>) -> ConversationRecord {
+/// The second, the author and the content.
+type TimedEvent = (u64, Participant, EventBody);
+
+fn assigned_at(secs: u64, agent: u128) -> TimedEvent {
+    (
+        secs,
+        Participant::system_participant(),
+        EventBody::Assigned { agent: agent_participant(agent) },
+    )
+}
+
+fn closed_at(secs: u64, agent: u128) -> TimedEvent {
+    (secs, agent_participant(agent), EventBody::Closed { reason: ClosedReason::ByAgent })
+}
+
+/// The conversation starts at `secs` in `queue`, and `events` follow.
+fn record_after_start(
+    id: u128,
+    secs: u64,
+    queue: &str,
+    events: Vec<TimedEvent>,
+) -> ConversationRecord {
+    let start = [started_event("de"), queued_event(queue, QueuedReason::Started)];
+    let start = start.map(|body| (secs, visitor_participant(), body));
+    build_record(id, start.into_iter().chain(events).collect())
+}
+
+fn build_record(id: u128, events: Vec<TimedEvent>) -> ConversationRecord {
     let conversation = ConversationId::from_uuid(Uuid::from_u128(id));
     let mut builder = RecordBuilder::new(conversation);
     for (seq, (secs, by, body)) in (1..).zip(events) {
@@ -121,7 +137,7 @@ pub(super) fn eventful_record() -> ConversationRecord {
             (5, system(), offered_event(1)),
             (25, system(), offer_ended_event(1, OfferOutcome::Expired)),
             (26, system(), offered_event(2)),
-            (30, system(), EventBody::Assigned { agent: agent_participant(2) }),
+            assigned_at(30, 2),
             (40, agent_participant(2), message_event()),
             (50, visitor(), message_event()),
             (55, visitor(), message_event()),
@@ -129,17 +145,17 @@ pub(super) fn eventful_record() -> ConversationRecord {
             (80, agent_participant(2), released_event(2, ReleasedReason::Transferred)),
             (80, agent_participant(2), queued_event("tax", QueuedReason::Transferred)),
             (90, system(), offered_event(1)),
-            (95, system(), EventBody::Assigned { agent: agent_participant(1) }),
+            assigned_at(95, 1),
             (200, system(), released_event(1, ReleasedReason::AgentLost)),
             (200, system(), queued_event("tax", QueuedReason::AgentLost)),
             (210, system(), offered_event(2)),
-            (215, system(), EventBody::Assigned { agent: agent_participant(2) }),
+            assigned_at(215, 2),
             (
                 300,
                 agent_participant(2),
                 EventBody::TagsChanged { tags: vec!["a".into(), "b".into()] },
             ),
-            (300, agent_participant(2), EventBody::Closed { reason: ClosedReason::ByAgent }),
+            closed_at(300, 2),
             (310, visitor(), EventBody::Rated { score: 4, comment: Arc::from("") }),
             (500, visitor(), EventBody::Reopened),
             (500, visitor(), queued_event("tax", QueuedReason::Reopened)),
@@ -232,19 +248,7 @@ fn episodes_are_grouped_by_local_hour() {
 #[test]
 fn overlapping_conversations_raise_concurrency() {
     let chat = |id, from, to| {
-        build_record(
-            id,
-            vec![
-                (0, visitor_participant(), started_event("")),
-                (0, visitor_participant(), queued_event("sales", QueuedReason::Started)),
-                (
-                    from,
-                    Participant::system_participant(),
-                    EventBody::Assigned { agent: agent_participant(1) },
-                ),
-                (to, agent_participant(1), EventBody::Closed { reason: ClosedReason::ByAgent }),
-            ],
-        )
+        record_after_start(id, 0, "sales", vec![assigned_at(from, 1), closed_at(to, 1)])
     };
     let both = statistics_table(&[], &[chat(1, 10, 110), chat(2, 10, 110)]);
     assert_eq!(only_row(&both).mean_concurrency(), Some(2.0));
@@ -258,8 +262,8 @@ fn overlapping_conversations_raise_concurrency() {
 #[test]
 fn every_statistic_is_documented() {
     let text = include_str!("mod.rs");
-    let counts = CountStatistic::WITH_NAMES.iter().map(|(name, _)| *name);
-    for name in counts.chain(DurationStatistic::WITH_NAMES.iter().map(|(name, _)| *name)) {
+    let counts = CountStatistic::with_names().map(|(name, _)| name);
+    for name in counts.chain(DurationStatistic::with_names().map(|(name, _)| name)) {
         assert!(text.contains(&format!("`{name}`")), "{name} is not documented");
     }
 }
@@ -268,18 +272,7 @@ fn every_statistic_is_documented() {
 fn percentiles_use_nearest_rank() {
     let wait = |id: u128| {
         let taken = u64::try_from(id).unwrap();
-        build_record(
-            id,
-            vec![
-                (0, visitor_participant(), started_event("")),
-                (0, visitor_participant(), queued_event("night", QueuedReason::Started)),
-                (
-                    taken,
-                    Participant::system_participant(),
-                    EventBody::Assigned { agent: agent_participant(1) },
-                ),
-            ],
-        )
+        record_after_start(id, 0, "night", vec![assigned_at(taken, 1)])
     };
     let all: Vec<ConversationRecord> = (1..=20).map(wait).collect();
     let table = statistics_table(&[], &all);
@@ -320,20 +313,20 @@ impl StatisticsConfig for BotStatisticsConfig {
 
 /// A bot answers at once and transfers the conversation to Ann. The visitor asks her nothing more.
 fn record_with_bot_transfer() -> ConversationRecord {
-    let (visitor, system) = (visitor_participant, Participant::system_participant);
+    let visitor = visitor_participant;
     build_record(
         2,
         vec![
             (0, visitor(), started_event("de")),
             (0, visitor(), message_event()),
             (0, visitor(), queued_event("sales", QueuedReason::Started)),
-            (1, system(), EventBody::Assigned { agent: agent_participant(7) }),
+            assigned_at(1, 7),
             (2, agent_participant(7), message_event()),
             (100, agent_participant(7), released_event(7, ReleasedReason::Transferred)),
             (100, agent_participant(7), queued_event("tax", QueuedReason::Transferred)),
-            (120, system(), EventBody::Assigned { agent: agent_participant(1) }),
+            assigned_at(120, 1),
             (150, agent_participant(1), message_event()),
-            (200, agent_participant(1), EventBody::Closed { reason: ClosedReason::ByAgent }),
+            closed_at(200, 1),
         ],
     )
 }
@@ -379,15 +372,11 @@ fn bot_work_does_not_count_for_staff() {
 #[test]
 fn bot_only_conversation_is_neither_served_nor_abandoned() {
     let end = |by: Participant, reason| {
-        let (visitor, system) = (visitor_participant, Participant::system_participant);
-        build_record(
+        record_after_start(
             3,
-            vec![
-                (0, visitor(), started_event("de")),
-                (0, visitor(), queued_event("sales", QueuedReason::Started)),
-                (1, system(), EventBody::Assigned { agent: agent_participant(7) }),
-                (90, by, EventBody::Closed { reason }),
-            ],
+            0,
+            "sales",
+            vec![assigned_at(1, 7), (90, by, EventBody::Closed { reason })],
         )
     };
     let by_visitor = end(visitor_participant(), ClosedReason::ByVisitor);
@@ -404,13 +393,11 @@ fn bot_only_conversation_is_neither_served_nor_abandoned() {
 #[test]
 fn conversation_closed_by_staff_is_not_abandoned() {
     let close = |id, reason| {
-        build_record(
+        record_after_start(
             id,
-            vec![
-                (0, visitor_participant(), started_event("de")),
-                (0, visitor_participant(), queued_event("sales", QueuedReason::Started)),
-                (90, agent_participant(1), EventBody::Closed { reason }),
-            ],
+            0,
+            "sales",
+            vec![(90, agent_participant(1), EventBody::Closed { reason })],
         )
     };
     let records = [close(1, ClosedReason::ByAgent), close(2, ClosedReason::Erased)];
@@ -423,18 +410,13 @@ fn conversation_closed_by_staff_is_not_abandoned() {
 #[test]
 fn reopened_conversation_is_not_resolved() {
     let served = |reopens: bool| {
-        let (visitor, system) = (visitor_participant, Participant::system_participant);
-        let mut events = vec![
-            (0, visitor(), started_event("de")),
-            (0, visitor(), queued_event("sales", QueuedReason::Started)),
-            (1, system(), EventBody::Assigned { agent: agent_participant(1) }),
-            (90, agent_participant(1), EventBody::Closed { reason: ClosedReason::ByAgent }),
-        ];
+        let visitor = visitor_participant;
+        let mut events = vec![assigned_at(1, 1), closed_at(90, 1)];
         if reopens {
             events.push((95, visitor(), EventBody::Reopened));
             events.push((95, visitor(), queued_event("sales", QueuedReason::Reopened)));
         }
-        build_record(if reopens { 4 } else { 5 }, events)
+        record_after_start(if reopens { 4 } else { 5 }, 0, "sales", events)
     };
     let table = table_with_rules(&SixtySecondTarget, &[served(true), served(false)]);
     assert_eq!(
@@ -450,16 +432,7 @@ fn reopened_conversation_is_not_resolved() {
 #[test]
 fn handling_time_is_grouped_by_concurrency() {
     let one = |id: u128, from: u64, to: u64| {
-        let (visitor, system) = (visitor_participant, Participant::system_participant);
-        build_record(
-            id,
-            vec![
-                (from, visitor(), started_event("de")),
-                (from, visitor(), queued_event("sales", QueuedReason::Started)),
-                (from, system(), EventBody::Assigned { agent: agent_participant(1) }),
-                (to, agent_participant(1), EventBody::Closed { reason: ClosedReason::ByAgent }),
-            ],
-        )
+        record_after_start(id, from, "sales", vec![assigned_at(from, 1), closed_at(to, 1)])
     };
     let table = table_with_rules(
         &BotStatisticsConfig,

@@ -13,8 +13,8 @@ fn visitor_records_no_activity_and_an_erasure_empties_it() {
     let data = [("number", "secret")];
     let command =
         record_command(Activity::for_staff("a".parse().unwrap(), "call", &data, "secret"));
-    assert!(conversation.apply_command(&visitor_origin(), &command, at_secs(120)).is_err());
-    let mut applied = conversation.apply_command(&Origin::System, &command, at_secs(121)).unwrap();
+    assert!(conversation.try_command(&visitor_origin(), &command, 120).is_err());
+    let mut applied = conversation.try_command(&Origin::System, &command, 121).unwrap();
     assert!(conversation.summary().has_activities);
     assert!(conversation.summary().public_head_seq < applied.events[0].seq);
     let erased = format!("{:?}", applied.events.remove(0).with_content_erased());
@@ -28,7 +28,7 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
         let summary = conversation.summary();
         let decided = decide_transcript_request(&summary, &requests, UserRole::Visitor, email)?;
         if let Some(command) = decided.map(record_command) {
-            let applied = conversation.apply_command(&Origin::System, &command, at_secs(120))?;
+            let applied = conversation.try_command(&Origin::System, &command, 120)?;
             requests.extend(applied.events);
         }
         Ok(requests.len())
@@ -38,13 +38,13 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
         let address = format!("a{count}@b.example");
         assert_eq!([request(&address), request(&address)], [Ok(count); 2]);
     }
-    assert!(matches!(request("z@b.example"), Err(CommandError::InvalidState(_))));
+    assert_refused!(request("z@b.example"), InvalidState);
 }
 
 #[test]
 fn visitor_cannot_mail_words_that_no_person_has_seen() {
     let summary = new_conversation().0.summary();
     let request = |role| decide_transcript_request(&summary, &[], role, "a@b.example");
-    assert!(matches!(request(UserRole::Visitor), Err(CommandError::InvalidState(_))));
+    assert_refused!(request(UserRole::Visitor), InvalidState);
     assert!(matches!(request(UserRole::Supervisor), Ok(Some(_))));
 }

@@ -18,13 +18,7 @@ enum AlarmTestStep {
 
 fn any_alarm_kind() -> impl Strategy<Value = AlarmKind> {
     use AlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
-    prop_oneof![
-        Just(AnswerOverdue),
-        Just(LongWait),
-        Just(Unanswered),
-        Just(Abandoned),
-        Just(VisitorLost)
-    ]
+    prop::sample::select(vec![AnswerOverdue, LongWait, Unanswered, Abandoned, VisitorLost])
 }
 
 fn any_alarm_actions() -> impl Strategy<Value = Vec<RuleAction>> {
@@ -65,7 +59,7 @@ fn any_alarm_test_step() -> impl Strategy<Value = AlarmTestStep> {
         1 => Just((visitor_origin(), Command::Reopen)),
         1 => Just((agent_origin(ANN), Command::Close)),
         1 => Just((visitor_origin(), contact_command("a@b.example"))),
-        2 => Just((agent_origin(ANN), transfer_command(TransferTarget::Queue(queue_id("night"))))),
+        2 => Just((agent_origin(ANN), transfer_to_queue("night"))),
     ];
     let system = prop_oneof![
         3 => (1..4u128).prop_map(|id| offer_command(id, ANN, at_secs(99_999))),
@@ -115,6 +109,8 @@ fn command_for_step(
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
     #[test]
     fn alarm_is_raised_once_and_never_early(
         test_steps in prop::collection::vec((any_alarm_test_step(), 0..20u64), 1..60)

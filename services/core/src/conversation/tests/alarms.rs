@@ -19,14 +19,17 @@ fn raise_alarm_command(kind: AlarmKind, since: u64, after: u64, actions: &[RuleA
     })
 }
 
-fn events_of_system_command(
-    conversation: &mut Conversation,
-    command: &Command,
-    secs: u64,
-) -> Vec<EventBody> {
-    let step = conversation.apply_command(&Origin::System, command, at_secs(secs)).unwrap();
-    assert!(step.events.iter().all(|event| event.by == Participant::system_participant()));
-    step.events.into_iter().map(|event| event.body).collect()
+impl Conversation {
+    /// Like `run_command`, and checks that the system is the author of all events.
+    fn run_as_system(&mut self, command: &Command, secs: u64) -> Vec<EventBody> {
+        let applied = self.try_command(&Origin::System, command, secs).unwrap();
+        assert!(applied.events.iter().all(|event| event.by == Participant::system_participant()));
+        applied.events.into_iter().map(|event| event.body).collect()
+    }
+
+    fn shown_alarms(&self) -> Vec<AlarmKind> {
+        AlarmInputs::inputs_from_summary(&self.summary()).alarm_kinds_for_supervisors()
+    }
 }
 
 fn alarm_raised_event(
@@ -55,7 +58,7 @@ fn alarm_applies_all_actions_once_in_one_append() {
         RuleAction::Notify,
     ];
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &actions);
-    assert_eq!(events_of_system_command(&mut conversation, &late, 159), [], "not due yet");
+    assert_eq!(conversation.run_as_system(&late, 159), [], "not due yet");
     let names = [
         RuleActionKind::RaisePriority,
         RuleActionKind::Message,
@@ -63,7 +66,7 @@ fn alarm_applies_all_actions_once_in_one_append() {
         RuleActionKind::Notify,
     ];
     assert_eq!(
-        events_of_system_command(&mut conversation, &late, 160),
+        conversation.run_as_system(&late, 160),
         [
             alarm_raised_event(AlarmKind::AnswerOverdue, 100, 60, &names),
             EventBody::PriorityChanged { extra_priority_minutes: 10 },
@@ -79,25 +82,15 @@ fn alarm_applies_all_actions_once_in_one_append() {
         ]
     );
     assert_eq!(
-        events_of_system_command(&mut conversation, &late, 161),
+        conversation.run_as_system(&late, 161),
         [],
         "the conversation has moved to another queue"
     );
     let summary = conversation.summary();
     assert_eq!((summary.waiting_since, summary.extra_priority_minutes), (at_secs(100), 10));
-    assert_eq!(
-        AlarmInputs::inputs_from_summary(&summary).alarm_kinds_for_supervisors(),
-        [AlarmKind::AnswerOverdue]
-    );
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(190)), at_secs(170))
-        .unwrap();
-    conversation.apply_command(&Origin::System, &accept_command(1, ANN), at_secs(171)).unwrap();
-    assert_eq!(
-        AlarmInputs::inputs_from_summary(&conversation.summary()).alarm_kinds_for_supervisors(),
-        [],
-        "an agent has the conversation"
-    );
+    assert_eq!(conversation.shown_alarms(), [AlarmKind::AnswerOverdue]);
+    conversation.offer_and_accept(1, ANN, 171);
+    assert_eq!(conversation.shown_alarms(), [], "an agent has the conversation");
 }
 
 #[test]
@@ -107,7 +100,7 @@ fn no_alarm_action_follows_close() {
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &actions);
     let names = [RuleActionKind::Close, RuleActionKind::MoveToQueue];
     assert_eq!(
-        events_of_system_command(&mut conversation, &late, 160),
+        conversation.run_as_system(&late, 160),
         [
             alarm_raised_event(AlarmKind::AnswerOverdue, 100, 60, &names),
             EventBody::Closed { reason: ClosedReason::VisitorLost },
@@ -119,62 +112,38 @@ fn no_alarm_action_follows_close() {
 fn late_alarm_is_raised_once_per_wait() {
     let (mut conversation, _) = new_conversation();
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &[RuleAction::Notify]);
-    assert_eq!(events_of_system_command(&mut conversation, &late, 160).len(), 1);
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(190)), at_secs(170))
-        .unwrap();
-    conversation.apply_command(&Origin::System, &accept_command(1, ANN), at_secs(171)).unwrap();
-    conversation
-        .apply_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, at_secs(300))
-        .unwrap();
-    assert_eq!(events_of_system_command(&mut conversation, &late, 301), []);
-    conversation.apply_command(&visitor_origin(), &Command::Close, at_secs(310)).unwrap();
-    conversation.apply_command(&visitor_origin(), &Command::Reopen, at_secs(400)).unwrap();
-    assert_eq!(
-        events_of_system_command(&mut conversation, &late, 460),
-        [],
-        "the alarm belongs to an earlier wait"
-    );
+    assert_eq!(conversation.run_as_system(&late, 160).len(), 1);
+    conversation.offer_and_accept(1, ANN, 171);
+    conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 300);
+    assert_eq!(conversation.run_as_system(&late, 301), []);
+    conversation.run_command(&visitor_origin(), &Command::Close, 310);
+    conversation.run_command(&visitor_origin(), &Command::Reopen, 400);
+    assert_eq!(conversation.run_as_system(&late, 460), [], "the alarm belongs to an earlier wait");
     let again = raise_alarm_command(AlarmKind::AnswerOverdue, 400, 60, &[RuleAction::Notify]);
-    assert_eq!(events_of_system_command(&mut conversation, &again, 460).len(), 1);
+    assert_eq!(conversation.run_as_system(&again, 460).len(), 1);
 }
 
 #[test]
 fn unanswered_alarm_counts_from_first_unanswered_message() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(&visitor_origin(), &send_command("v1", "hello?"), at_secs(120))
-        .unwrap();
-    conversation
-        .apply_command(&visitor_origin(), &send_command("v2", "anybody?"), at_secs(125))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("v1", "hello?"), 120);
+    conversation.run_command(&visitor_origin(), &send_command("v2", "anybody?"), 125);
     let notify = [RuleAction::Notify];
     assert_eq!(
-        events_of_system_command(
-            &mut conversation,
-            &raise_alarm_command(AlarmKind::Unanswered, 125, 60, &notify),
-            185
-        ),
+        conversation
+            .run_as_system(&raise_alarm_command(AlarmKind::Unanswered, 125, 60, &notify), 185),
         []
     );
     let since = raise_alarm_command(AlarmKind::Unanswered, 120, 60, &notify);
-    assert_eq!(events_of_system_command(&mut conversation, &since, 180).len(), 1);
-    assert_eq!(events_of_system_command(&mut conversation, &since, 181), []);
-    assert_eq!(
-        AlarmInputs::inputs_from_summary(&conversation.summary()).alarm_kinds_for_supervisors(),
-        [AlarmKind::Unanswered]
-    );
-    conversation
-        .apply_command(&agent_origin(ANN), &send_command("a1", "here!"), at_secs(190))
-        .unwrap();
-    assert_eq!(
-        AlarmInputs::inputs_from_summary(&conversation.summary()).alarm_kinds_for_supervisors(),
-        []
-    );
+    assert_eq!(conversation.run_as_system(&since, 180).len(), 1);
+    assert_eq!(conversation.run_as_system(&since, 181), []);
+    assert_eq!(conversation.shown_alarms(), [AlarmKind::Unanswered]);
+    conversation.run_command(&agent_origin(ANN), &send_command("a1", "here!"), 190);
+    assert_eq!(conversation.shown_alarms(), []);
     assert_eq!(conversation.summary().alarm_tracker.unanswered_since, None);
-    conversation.apply_command(&visitor_origin(), &send_command("v3", "ah"), at_secs(200)).unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("v3", "ah"), 200);
     let next = raise_alarm_command(AlarmKind::Unanswered, 200, 60, &notify);
-    assert_eq!(events_of_system_command(&mut conversation, &next, 260).len(), 1);
+    assert_eq!(conversation.run_as_system(&next, 260).len(), 1);
 }
 
 #[test]
@@ -184,15 +153,13 @@ fn lost_visitor_closes_conversation_and_may_reopen_it() {
     let lost_alarm = |since| {
         raise_alarm_command(AlarmKind::VisitorLost, since, 60, &[bye.clone(), RuleAction::Close])
     };
-    conversation
-        .apply_command(&visitor_origin(), &send_command("v1", "hello?"), at_secs(120))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("v1", "hello?"), 120);
     assert_eq!(
-        events_of_system_command(&mut conversation, &lost_alarm(119), 400),
+        conversation.run_as_system(&lost_alarm(119), 400),
         [],
         "the visitor was active at 120"
     );
-    let events = events_of_system_command(&mut conversation, &lost_alarm(130), 400);
+    let events = conversation.run_as_system(&lost_alarm(130), 400);
     assert_eq!(events.len(), 3, "{events:?}");
     assert_eq!(events[2], EventBody::Closed { reason: ClosedReason::VisitorLost });
     assert_eq!(
@@ -200,80 +167,54 @@ fn lost_visitor_closes_conversation_and_may_reopen_it() {
         None,
         "the conversation was served"
     );
-    conversation.apply_command(&visitor_origin(), &Command::Reopen, at_secs(500)).unwrap();
+    conversation.run_command(&visitor_origin(), &Command::Reopen, 500);
     assert_eq!(conversation.summary().alarm_tracker.raised_alarms, []);
 }
 
 #[test]
 fn visitor_with_contact_details_is_not_closed_as_lost() {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&visitor_origin(), &contact_command("ann@example.org"), at_secs(110))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &contact_command("ann@example.org"), 110);
     let close = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Close]);
-    assert_eq!(events_of_system_command(&mut conversation, &close, 400), []);
+    assert_eq!(conversation.run_as_system(&close, 400), []);
     let notify = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Notify]);
-    assert_eq!(events_of_system_command(&mut conversation, &notify, 400).len(), 1);
+    assert_eq!(conversation.run_as_system(&notify, 400).len(), 1);
 }
 
 #[test]
 fn abandoned_alarm_is_raised_once_and_only_if_unserved() {
     let (mut conversation, _) = new_conversation();
-    conversation.apply_command(&visitor_origin(), &Command::Close, at_secs(130)).unwrap();
+    conversation.run_command(&visitor_origin(), &Command::Close, 130);
     let abandoned = raise_alarm_command(AlarmKind::Abandoned, 130, 0, &[RuleAction::Notify]);
-    let events = events_of_system_command(&mut conversation, &abandoned, 131);
+    let events = conversation.run_as_system(&abandoned, 131);
     assert_eq!(
         events,
         [alarm_raised_event(AlarmKind::Abandoned, 130, 0, &[RuleActionKind::Notify])]
     );
-    assert_eq!(events_of_system_command(&mut conversation, &abandoned, 132), []);
+    assert_eq!(conversation.run_as_system(&abandoned, 132), []);
     let mut served = conversation_with_ann();
-    served.apply_command(&visitor_origin(), &Command::Close, at_secs(130)).unwrap();
-    assert_eq!(events_of_system_command(&mut served, &abandoned, 131), []);
+    served.run_command(&visitor_origin(), &Command::Close, 130);
+    assert_eq!(served.run_as_system(&abandoned, 131), []);
 }
 
 #[test]
 fn alarm_does_not_move_offered_conversation() {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(190)), at_secs(150))
-        .unwrap();
+    conversation.offer_to_agent(1, ANN, 150);
     let moves = [RuleAction::MoveToQueue(queue_id("night"))];
-    assert_eq!(
-        events_of_system_command(
-            &mut conversation,
-            &raise_alarm_command(AlarmKind::LongWait, 100, 60, &moves),
-            170
-        ),
-        []
-    );
-    conversation
-        .apply_command(&Origin::System, &end_offer_command(1, OfferOutcome::Expired), at_secs(190))
-        .unwrap();
-    assert_eq!(
-        events_of_system_command(
-            &mut conversation,
-            &raise_alarm_command(AlarmKind::LongWait, 100, 60, &moves),
-            191
-        )
-        .len(),
-        2
-    );
+    let long_wait = raise_alarm_command(AlarmKind::LongWait, 100, 60, &moves);
+    assert_eq!(conversation.run_as_system(&long_wait, 170), []);
+    conversation.run_command(&Origin::System, &end_offer_command(1, OfferOutcome::Expired), 190);
+    assert_eq!(conversation.run_as_system(&long_wait, 191).len(), 2);
 }
 
 #[test]
 fn untaken_transfer_returns_once() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(
-            &agent_origin(ANN),
-            &transfer_command(TransferTarget::Queue(queue_id("support"))),
-            at_secs(200),
-        )
-        .unwrap();
+    conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 200);
     let return_transfer = Command::ReturnTransfer { transferred_at: at_secs(200) };
     assert_eq!(
-        events_of_system_command(&mut conversation, &return_transfer, 320),
+        conversation.run_as_system(&return_transfer, 320),
         [
             EventBody::TransferReturned { to_agent: agent_participant(ANN) },
             EventBody::Queued { queue: queue_id("sales"), reason: QueuedReason::TransferReturned },
@@ -285,30 +226,22 @@ fn untaken_transfer_returns_once() {
         Some((agent_participant(ANN), at_secs(320) + TRANSFER_RESERVATION_TIME))
     );
     assert_eq!((summary.waiting_since, &*summary.excluded_agents), (at_secs(100), &[][..]));
-    assert_eq!(events_of_system_command(&mut conversation, &return_transfer, 321), []);
+    assert_eq!(conversation.run_as_system(&return_transfer, 321), []);
 }
 
 #[test]
 fn taken_transfer_does_not_return() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(
-            &agent_origin(ANN),
-            &transfer_command(TransferTarget::Agent(agent_participant(BOB))),
-            at_secs(200),
-        )
-        .unwrap();
-    let return_transfer = Command::ReturnTransfer { transferred_at: at_secs(200) };
-    conversation
-        .apply_command(&Origin::System, &offer_command(2, BOB, at_secs(230)), at_secs(210))
-        .unwrap();
-    assert_eq!(
-        events_of_system_command(&mut conversation, &return_transfer, 220),
-        [],
-        "an agent has an open offer"
+    conversation.run_command(
+        &agent_origin(ANN),
+        &transfer_command(TransferTarget::Agent(agent_participant(BOB))),
+        200,
     );
-    conversation.apply_command(&Origin::System, &accept_command(2, BOB), at_secs(221)).unwrap();
-    assert_eq!(events_of_system_command(&mut conversation, &return_transfer, 400), []);
+    let return_transfer = Command::ReturnTransfer { transferred_at: at_secs(200) };
+    conversation.offer_to_agent(2, BOB, 210);
+    assert_eq!(conversation.run_as_system(&return_transfer, 220), [], "an agent has an open offer");
+    conversation.run_command(&Origin::System, &accept_command(2, BOB), 221);
+    assert_eq!(conversation.run_as_system(&return_transfer, 400), []);
     assert_assigned_to(&conversation, BOB);
 }
 
@@ -329,6 +262,6 @@ fn only_queueing_raises_alarms() {
     let (mut conversation, _) = new_conversation();
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &[RuleAction::Notify]);
     for origin in [visitor_origin(), agent_origin(ANN), supervisor_origin()] {
-        assert!(conversation.apply_command(&origin, &late, at_secs(500)).is_err());
+        assert!(conversation.try_command(&origin, &late, 500).is_err());
     }
 }

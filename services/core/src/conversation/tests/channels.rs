@@ -36,31 +36,28 @@ fn thanking_rule() -> Rule {
 
 #[test]
 fn first_mail_starts_a_conversation_once() {
-    let Command::Start(start) = start_command() else { unreachable!() };
-    let start = Some(StartRequest { first_message: None, ..start });
+    let start = Some(StartRequest { first_message: None, ..start_request() });
     let command =
         Command::ReceiveMessage(Box::new(ReceivedMessage { start, ..received_mail("m1") }));
-    let (id, visitor) = (ConversationId::from_uuid(Uuid::from_u128(100)), visitor_origin());
-    let reply = Conversation::start_conversation(id, &visitor, &mail_command("m1"), at_secs(1));
+    let visitor = visitor_origin();
+    let reply = try_start(&visitor, &mail_command("m1"), 1);
     assert_eq!(reply.err(), Some(CommandError::NotFound));
 
-    let (mut conversation, applied) =
-        Conversation::start_conversation(id, &visitor, &command, at_secs(1)).unwrap();
+    let (mut conversation, applied) = try_start(&visitor, &command, 1).unwrap();
     let described: Vec<_> = applied.events.iter().map(describe_event).collect();
     assert_eq!(described[..3], ["Started", "Where is my parcel?", "ContactProvided"]);
     assert!(conversation.summary().is_address_proven);
-    assert_eq!(conversation.apply_command(&visitor, &command, at_secs(2)).unwrap().events, []);
-    events_of_command(&mut conversation, &visitor, &contact_command("bob@customer.example"), 3);
+    assert_eq!(conversation.run_command(&visitor, &command, 2), []);
+    conversation.run_command(&visitor, &contact_command("bob@customer.example"), 3);
     assert!(!conversation.summary().is_address_proven);
 }
 
 #[test]
 fn typed_address_is_proven_only_by_a_jwt_that_names_it() {
-    let Command::Start(start) = start_command() else { unreachable!() };
     for (signed, is_proven) in [(None, false), (Some("eve"), false), (Some("Ada"), true)] {
         let email = signed.map(|name| format!("{name}@customer.example").into());
         let customer = email.map(|email| Arc::new(Customer { email, ..Customer::default() }));
-        let start = StartRequest { customer, channel: Some("email".into()), ..start.clone() };
+        let start = StartRequest { customer, channel: Some("email".into()), ..start_request() };
         let mut chat = ChatWithRules::start_with_request(vec![], start);
         chat.run_command(&visitor_origin(), &contact_command("a@b"));
         assert_ne!(chat.conversation.summary().mail_address.as_deref(), Some("a@b"));

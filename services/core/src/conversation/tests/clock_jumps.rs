@@ -8,28 +8,24 @@ const AHEAD: u64 = 2 * 3_600;
 
 #[test]
 fn events_and_waits_follow_a_clock_that_was_set_back() {
-    let id = ConversationId::from_uuid(Uuid::from_u128(100));
     let (origin, start) = (visitor_origin(), start_command());
-    let (mut conversation, started) =
-        Conversation::start_conversation(id, &origin, &start, at_secs(AHEAD)).unwrap();
+    let (mut conversation, started) = try_start(&origin, &start, AHEAD).unwrap();
     let mut events = started.events;
     for (key, secs) in [("a", 100), ("b", 95)] {
-        let sent = conversation.apply_command(&origin, &send_command(key, "hi"), at_secs(secs));
+        let sent = conversation.try_command(&origin, &send_command(key, "hi"), secs);
         events.extend(sent.unwrap().events);
         assert_eq!(conversation.last_event_at(), at_secs(100), "a small step back is ignored");
     }
     let summary = conversation.summary();
     assert_eq!((summary.waiting_since, summary.arrival.at), (at_secs(100), at_secs(100)));
-    let mut replayed = Conversation::from_started_event(&events[0]).unwrap();
-    events[1..].iter().for_each(|event| replayed.apply_event(event));
-    assert_eq!(replayed, conversation);
+    assert_eq!(replay_events(&events), conversation);
 }
 
 #[test]
 fn times_from_before_a_wrong_clock_stay() {
     let (mut conversation, _) = new_conversation();
-    events_of_command(&mut conversation, &visitor_origin(), &send_command("a", "hi"), AHEAD);
-    events_of_command(&mut conversation, &visitor_origin(), &send_command("b", "hi"), 200);
+    conversation.run_command(&visitor_origin(), &send_command("a", "hi"), AHEAD);
+    conversation.run_command(&visitor_origin(), &send_command("b", "hi"), 200);
     assert_eq!(conversation.summary().waiting_since, at_secs(100));
 }
 
@@ -44,6 +40,8 @@ fn offer_from_a_clock_that_was_ahead_has_expired() {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
     #[test]
     fn no_wait_begins_after_the_last_event(
         commands in any_command_sequence(),

@@ -23,7 +23,7 @@ fn customer_origin() -> Origin {
 fn sign_in_gives_the_conversation_to_the_customer() {
     let (mut conversation, AppliedCommand { mut events, .. }) = new_conversation();
     let mut apply = |origin: &Origin, command: &Command| {
-        let applied = conversation.apply_command(origin, command, at_secs(101))?;
+        let applied = conversation.try_command(origin, command, 101)?;
         events.extend(applied.events);
         Ok::<_, CommandError>(applied.outcome)
     };
@@ -38,26 +38,22 @@ fn sign_in_gives_the_conversation_to_the_customer() {
     assert_eq!(events.len(), 4, "started, queued, the message and one sign-in");
     let summary = conversation.summary();
     assert_eq!((&*summary.visitor.name, summary.customer), ("Ada", Some(ada())));
-    let mut replayed = Conversation::from_started_event(&events[0]).unwrap();
-    events[1..].iter().for_each(|event| replayed.apply_event(event));
-    assert_eq!(replayed, conversation);
+    assert_eq!(replay_events(&events), conversation);
 }
 
 #[test]
 fn only_an_open_anonymous_conversation_moves() {
     let result = |conversation: &mut Conversation, origin: &Origin, command: &Command| {
-        conversation.apply_command(origin, command, at_secs(101)).map(drop)
+        conversation.try_command(origin, command, 101).map(drop)
     };
     let (mut conversation, sign_in) = (new_conversation().0, sign_in_command(VISITOR, CUSTOMER));
-    let by_client = result(&mut conversation, &visitor_origin(), &sign_in);
-    assert!(matches!(by_client, Err(CommandError::Forbidden(_))));
+    assert_refused!(result(&mut conversation, &visitor_origin(), &sign_in), Forbidden);
     let of_stranger = result(&mut conversation, &Origin::System, &sign_in_command(7, CUSTOMER));
     assert_eq!(of_stranger, Err(CommandError::NotFound));
 
     let mut closed = conversation.clone();
     result(&mut closed, &visitor_origin(), &Command::Close).unwrap();
-    let of_closed = result(&mut closed, &Origin::System, &sign_in);
-    assert!(matches!(of_closed, Err(CommandError::InvalidState(_))));
+    assert_refused!(result(&mut closed, &Origin::System, &sign_in), InvalidState);
 
     result(&mut conversation, &Origin::System, &sign_in).unwrap();
     for previous in [VISITOR, CUSTOMER] {
@@ -68,17 +64,15 @@ fn only_an_open_anonymous_conversation_moves() {
 
 #[test]
 fn signed_attributes_replace_typed_ones_until_the_erasure() {
-    let Command::Start(plain) = start_command() else { unreachable!() };
     let attributes = [("tier".into(), "platinum".into()), ("cart".into(), "3".into())].into();
-    let start = Command::Start(StartRequest { attributes, customer: Some(ada()), ..plain });
-    let id = ConversationId::from_uuid(Uuid::from_u128(100));
-    let (mut conversation, mut applied) =
-        Conversation::start_conversation(id, &customer_origin(), &start, at_secs(100)).unwrap();
+    let start =
+        Command::Start(StartRequest { attributes, customer: Some(ada()), ..start_request() });
+    let (mut conversation, mut applied) = try_start(&customer_origin(), &start, 100).unwrap();
     assert_eq!(conversation.summary().attributes, [("cart".into(), "3".into())].into());
     assert_eq!(conversation.summary().customer, Some(ada()));
 
     let erase = Command::Erase { reason: ErasedReason::Request };
-    conversation.apply_command(&Origin::System, &erase, at_secs(101)).unwrap();
+    conversation.run_command(&Origin::System, &erase, 101);
     assert_eq!(conversation.summary().customer, None);
     let erased = applied.events.remove(1).with_content_erased();
     assert_eq!(erased.body, EventBody::CustomerIdentified(Arc::default()));

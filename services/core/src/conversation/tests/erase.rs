@@ -7,52 +7,36 @@ const MARKER_TEXT: &str = "Mark7Qx";
 fn start_command_with_marker() -> Command {
     let text = Arc::from(MARKER_TEXT);
     Command::Start(StartRequest {
-        queue: queue_id("sales"),
         attributes: BTreeMap::from([(Arc::from("plan"), Arc::clone(&text))]),
         page: text.clone(),
-        language: Arc::from("en"),
-        channel: None,
-        extra_priority_minutes: 0,
-        time_zone: None,
         consent_version: Some(Arc::from("v1")),
         first_message: Some(("m1".parse().unwrap(), text)),
-        customer: None,
-        invitation: None,
+        ..start_request()
     })
 }
 
 /// Contains every kind of text.
 fn conversation_with_marker() -> (Conversation, Vec<Event>) {
-    let id = ConversationId::from_uuid(Uuid::from_u128(99));
     let mut principal = principal_with_id(SITE, UserRole::Visitor, VISITOR);
     principal.name = Arc::from(MARKER_TEXT);
     let text: Arc<str> = Arc::from(MARKER_TEXT);
-    let (mut conversation, step) = Conversation::start_conversation(
-        id,
-        &Origin::Client(principal),
-        &start_command_with_marker(),
-        at_secs(1),
-    )
-    .unwrap();
+    let (mut conversation, step) =
+        try_start(&Origin::Client(principal), &start_command_with_marker(), 1).unwrap();
     let mut events = step.events;
     let contact = ContactDetails {
         email: Arc::from("Mark7Qx@a.example"),
         phone: "".into(),
         text: text.clone(),
     };
-    let (ann, file) = (
-        agent_participant(ANN),
-        Attachment {
-            id: crate::ids::AttachmentId::from_uuid(Uuid::from_u128(5)),
-            name: text.clone(),
-            media_type: "text/plain".into(),
-            size: 1,
-        },
-    );
-    let expires_at = at_secs(100);
+    let file = Attachment {
+        id: crate::ids::AttachmentId::from_uuid(Uuid::from_u128(5)),
+        name: text.clone(),
+        media_type: "text/plain".into(),
+        size: 1,
+    };
     let commands = [
         (visitor_origin(), Command::ProvideContact(contact)),
-        (Origin::System, Command::Offer { offer: offer_id(1), agent: ann.clone(), expires_at }),
+        (Origin::System, offer_command(1, ANN, at_secs(100))),
         (
             Origin::System,
             Command::EndOffer {
@@ -61,8 +45,8 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
                 reason: text.clone(),
             },
         ),
-        (Origin::System, Command::Offer { offer: offer_id(2), agent: ann, expires_at }),
-        (Origin::System, Command::Accept { offer: offer_id(2), agent: agent_id(ANN) }),
+        (Origin::System, offer_command(2, ANN, at_secs(100))),
+        (Origin::System, accept_command(2, ANN)),
         (
             visitor_origin(),
             Command::Send {
@@ -94,7 +78,7 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
         ),
     ];
     for (n, (origin, command)) in (2..).zip(commands) {
-        events.extend(conversation.apply_command(&origin, &command, at_secs(n)).unwrap().events);
+        events.extend(conversation.try_command(&origin, &command, n).unwrap().events);
     }
     (conversation, events)
 }
@@ -107,9 +91,7 @@ fn erase_command() -> Command {
 fn erasure_removes_text_and_keeps_everything_else() {
     let (mut conversation, mut events) = conversation_with_marker();
     assert!(serde_json::to_string(&conversation).unwrap().contains(MARKER_TEXT));
-    events.extend(
-        conversation.apply_command(&Origin::System, &erase_command(), at_secs(50)).unwrap().events,
-    );
+    events.extend(conversation.try_command(&Origin::System, &erase_command(), 50).unwrap().events);
     assert!(conversation.is_erased() && conversation.summary().erased);
     let state_json = serde_json::to_string(&(&conversation, conversation.summary())).unwrap();
     assert!(!state_json.contains(MARKER_TEXT), "{state_json}");
@@ -126,40 +108,33 @@ fn erasure_removes_text_and_keeps_everything_else() {
         assert_eq!(unchanged_fields(before), unchanged_fields(after));
         assert_eq!(before.body.client_msg_id(), after.body.client_msg_id());
     }
-    let mut replayed = Conversation::from_started_event(&erased_events[0]).unwrap();
-    erased_events[1..].iter().for_each(|event| replayed.apply_event(event));
-    assert_eq!(replayed, conversation, "replaying the stored events gives the same state");
+    assert_eq!(
+        replay_events(&erased_events),
+        conversation,
+        "replaying the stored events gives the same state"
+    );
     assert_eq!(&*conversation.summary().consent.unwrap().version, "v1");
 }
 
 #[test]
 fn erasure_closes_conversation_for_good() {
     let (mut conversation, _) = conversation_with_marker();
-    let step = conversation.apply_command(&Origin::System, &erase_command(), at_secs(50)).unwrap();
+    let step = conversation.try_command(&Origin::System, &erase_command(), 50).unwrap();
     let [closed, erased] = &step.events[..] else { panic!("{:?}", step.events) };
     assert_eq!(closed.body, EventBody::Closed { reason: ClosedReason::Erased });
     assert_eq!(erased.body, EventBody::Erased { reason: ErasedReason::Request });
-    assert!(
-        conversation
-            .apply_command(&Origin::System, &erase_command(), at_secs(51))
-            .unwrap()
-            .events
-            .is_empty()
-    );
+    assert!(conversation.run_command(&Origin::System, &erase_command(), 51).is_empty());
     let refused = Err(CommandError::InvalidState("the conversation was erased"));
     for command in [Command::Reopen, Command::Rate { score: 1, comment: "".into() }] {
         assert_eq!(
-            conversation.apply_command(&visitor_origin(), &command, at_secs(52)),
+            conversation.try_command(&visitor_origin(), &command, 52),
             refused,
             "{command:?}"
         );
     }
-    assert_eq!(
-        conversation.apply_command(&agent_origin(ANN), &note_command("n9"), at_secs(53)),
-        refused
-    );
+    assert_eq!(conversation.try_command(&agent_origin(ANN), &note_command("n9"), 53), refused);
     let repeated = conversation
-        .apply_command(&visitor_origin(), &send_command("m1", MARKER_TEXT), at_secs(54))
+        .try_command(&visitor_origin(), &send_command("m1", MARKER_TEXT), 54)
         .unwrap()
         .outcome;
     assert!(matches!(repeated, CommandOutcome::Sent { duplicate: true, .. }), "{repeated:?}");
@@ -169,7 +144,7 @@ fn erasure_closes_conversation_for_good() {
 fn clients_may_not_erase() {
     for origin in [visitor_origin(), agent_origin(ANN), supervisor_origin()] {
         let (mut conversation, _) = conversation_with_marker();
-        let refused = conversation.apply_command(&origin, &erase_command(), at_secs(50));
+        let refused = conversation.try_command(&origin, &erase_command(), 50);
         assert!(matches!(refused, Err(CommandError::Forbidden(_))), "{origin:?}: {refused:?}");
     }
 }

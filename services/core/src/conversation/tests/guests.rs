@@ -5,8 +5,8 @@ use super::*;
 /// An open conversation that Ann has, with Bob as a guest.
 fn conversation_with_guest_bob() -> Conversation {
     let mut conversation = conversation_with_ann();
-    events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(BOB), 120);
-    events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 121);
+    conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120);
+    conversation.run_command(&agent_origin(BOB), &Command::Join, 121);
     conversation
 }
 
@@ -14,50 +14,35 @@ fn conversation_with_guest_bob() -> Conversation {
 fn invited_agent_may_read_join_write_and_leave() {
     let mut conversation = conversation_with_ann();
     assert_eq!(
-        conversation.apply_command(&agent_origin(BOB), &Command::Join, at_secs(119)),
+        conversation.try_command(&agent_origin(BOB), &Command::Join, 119),
         Err(CommandError::NotFound)
     );
     let invited =
         EventBody::AgentInvited { agent: agent_participant(BOB), note: Arc::from("help me") };
-    assert_eq!(
-        events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(BOB), 120),
-        [invited]
-    );
-    assert_eq!(
-        events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(BOB), 120),
-        []
-    );
+    assert_eq!(conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120), [invited]);
+    assert_eq!(conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120), []);
     assert!(conversation.may_read_conversation(&principal_with_id(SITE, UserRole::Agent, BOB)));
-    let early =
-        conversation.apply_command(&agent_origin(BOB), &send_command("b0", "hello"), at_secs(121));
+    let early = conversation.try_command(&agent_origin(BOB), &send_command("b0", "hello"), 121);
     assert!(matches!(early, Err(CommandError::Forbidden(_))), "a reader is not a guest yet");
     assert_eq!(
-        events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 122),
+        conversation.run_command(&agent_origin(BOB), &Command::Join, 122),
         [EventBody::GuestJoined { agent: agent_participant(BOB) }]
     );
-    assert_eq!(events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 122), []);
+    assert_eq!(conversation.run_command(&agent_origin(BOB), &Command::Join, 122), []);
     assert_eq!(guest_ids(&conversation), [BOB]);
     for command in [
         send_command("b1", "hello"),
         note_command("b2"),
         Command::Typing { typing: true, text: None },
     ] {
-        conversation.apply_command(&agent_origin(BOB), &command, at_secs(123)).unwrap();
+        conversation.run_command(&agent_origin(BOB), &command, 123);
     }
     assert_assigned_to(&conversation, ANN);
     let left = EventBody::GuestLeft { agent: agent_participant(BOB), dismissed: false };
-    assert_eq!(
-        events_of_command(&mut conversation, &agent_origin(BOB), &leave_command(None), 124),
-        [left]
-    );
-    assert_eq!(
-        events_of_command(&mut conversation, &agent_origin(BOB), &leave_command(None), 124),
-        []
-    );
+    assert_eq!(conversation.run_command(&agent_origin(BOB), &leave_command(None), 124), [left]);
+    assert_eq!(conversation.run_command(&agent_origin(BOB), &leave_command(None), 124), []);
     assert!(
-        conversation
-            .apply_command(&agent_origin(BOB), &send_command("b3", "more"), at_secs(125))
-            .is_err()
+        conversation.try_command(&agent_origin(BOB), &send_command("b3", "more"), 125).is_err()
     );
     assert!(
         conversation.may_read_conversation(&principal_with_id(SITE, UserRole::Agent, BOB)),
@@ -68,9 +53,9 @@ fn invited_agent_may_read_join_write_and_leave() {
 #[test]
 fn guest_lacks_rights_of_assigned_agent() {
     let mut conversation = conversation_with_guest_bob();
-    let to_sales = transfer_command(TransferTarget::Queue(queue_id("sales")));
+    let to_sales = transfer_to_queue("sales");
     for command in [to_sales, Command::Close, invite_command(SUE), leave_command(Some(ANN))] {
-        let refused = conversation.apply_command(&agent_origin(BOB), &command, at_secs(130));
+        let refused = conversation.try_command(&agent_origin(BOB), &command, 130);
         assert!(matches!(refused, Err(CommandError::Forbidden(_))), "{command:?}: {refused:?}");
     }
 }
@@ -80,25 +65,22 @@ fn removed_guest_cannot_read_until_invited_again() {
     for by in [agent_origin(ANN), supervisor_origin()] {
         let mut conversation = conversation_with_guest_bob();
         let left = EventBody::GuestLeft { agent: agent_participant(BOB), dismissed: true };
+        assert_eq!(conversation.run_command(&by, &leave_command(Some(BOB)), 130), [left]);
+        assert_eq!(conversation.run_command(&by, &leave_command(Some(BOB)), 130), []);
         assert_eq!(
-            events_of_command(&mut conversation, &by, &leave_command(Some(BOB)), 130),
-            [left]
-        );
-        assert_eq!(events_of_command(&mut conversation, &by, &leave_command(Some(BOB)), 130), []);
-        assert_eq!(
-            conversation.apply_command(&agent_origin(BOB), &Command::Join, at_secs(131)),
+            conversation.try_command(&agent_origin(BOB), &Command::Join, 131),
             Err(CommandError::NotFound)
         );
-        assert_eq!(events_of_command(&mut conversation, &by, &invite_command(BOB), 132).len(), 1);
-        events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 133);
+        assert_eq!(conversation.run_command(&by, &invite_command(BOB), 132).len(), 1);
+        conversation.run_command(&agent_origin(BOB), &Command::Join, 133);
     }
 }
 
 #[test]
 fn supervisor_joins_without_invitation() {
     let mut conversation = conversation_with_ann();
-    events_of_command(&mut conversation, &supervisor_origin(), &Command::Join, 120);
-    events_of_command(&mut conversation, &supervisor_origin(), &send_command("s1", "May I?"), 121);
+    conversation.run_command(&supervisor_origin(), &Command::Join, 120);
+    conversation.run_command(&supervisor_origin(), &send_command("s1", "May I?"), 121);
     assert_eq!(guest_ids(&conversation), [SUE]);
     assert_assigned_to(&conversation, ANN);
 }
@@ -107,44 +89,40 @@ fn supervisor_joins_without_invitation() {
 fn mentioned_agents_may_read_and_join() {
     let mut conversation = conversation_with_ann();
     let step = conversation
-        .apply_command(&agent_origin(ANN), &mention_command("n1", &[BOB, BOB, SUE]), at_secs(120))
+        .try_command(&agent_origin(ANN), &mention_command("n1", &[BOB, BOB, SUE]), 120)
         .unwrap();
     let EventBody::Note { mentions, .. } = &step.events[0].body else { panic!("{step:?}") };
     assert_eq!(mentions.iter().map(|agent| agent.id.as_u128()).collect::<Vec<_>>(), [BOB, SUE]);
-    events_of_command(&mut conversation, &agent_origin(BOB), &note_command("n2"), 121);
-    events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 122);
+    conversation.run_command(&agent_origin(BOB), &note_command("n2"), 121);
+    conversation.run_command(&agent_origin(BOB), &Command::Join, 122);
     let visitor_mention = Command::Note {
         client_msg_id: "n3".parse().unwrap(),
         text: Arc::from("look"),
         mentions: vec![Participant::visitor_participant(visitor_id(), "me")],
     };
-    assert!(matches!(
-        conversation.apply_command(&agent_origin(ANN), &visitor_mention, at_secs(123)),
-        Err(CommandError::Invalid(_))
-    ));
+    assert_refused!(conversation.try_command(&agent_origin(ANN), &visitor_mention, 123), Invalid);
     let many: Vec<u128> = (200..=200 + MAX_MENTIONS as u128).collect();
-    let refused =
-        conversation.apply_command(&agent_origin(ANN), &mention_command("n4", &many), at_secs(123));
-    assert!(matches!(refused, Err(CommandError::Invalid(_))));
+    assert_refused!(
+        conversation.try_command(&agent_origin(ANN), &mention_command("n4", &many), 123),
+        Invalid
+    );
 }
 
 #[test]
 fn guests_and_readers_are_limited() {
     let mut conversation = conversation_with_ann();
     for id in 200..=200 + MAX_GUESTS as u128 {
-        events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(id), 120);
+        conversation.run_command(&agent_origin(ANN), &invite_command(id), 120);
     }
     for id in 200..200 + MAX_GUESTS as u128 {
-        events_of_command(&mut conversation, &agent_origin(id), &Command::Join, 121);
+        conversation.run_command(&agent_origin(id), &Command::Join, 121);
     }
-    let late = conversation.apply_command(
-        &agent_origin(200 + MAX_GUESTS as u128),
-        &Command::Join,
-        at_secs(122),
+    assert_refused!(
+        conversation.try_command(&agent_origin(200 + MAX_GUESTS as u128), &Command::Join, 122),
+        InvalidState
     );
-    assert!(matches!(late, Err(CommandError::InvalidState(_))), "{late:?}");
     for id in 300..300 + MAX_STAFF_READERS as u128 {
-        events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(id), 130);
+        conversation.run_command(&agent_origin(ANN), &invite_command(id), 130);
     }
     assert_eq!(conversation.staff_reader_ids().len(), MAX_STAFF_READERS);
     let may_read =
@@ -159,32 +137,18 @@ fn guests_and_readers_are_limited() {
 #[test]
 fn guests_stay_through_transfer_until_close() {
     let mut conversation = conversation_with_guest_bob();
-    events_of_command(
-        &mut conversation,
-        &agent_origin(ANN),
-        &transfer_command(TransferTarget::Queue(queue_id("support"))),
-        130,
-    );
-    events_of_command(
-        &mut conversation,
-        &agent_origin(BOB),
-        &send_command("b1", "One moment"),
-        131,
-    );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, BOB, at_secs(160)),
-        132,
-    );
-    events_of_command(&mut conversation, &Origin::System, &accept_command(2, BOB), 133);
+    conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 130);
+    conversation.run_command(&agent_origin(BOB), &send_command("b1", "One moment"), 131);
+    conversation.offer_and_accept(2, BOB, 133);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0], "the assigned agent is not a guest");
-    events_of_command(&mut conversation, &supervisor_origin(), &Command::Join, 134);
-    events_of_command(&mut conversation, &agent_origin(BOB), &Command::Close, 140);
+    conversation.run_command(&supervisor_origin(), &Command::Join, 134);
+    conversation.run_command(&agent_origin(BOB), &Command::Close, 140);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0]);
     for command in [Command::Join, invite_command(ANN)] {
-        let refused = conversation.apply_command(&supervisor_origin(), &command, at_secs(141));
-        assert!(matches!(refused, Err(CommandError::InvalidState(_))), "{refused:?}");
+        assert_refused!(
+            conversation.try_command(&supervisor_origin(), &command, 141),
+            InvalidState
+        );
     }
 }
 
@@ -193,54 +157,30 @@ fn lost_guest_may_rejoin() {
     let mut conversation = conversation_with_guest_bob();
     let lost = Command::AgentLost { agent: agent_id(BOB) };
     let left = EventBody::GuestLeft { agent: agent_participant(BOB), dismissed: false };
-    assert_eq!(events_of_command(&mut conversation, &Origin::System, &lost, 130), [left]);
-    assert_eq!(events_of_command(&mut conversation, &Origin::System, &lost, 131), []);
-    events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 132);
+    assert_eq!(conversation.run_command(&Origin::System, &lost, 130), [left]);
+    assert_eq!(conversation.run_command(&Origin::System, &lost, 131), []);
+    conversation.run_command(&agent_origin(BOB), &Command::Join, 132);
     assert_eq!(guest_ids(&conversation), [BOB]);
     // Bob has an open offer as well. When he is lost, both end at once.
-    events_of_command(
-        &mut conversation,
-        &agent_origin(ANN),
-        &transfer_command(TransferTarget::Queue(queue_id("support"))),
-        133,
-    );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, BOB, at_secs(160)),
-        134,
-    );
-    assert_eq!(events_of_command(&mut conversation, &Origin::System, &lost, 135).len(), 2);
-    assert_eq!(events_of_command(&mut conversation, &Origin::System, &lost, 136), []);
+    conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 133);
+    conversation.offer_to_agent(2, BOB, 134);
+    assert_eq!(conversation.run_command(&Origin::System, &lost, 135).len(), 2);
+    assert_eq!(conversation.run_command(&Origin::System, &lost, 136), []);
 }
 
 #[test]
 fn warm_transfer_keeps_previous_agent_as_guest() {
     let mut conversation = conversation_with_ann();
     let warm_transfer = warm_transfer_command(TransferTarget::Queue(queue_id("support")));
-    assert_eq!(
-        events_of_command(&mut conversation, &agent_origin(ANN), &warm_transfer, 120).len(),
-        3
-    );
-    assert_eq!(events_of_command(&mut conversation, &agent_origin(ANN), &warm_transfer, 121), []);
+    assert_eq!(conversation.run_command(&agent_origin(ANN), &warm_transfer, 120).len(), 3);
+    assert_eq!(conversation.run_command(&agent_origin(ANN), &warm_transfer, 121), []);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0], "no agent has taken the transfer yet");
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, BOB, at_secs(150)),
-        122,
-    );
-    let taken = events_of_command(&mut conversation, &Origin::System, &accept_command(2, BOB), 123);
+    let taken = conversation.offer_and_accept(2, BOB, 123);
     let bob = EventBody::Assigned { agent: agent_participant(BOB) };
     assert_eq!(taken, [bob, EventBody::GuestJoined { agent: agent_participant(ANN) }]);
-    events_of_command(
-        &mut conversation,
-        &agent_origin(ANN),
-        &send_command("a1", "This is Bob."),
-        124,
-    );
-    events_of_command(&mut conversation, &agent_origin(BOB), &send_command("b1", "Hello!"), 125);
-    events_of_command(&mut conversation, &agent_origin(ANN), &leave_command(None), 126);
+    conversation.run_command(&agent_origin(ANN), &send_command("a1", "This is Bob."), 124);
+    conversation.run_command(&agent_origin(BOB), &send_command("b1", "Hello!"), 125);
+    conversation.run_command(&agent_origin(ANN), &leave_command(None), 126);
     assert_assigned_to(&conversation, BOB);
     assert_eq!(conversation.summary().waiting_since, at_secs(100), "the waiting time continues");
 }
@@ -248,59 +188,28 @@ fn warm_transfer_keeps_previous_agent_as_guest() {
 #[test]
 fn later_cold_transfer_adds_no_guest() {
     let mut conversation = conversation_with_ann();
-    events_of_command(
-        &mut conversation,
+    conversation.run_command(
         &agent_origin(ANN),
         &warm_transfer_command(TransferTarget::Queue(queue_id("support"))),
         120,
     );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, ANN, at_secs(150)),
-        122,
-    );
-    let taken = events_of_command(&mut conversation, &Origin::System, &accept_command(2, ANN), 123);
+    let taken = conversation.offer_and_accept(2, ANN, 123);
     assert_eq!(
         taken,
         [EventBody::Assigned { agent: agent_participant(ANN) }],
         "the assigned agent does not become a guest"
     );
-    events_of_command(
-        &mut conversation,
-        &agent_origin(ANN),
-        &transfer_command(TransferTarget::Queue(queue_id("sales"))),
-        130,
-    );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(3, BOB, at_secs(150)),
-        131,
-    );
-    assert_eq!(
-        events_of_command(&mut conversation, &Origin::System, &accept_command(3, BOB), 132).len(),
-        1
-    );
+    conversation.run_command(&agent_origin(ANN), &transfer_to_queue("sales"), 130);
+    assert_eq!(conversation.offer_and_accept(3, BOB, 132).len(), 1);
 }
 
 #[test]
 fn system_never_becomes_guest() {
     let mut conversation = conversation_with_ann();
-    let join = conversation.apply_command(&Origin::System, &Command::Join, at_secs(119));
-    assert!(matches!(join, Err(CommandError::Invalid(_))), "{join:?}");
+    assert_refused!(conversation.try_command(&Origin::System, &Command::Join, 119), Invalid);
     let warm_transfer = warm_transfer_command(TransferTarget::Queue(queue_id("support")));
-    events_of_command(&mut conversation, &Origin::System, &warm_transfer, 120);
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, BOB, at_secs(150)),
-        121,
-    );
-    assert_eq!(
-        events_of_command(&mut conversation, &Origin::System, &accept_command(2, BOB), 122).len(),
-        1
-    );
+    conversation.run_command(&Origin::System, &warm_transfer, 120);
+    assert_eq!(conversation.offer_and_accept(2, BOB, 122).len(), 1);
 }
 
 #[test]
@@ -308,43 +217,39 @@ fn transfer_skills_are_required_until_assignment() {
     let mut conversation = conversation_with_ann();
     let required_skills = skills(&[("tax", 3)]);
     let skill_transfer = transfer_command(TransferTarget::Skill(required_skills.clone()));
-    events_of_command(&mut conversation, &agent_origin(ANN), &skill_transfer, 120);
-    assert_eq!(events_of_command(&mut conversation, &agent_origin(ANN), &skill_transfer, 121), []);
+    conversation.run_command(&agent_origin(ANN), &skill_transfer, 120);
+    assert_eq!(conversation.run_command(&agent_origin(ANN), &skill_transfer, 121), []);
     let summary = conversation.summary();
     assert_eq!((summary.transfer_skills, summary.queue), (required_skills, queue_id("sales")));
     assert_eq!(summary.excluded_agents, [agent_id(ANN)]);
-    let to_queue = transfer_command(TransferTarget::Queue(queue_id("sales")));
+    let to_queue = transfer_to_queue("sales");
     assert!(
-        conversation.apply_command(&agent_origin(ANN), &to_queue, at_secs(122)).is_err(),
+        conversation.try_command(&agent_origin(ANN), &to_queue, 122).is_err(),
         "another transfer is not a repetition"
     );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, BOB, at_secs(150)),
-        123,
-    );
+    conversation.offer_to_agent(2, BOB, 123);
     assert!(!conversation.summary().transfer_skills.is_empty());
-    events_of_command(&mut conversation, &Origin::System, &accept_command(2, BOB), 124);
+    conversation.run_command(&Origin::System, &accept_command(2, BOB), 124);
     assert!(conversation.summary().transfer_skills.is_empty());
     for bad in [
         skills(&[]),
         (0..9).map(|n| (format!("s{n}").parse().unwrap(), SkillLevel::LOWEST)).collect(),
     ] {
-        let refused = conversation.apply_command(
-            &agent_origin(BOB),
-            &transfer_command(TransferTarget::Skill(bad)),
-            at_secs(125),
+        assert_refused!(
+            conversation.try_command(
+                &agent_origin(BOB),
+                &transfer_command(TransferTarget::Skill(bad)),
+                125
+            ),
+            Invalid
         );
-        assert!(matches!(refused, Err(CommandError::Invalid(_))), "{refused:?}");
     }
 }
 
 #[test]
 fn transfer_skills_end_when_queue_changes() {
     let mut conversation = conversation_with_ann();
-    events_of_command(
-        &mut conversation,
+    conversation.run_command(
         &agent_origin(ANN),
         &transfer_command(TransferTarget::Skill(skills(&[("tax", 3)]))),
         120,
@@ -355,7 +260,7 @@ fn transfer_skills_end_when_queue_changes() {
         action: UnservedAction::MoveToQueue(queue_id("support")),
         opens_at: None,
     };
-    events_of_command(&mut conversation, &Origin::System, &elsewhere, 121);
+    conversation.run_command(&Origin::System, &elsewhere, 121);
     assert!(conversation.summary().transfer_skills.is_empty());
 }
 
@@ -370,14 +275,9 @@ fn attention_requests(conversation: &Conversation) -> Vec<(u128, AttentionReques
 #[test]
 fn attention_requests_stay_until_answered() {
     let mut conversation = conversation_with_ann();
-    events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(BOB), 120);
+    conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120);
     let invited = conversation.head_seq().get();
-    events_of_command(
-        &mut conversation,
-        &agent_origin(ANN),
-        &mention_command("n1", &[BOB, SUE]),
-        121,
-    );
+    conversation.run_command(&agent_origin(ANN), &mention_command("n1", &[BOB, SUE]), 121);
     let mentioned = conversation.head_seq().get();
     let all = [
         (BOB, AttentionRequestKind::Invitation, invited),
@@ -386,37 +286,26 @@ fn attention_requests_stay_until_answered() {
     ];
     assert_eq!(attention_requests(&conversation), all);
     // A note answers a mention, but not an invitation.
-    events_of_command(&mut conversation, &agent_origin(BOB), &note_command("n2"), 122);
+    conversation.run_command(&agent_origin(BOB), &note_command("n2"), 122);
     assert_eq!(attention_requests(&conversation), [all[0], all[2]]);
-    events_of_command(&mut conversation, &agent_origin(ANN), &mention_command("n3", &[SUE]), 123);
+    conversation.run_command(&agent_origin(ANN), &mention_command("n3", &[SUE]), 123);
     assert_eq!(
         attention_requests(&conversation),
         [all[0], (SUE, AttentionRequestKind::Mention, conversation.head_seq().get())],
         "only the newest mention counts"
     );
-    events_of_command(&mut conversation, &agent_origin(BOB), &Command::Join, 124);
+    conversation.run_command(&agent_origin(BOB), &Command::Join, 124);
     assert_eq!(attention_requests(&conversation).len(), 1);
-    events_of_command(&mut conversation, &agent_origin(ANN), &Command::Close, 125);
+    conversation.run_command(&agent_origin(ANN), &Command::Close, 125);
     assert_eq!(attention_requests(&conversation), [], "closing clears all requests");
 }
 
 #[test]
 fn assignment_clears_attention_requests() {
     let mut conversation = conversation_with_ann();
-    events_of_command(&mut conversation, &agent_origin(ANN), &invite_command(BOB), 120);
-    events_of_command(
-        &mut conversation,
-        &agent_origin(ANN),
-        &transfer_command(TransferTarget::Queue(queue_id("support"))),
-        121,
-    );
+    conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120);
+    conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 121);
     assert_eq!(attention_requests(&conversation).len(), 1, "the invitation is still unanswered");
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(2, BOB, at_secs(150)),
-        122,
-    );
-    events_of_command(&mut conversation, &Origin::System, &accept_command(2, BOB), 123);
+    conversation.offer_and_accept(2, BOB, 123);
     assert_eq!(attention_requests(&conversation), []);
 }

@@ -6,13 +6,9 @@ use crate::principal::Audience;
 
 #[test]
 fn start_creates_started_message_and_queued_events() {
-    let mut request = start_command();
-    if let Command::Start(start) = &mut request {
-        start.first_message = Some(("m1".parse().unwrap(), Arc::from("hello")));
-    }
-    let id = ConversationId::from_uuid(Uuid::from_u128(100));
-    let (conversation, step) =
-        Conversation::start_conversation(id, &visitor_origin(), &request, at_secs(100)).unwrap();
+    let first_message = Some(("m1".parse().unwrap(), Arc::from("hello")));
+    let request = Command::Start(StartRequest { first_message, ..start_request() });
+    let (conversation, step) = try_start(&visitor_origin(), &request, 100).unwrap();
     let seqs: Vec<u32> = step.events.iter().map(|e| e.seq.get()).collect();
     assert_eq!(seqs, [1, 2, 3]);
     assert!(matches!(step.events[1].body, EventBody::Message { .. }));
@@ -23,10 +19,7 @@ fn start_creates_started_message_and_queued_events() {
 
 #[test]
 fn only_visitors_start_conversations() {
-    let id = ConversationId::from_uuid(Uuid::from_u128(100));
-    let start_error = |origin, command| {
-        Conversation::start_conversation(id, &origin, &command, at_secs(1)).unwrap_err()
-    };
+    let start_error = |origin, command| try_start(&origin, &command, 1).unwrap_err();
     assert!(matches!(start_error(agent_origin(ANN), start_command()), CommandError::Forbidden(_)));
     assert_eq!(start_error(visitor_origin(), send_command("a", "b")), CommandError::NotFound);
     assert_eq!(start_error(Origin::System, start_command()), CommandError::NotFound);
@@ -35,35 +28,27 @@ fn only_visitors_start_conversations() {
 #[test]
 fn message_before_its_predecessor_is_refused() {
     let (mut conversation, _) = new_conversation();
-    let message_after = |id: &str, previous: &str| match send_command(id, "text") {
-        Command::Send { client_msg_id, text, attachments, .. } => {
-            let previous_message = Some(previous.parse().unwrap());
-            Command::Send { client_msg_id, text, attachments, previous_message }
-        }
-        other => other,
+    let message_after = |id: &str, previous: &str| Command::Send {
+        client_msg_id: id.parse().unwrap(),
+        text: Arc::from("text"),
+        attachments: vec![],
+        previous_message: Some(previous.parse().unwrap()),
     };
-    let early =
-        conversation.apply_command(&visitor_origin(), &message_after("m2", "m1"), at_secs(101));
-    assert!(matches!(early, Err(CommandError::OutOfOrder(_))));
+    assert_refused!(
+        conversation.try_command(&visitor_origin(), &message_after("m2", "m1"), 101),
+        OutOfOrder
+    );
     assert_eq!(
-        conversation
-            .apply_command(&visitor_origin(), &send_command("m1", "text"), at_secs(102))
-            .unwrap()
-            .events
-            .len(),
+        conversation.run_command(&visitor_origin(), &send_command("m1", "text"), 102).len(),
         1
     );
     assert_eq!(
-        conversation
-            .apply_command(&visitor_origin(), &message_after("m2", "m1"), at_secs(103))
-            .unwrap()
-            .events
-            .len(),
+        conversation.run_command(&visitor_origin(), &message_after("m2", "m1"), 103).len(),
         1
     );
     // This message is already stored, so the message before it no longer matters.
     let again = conversation
-        .apply_command(&visitor_origin(), &message_after("m2", "never-said"), at_secs(104))
+        .try_command(&visitor_origin(), &message_after("m2", "never-said"), 104)
         .unwrap();
     assert!(matches!(again.outcome, CommandOutcome::Sent { duplicate: true, .. }));
 }
@@ -72,49 +57,36 @@ fn message_before_its_predecessor_is_refused() {
 fn repeated_start_changes_nothing() {
     let (mut conversation, _) = new_conversation();
     let before = conversation.clone();
-    assert_eq!(
-        conversation
-            .apply_command(&visitor_origin(), &start_command(), at_secs(101))
-            .unwrap()
-            .events,
-        []
-    );
+    assert_eq!(conversation.run_command(&visitor_origin(), &start_command(), 101), []);
     assert_eq!(conversation, before);
 }
 
 #[test]
 fn offer_is_accepted_only_by_its_agent_in_time() {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), at_secs(105))
-        .unwrap();
+    conversation.offer_to_agent(1, ANN, 105);
     for (command, now) in [
         (accept_command(1, BOB), 110),
         (accept_command(2, ANN), 110),
         (accept_command(1, ANN), 130),
     ] {
-        let refused = conversation.apply_command(&Origin::System, &command, at_secs(now));
+        let refused = conversation.try_command(&Origin::System, &command, now);
         assert!(matches!(refused, Err(CommandError::InvalidState(_))), "{command:?}: {refused:?}");
     }
-    conversation.apply_command(&Origin::System, &accept_command(1, ANN), at_secs(129)).unwrap();
+    conversation.run_command(&Origin::System, &accept_command(1, ANN), 129);
     assert_assigned_to(&conversation, ANN);
-    let again =
-        conversation.apply_command(&Origin::System, &accept_command(1, ANN), at_secs(500)).unwrap();
+    let again = conversation.try_command(&Origin::System, &accept_command(1, ANN), 500).unwrap();
     assert_eq!(again.events, []);
 }
 
 #[test]
 fn ended_offer_is_not_revived() {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), at_secs(105))
-        .unwrap();
-    conversation
-        .apply_command(&Origin::System, &end_offer_command(1, OfferOutcome::Expired), at_secs(130))
-        .unwrap();
+    conversation.offer_to_agent(1, ANN, 105);
+    conversation.run_command(&Origin::System, &end_offer_command(1, OfferOutcome::Expired), 130);
     assert!(
         conversation
-            .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), at_secs(131))
+            .try_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), 131)
             .is_err()
     );
     assert_eq!(conversation.phase(), &ConversationPhase::Waiting);
@@ -128,27 +100,16 @@ fn offers_go_only_to_agents() {
         agent: Participant::visitor_participant(visitor_id(), "me"),
         expires_at: at_secs(130),
     };
-    assert!(matches!(
-        conversation.apply_command(&Origin::System, &to_visitor, at_secs(101)),
-        Err(CommandError::Invalid(_))
-    ));
+    assert_refused!(conversation.try_command(&Origin::System, &to_visitor, 101), Invalid);
 }
 
 #[test]
 fn declining_excludes_agent_but_disconnecting_does_not() {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), at_secs(105))
-        .unwrap();
-    conversation
-        .apply_command(&Origin::System, &end_offer_command(1, OfferOutcome::Declined), at_secs(106))
-        .unwrap();
-    conversation
-        .apply_command(&Origin::System, &offer_command(2, BOB, at_secs(130)), at_secs(107))
-        .unwrap();
-    conversation
-        .apply_command(&Origin::System, &Command::AgentLost { agent: agent_id(BOB) }, at_secs(108))
-        .unwrap();
+    conversation.offer_to_agent(1, ANN, 105);
+    conversation.run_command(&Origin::System, &end_offer_command(1, OfferOutcome::Declined), 106);
+    conversation.offer_to_agent(2, BOB, 107);
+    conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(BOB) }, 108);
     assert_eq!(conversation.phase(), &ConversationPhase::Waiting);
     assert_eq!(conversation.summary().excluded_agents, [agent_id(ANN)]);
 }
@@ -157,8 +118,7 @@ fn declining_excludes_agent_but_disconnecting_does_not() {
 fn transfer_keeps_wait_and_excludes_previous_agent() {
     let mut conversation = conversation_with_ann();
     let agent_transfer = transfer_command(TransferTarget::Agent(agent_participant(BOB)));
-    let step =
-        conversation.apply_command(&agent_origin(ANN), &agent_transfer, at_secs(200)).unwrap();
+    let step = conversation.try_command(&agent_origin(ANN), &agent_transfer, 200).unwrap();
     assert_eq!(step.events.len(), 3);
     let summary = conversation.summary();
     assert_eq!(summary.waiting_since, at_secs(100));
@@ -173,20 +133,11 @@ fn transfer_keeps_wait_and_excludes_previous_agent() {
 #[test]
 fn transfer_may_be_repeated_but_not_changed() {
     let mut conversation = conversation_with_ann();
-    let queue_transfer = transfer_command(TransferTarget::Queue(queue_id("support")));
-    conversation.apply_command(&agent_origin(ANN), &queue_transfer, at_secs(200)).unwrap();
-    assert_eq!(
-        conversation
-            .apply_command(&agent_origin(ANN), &queue_transfer, at_secs(201))
-            .unwrap()
-            .events,
-        []
-    );
-    let other = transfer_command(TransferTarget::Queue(queue_id("billing")));
-    assert!(matches!(
-        conversation.apply_command(&agent_origin(ANN), &other, at_secs(202)),
-        Err(CommandError::Forbidden(_))
-    ));
+    let queue_transfer = transfer_to_queue("support");
+    conversation.run_command(&agent_origin(ANN), &queue_transfer, 200);
+    assert_eq!(conversation.run_command(&agent_origin(ANN), &queue_transfer, 201), []);
+    let other = transfer_to_queue("billing");
+    assert_refused!(conversation.try_command(&agent_origin(ANN), &other, 202), Forbidden);
     assert_eq!(conversation.summary().queue, queue_id("support"));
 }
 
@@ -199,21 +150,16 @@ fn transfer_to_self_or_visitor_is_refused() {
         "somebody",
     )));
     for command in [to_self, to_visitor] {
-        let refused = conversation.apply_command(&agent_origin(ANN), &command, at_secs(200));
-        assert!(matches!(refused, Err(CommandError::Invalid(_))), "{refused:?}");
+        assert_refused!(conversation.try_command(&agent_origin(ANN), &command, 200), Invalid);
     }
 }
 
 #[test]
 fn lost_agent_returns_conversation_to_its_place() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(&Origin::System, &Command::AgentLost { agent: agent_id(BOB) }, at_secs(200))
-        .unwrap();
+    conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(BOB) }, 200);
     assert_assigned_to(&conversation, ANN);
-    conversation
-        .apply_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, at_secs(201))
-        .unwrap();
+    conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 201);
     assert_eq!(conversation.phase(), &ConversationPhase::Waiting);
     assert_eq!(conversation.summary().waiting_since, at_secs(100));
 }
@@ -221,18 +167,15 @@ fn lost_agent_returns_conversation_to_its_place() {
 #[test]
 fn close_withdraws_offer_and_reopen_restarts_wait() {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), at_secs(105))
-        .unwrap();
-    let step =
-        conversation.apply_command(&visitor_origin(), &Command::Close, at_secs(106)).unwrap();
+    conversation.offer_to_agent(1, ANN, 105);
+    let step = conversation.try_command(&visitor_origin(), &Command::Close, 106).unwrap();
     assert_eq!(step.events.len(), 2);
     assert!(matches!(conversation.phase(), ConversationPhase::Closed { .. }));
-    assert!(matches!(
-        conversation.apply_command(&visitor_origin(), &send_command("a", "b"), at_secs(107)),
-        Err(CommandError::InvalidState(_))
-    ));
-    conversation.apply_command(&visitor_origin(), &Command::Reopen, at_secs(300)).unwrap();
+    assert_refused!(
+        conversation.try_command(&visitor_origin(), &send_command("a", "b"), 107),
+        InvalidState
+    );
+    conversation.run_command(&visitor_origin(), &Command::Reopen, 300);
     assert_eq!(conversation.summary().waiting_since, at_secs(300));
 }
 
@@ -240,30 +183,20 @@ fn close_withdraws_offer_and_reopen_restarts_wait() {
 fn stored_message_is_acknowledged_again_after_losing_access() {
     let mut conversation = conversation_with_ann();
     let outcome = conversation
-        .apply_command(&agent_origin(ANN), &send_command("m1", "hello"), at_secs(120))
+        .try_command(&agent_origin(ANN), &send_command("m1", "hello"), 120)
         .unwrap()
         .outcome;
     let CommandOutcome::Sent { seq, at: stored_at, duplicate: false } = outcome else {
         panic!("{outcome:?}")
     };
-    conversation
-        .apply_command(
-            &agent_origin(ANN),
-            &transfer_command(TransferTarget::Queue(queue_id("support"))),
-            at_secs(121),
-        )
-        .unwrap();
-    conversation
-        .apply_command(&Origin::System, &offer_command(2, BOB, at_secs(140)), at_secs(122))
-        .unwrap();
-    conversation.apply_command(&Origin::System, &accept_command(2, BOB), at_secs(123)).unwrap();
-    let again = conversation
-        .apply_command(&agent_origin(ANN), &send_command("m1", "hello"), at_secs(124))
-        .unwrap();
+    conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 121);
+    conversation.offer_and_accept(2, BOB, 123);
+    let again =
+        conversation.try_command(&agent_origin(ANN), &send_command("m1", "hello"), 124).unwrap();
     assert_eq!(again.events, []);
     assert_eq!(again.outcome, CommandOutcome::Sent { seq, at: stored_at, duplicate: true });
     assert_eq!(
-        conversation.apply_command(&agent_origin(ANN), &send_command("m2", "more"), at_secs(125)),
+        conversation.try_command(&agent_origin(ANN), &send_command("m2", "more"), 125),
         Err(CommandError::NotFound)
     );
 }
@@ -271,12 +204,10 @@ fn stored_message_is_acknowledged_again_after_losing_access() {
 #[test]
 fn other_site_learns_nothing_from_same_ids() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(&visitor_origin(), &send_command("m1", "hello"), at_secs(120))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("m1", "hello"), 120);
     let other_site_visitor = Origin::Client(principal_with_id("other", UserRole::Visitor, VISITOR));
     assert_eq!(
-        conversation.apply_command(&other_site_visitor, &send_command("m1", "hello"), at_secs(121)),
+        conversation.try_command(&other_site_visitor, &send_command("m1", "hello"), 121),
         Err(CommandError::NotFound)
     );
 }
@@ -284,23 +215,15 @@ fn other_site_learns_nothing_from_same_ids() {
 #[test]
 fn full_conversation_acknowledges_repetitions_and_closes() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(&visitor_origin(), &send_command("m1", "hello"), at_secs(120))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("m1", "hello"), 120);
     conversation.head_seq = Seq::new(MAX_CONVERSATION_EVENTS);
-    assert!(
-        conversation
-            .apply_command(&visitor_origin(), &send_command("m1", "hello"), at_secs(121))
-            .is_ok()
+    assert!(conversation.try_command(&visitor_origin(), &send_command("m1", "hello"), 121).is_ok());
+    assert_refused!(
+        conversation.try_command(&visitor_origin(), &send_command("m2", "more"), 122),
+        InvalidState
     );
-    assert!(matches!(
-        conversation.apply_command(&visitor_origin(), &send_command("m2", "more"), at_secs(122)),
-        Err(CommandError::InvalidState(_))
-    ));
-    conversation
-        .apply_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, at_secs(123))
-        .unwrap();
-    conversation.apply_command(&visitor_origin(), &Command::Close, at_secs(124)).unwrap();
+    conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 123);
+    conversation.run_command(&visitor_origin(), &Command::Close, 124);
     assert!(matches!(conversation.phase(), ConversationPhase::Closed { .. }));
 }
 
@@ -322,53 +245,44 @@ fn documented_limits_hold() {
         (visitor_origin(), Command::MarkRead { seq: conversation.head_seq().next() }),
         (Origin::System, Command::EndOffer { offer, outcome, reason }),
     ] {
-        let refused = conversation.apply_command(&origin, &command, at_secs(200));
-        assert!(matches!(refused, Err(CommandError::Invalid(_))), "{refused:?}");
+        assert_refused!(conversation.try_command(&origin, &command, 200), Invalid);
     }
-    conversation
-        .apply_command(&visitor_origin(), &send_command("a", &too_long[1..]), at_secs(201))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("a", &too_long[1..]), 201);
 }
 
 #[test]
 fn supervisor_reads_everything_but_writes_only_as_guest() {
     let mut conversation = conversation_with_ann();
-    conversation.apply_command(&supervisor_origin(), &note_command("n1"), at_secs(120)).unwrap();
-    let refused = conversation.apply_command(
-        &supervisor_origin(),
-        &send_command("m1", "hello"),
-        at_secs(121),
+    conversation.run_command(&supervisor_origin(), &note_command("n1"), 120);
+    assert_refused!(
+        conversation.try_command(&supervisor_origin(), &send_command("m1", "hello"), 121),
+        Forbidden
     );
-    assert!(matches!(refused, Err(CommandError::Forbidden(_))));
-    conversation.apply_command(&supervisor_origin(), &Command::Close, at_secs(122)).unwrap();
+    conversation.run_command(&supervisor_origin(), &Command::Close, 122);
 }
 
 #[test]
 fn visitor_cannot_mark_internal_events_read() {
     let mut conversation = conversation_with_ann();
-    conversation.apply_command(&agent_origin(ANN), &note_command("n1"), at_secs(120)).unwrap();
+    conversation.run_command(&agent_origin(ANN), &note_command("n1"), 120);
     let internal = conversation.head_seq();
     assert!(conversation.visible_head_seq(Audience::Public) < internal);
     assert!(
         conversation
-            .apply_command(&visitor_origin(), &Command::MarkRead { seq: internal }, at_secs(121))
+            .try_command(&visitor_origin(), &Command::MarkRead { seq: internal }, 121)
             .is_err()
     );
-    conversation
-        .apply_command(&agent_origin(ANN), &Command::MarkRead { seq: internal }, at_secs(122))
-        .unwrap();
+    conversation.run_command(&agent_origin(ANN), &Command::MarkRead { seq: internal }, 122);
     assert_eq!(conversation.summary().agent_read_seq, internal);
 }
 
 #[test]
 fn other_visitor_cannot_probe_message_ids() {
     let mut conversation = conversation_with_ann();
-    conversation
-        .apply_command(&visitor_origin(), &send_command("m1", "hello"), at_secs(120))
-        .unwrap();
+    conversation.run_command(&visitor_origin(), &send_command("m1", "hello"), 120);
     let stranger = Origin::Client(principal_with_id(SITE, UserRole::Visitor, 99));
     assert_eq!(
-        conversation.apply_command(&stranger, &send_command("m1", "hello"), at_secs(121)),
+        conversation.try_command(&stranger, &send_command("m1", "hello"), 121),
         Err(CommandError::NotFound)
     );
 }

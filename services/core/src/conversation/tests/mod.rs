@@ -1,5 +1,13 @@
 //! Tests of a conversation: step by step, and properties under any commands.
 
+/// Asserts that a command was refused with this variant of `CommandError`.
+macro_rules! assert_refused {
+    ($result:expr, $error:ident) => {{
+        let result = $result;
+        assert!(matches!(result, Err(CommandError::$error(_))), "{result:?}");
+    }};
+}
+
 mod activities;
 mod alarm_proptests;
 mod alarms;
@@ -25,10 +33,11 @@ mod ticket_fields;
 mod unserved;
 
 use super::*;
-use crate::ids::{AgentId, ConversationId, OfferId, QueueId, VisitorId};
-use crate::matching::skills::{SkillLevel, Skills};
+use crate::ids::{ConversationId, OfferId, VisitorId};
+use crate::matching::skills::SkillLevel;
 use crate::principal::{Origin, Participant, ParticipantKind, Principal, UserRole};
 use crate::rules::{RuleAction, RuleActionKind};
+use crate::test_support::{agent_id, at_secs, queue_id, skills};
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,10 +48,6 @@ const VISITOR: u128 = 1;
 const ANN: u128 = 10;
 const BOB: u128 = 11;
 const SUE: u128 = 12;
-
-fn at_secs(secs: u64) -> Timestamp {
-    Timestamp::from_millis(secs * 1_000)
-}
 
 fn principal_with_id(site: &str, role: UserRole, id: u128) -> Principal {
     Principal {
@@ -67,23 +72,15 @@ fn supervisor_origin() -> Origin {
 }
 
 fn agent_participant(id: u128) -> Participant {
-    Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(id)), format!("person {id}"))
-}
-
-fn agent_id(id: u128) -> AgentId {
-    AgentId::from_uuid(Uuid::from_u128(id))
+    Participant::agent_participant(agent_id(id), format!("person {id}"))
 }
 
 fn offer_id(id: u128) -> OfferId {
     OfferId::from_uuid(Uuid::from_u128(id))
 }
 
-fn queue_id(name: &str) -> QueueId {
-    name.parse().unwrap()
-}
-
-fn start_command() -> Command {
-    Command::Start(StartRequest {
+fn start_request() -> StartRequest {
+    StartRequest {
         queue: queue_id("sales"),
         attributes: BTreeMap::new(),
         page: Arc::from("https://shop.example/"),
@@ -95,7 +92,11 @@ fn start_command() -> Command {
         first_message: None,
         customer: None,
         invitation: None,
-    })
+    }
+}
+
+fn start_command() -> Command {
+    Command::Start(start_request())
 }
 
 fn send_command(id: &str, text: &str) -> Command {
@@ -161,6 +162,10 @@ fn transfer_command(target: TransferTarget) -> Command {
     Command::Transfer { target, note: Arc::from("knows it all"), warm: false }
 }
 
+fn transfer_to_queue(name: &str) -> Command {
+    transfer_command(TransferTarget::Queue(queue_id(name)))
+}
+
 fn warm_transfer_command(target: TransferTarget) -> Command {
     Command::Transfer { target, note: Arc::from("knows it all"), warm: true }
 }
@@ -169,39 +174,63 @@ fn park_command(wakes_on: WakesOn, until_secs: Option<u64>) -> Command {
     Command::Park(ParkRequest { wakes_on, until: until_secs.map(at_secs), seen_seq: None })
 }
 
-fn skills(all: &[(&str, u8)]) -> Skills {
-    let one =
-        |(name, level): &(&str, u8)| (name.parse().unwrap(), SkillLevel::try_from(*level).unwrap());
-    all.iter().map(one).collect()
-}
-
 fn guest_ids(conversation: &Conversation) -> Vec<u128> {
     conversation.summary().guests.iter().map(|guest| guest.id.as_u128()).collect()
 }
 
-/// The content of the events that a command causes.
-fn events_of_command(
-    conversation: &mut Conversation,
+impl Conversation {
+    fn try_command(
+        &mut self,
+        origin: &Origin,
+        command: &Command,
+        secs: u64,
+    ) -> Result<AppliedCommand, CommandError> {
+        self.apply_command(origin, command, at_secs(secs))
+    }
+
+    /// The content of the events that the command causes.
+    #[track_caller]
+    fn run_command(&mut self, origin: &Origin, command: &Command, secs: u64) -> Vec<EventBody> {
+        let applied = self.try_command(origin, command, secs).unwrap();
+        applied.events.into_iter().map(|event| event.body).collect()
+    }
+
+    /// The offer expires after 25 s.
+    fn offer_to_agent(&mut self, offer: u128, agent: u128, secs: u64) {
+        self.run_command(&Origin::System, &offer_command(offer, agent, at_secs(secs + 25)), secs);
+    }
+
+    /// Returns the events of the acceptance.
+    fn offer_and_accept(&mut self, offer: u128, agent: u128, secs: u64) -> Vec<EventBody> {
+        self.offer_to_agent(offer, agent, secs);
+        self.run_command(&Origin::System, &accept_command(offer, agent), secs)
+    }
+}
+
+fn try_start(
     origin: &Origin,
     command: &Command,
     secs: u64,
-) -> Vec<EventBody> {
-    let step = conversation.apply_command(origin, command, at_secs(secs)).unwrap();
-    step.events.into_iter().map(|event| event.body).collect()
+) -> Result<(Conversation, AppliedCommand), CommandError> {
+    let id = ConversationId::from_uuid(Uuid::from_u128(100));
+    Conversation::start_conversation(id, origin, command, at_secs(secs))
 }
 
 fn new_conversation() -> (Conversation, AppliedCommand) {
-    let id = ConversationId::from_uuid(Uuid::from_u128(100));
-    Conversation::start_conversation(id, &visitor_origin(), &start_command(), at_secs(100)).unwrap()
+    try_start(&visitor_origin(), &start_command(), 100).unwrap()
+}
+
+fn replay_events(events: &[Event]) -> Conversation {
+    let mut conversation = Conversation::from_started_event(&events[0]).unwrap();
+    events[1..].iter().for_each(|event| conversation.apply_event(event));
+    conversation
 }
 
 /// A conversation that was opened at 100 s and assigned to Ann at 110 s.
 fn conversation_with_ann() -> Conversation {
     let (mut conversation, _) = new_conversation();
-    conversation
-        .apply_command(&Origin::System, &offer_command(1, ANN, at_secs(130)), at_secs(105))
-        .unwrap();
-    conversation.apply_command(&Origin::System, &accept_command(1, ANN), at_secs(110)).unwrap();
+    conversation.offer_to_agent(1, ANN, 105);
+    conversation.run_command(&Origin::System, &accept_command(1, ANN), 110);
     conversation
 }
 

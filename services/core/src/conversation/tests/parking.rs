@@ -79,8 +79,7 @@ fn only_owner_and_supervisors_park_and_wake() {
     chat.run_command(&agent_origin(ANN), &mention_command("n", &[BOB]));
     for origin in [agent_origin(BOB), visitor_origin()] {
         for command in [Command::Wake, park_command(WakesOn::Time, Some(900))] {
-            let result = chat.try_command(&origin, &command);
-            assert!(matches!(result, Err(CommandError::Forbidden(_))), "{result:?}");
+            assert_refused!(chat.try_command(&origin, &command), Forbidden);
         }
     }
     assert_eq!(chat.run_command(&supervisor_origin(), &Command::Wake), ["sales: Woken(Staff)"]);
@@ -103,8 +102,7 @@ fn unseen_message_prevents_parking() {
     };
     let too_early = park_after(chat.conversation.head_seq());
     chat.send_as_visitor("One more thing");
-    let result = chat.try_command(&agent_origin(ANN), &too_early);
-    assert!(matches!(result, Err(CommandError::InvalidState(_))), "{result:?}");
+    assert_refused!(chat.try_command(&agent_origin(ANN), &too_early), InvalidState);
     let informed = park_after(chat.conversation.head_seq());
     assert_eq!(chat.run_command(&agent_origin(ANN), &informed), ["Parked"]);
 }
@@ -141,7 +139,7 @@ fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) ->
 
 #[test]
 fn absent_visitor_with_an_address_is_parked_after_the_answer() {
-    let Command::Start(mut start) = start_command() else { unreachable!() };
+    let mut start = start_request();
     start.attributes.insert("email".into(), "ada@customer.test".into());
     start.first_message = Some(("first".parse().unwrap(), "Hello?".into()));
     let mut chat = ChatWithRules::start_with_request(vec![], start);
@@ -160,8 +158,8 @@ fn absent_visitor_with_an_address_is_parked_after_the_answer() {
 
     let park = Command::ParkForAbsentVisitor { answered_at };
     let mut continued = chat.conversation.clone();
-    events_of_command(&mut continued, &visitor_origin(), &send_command("b", "Thanks"), 10_300);
-    assert_eq!(events_of_command(&mut continued, &Origin::System, &park, 10_300), []);
+    continued.run_command(&visitor_origin(), &send_command("b", "Thanks"), 10_300);
+    assert_eq!(continued.run_command(&Origin::System, &park, 10_300), []);
     assert_eq!(chat.run_command(&Origin::System, &park), ["Parked"]);
     assert_eq!(chat.conversation.phase().customer_state(), CustomerState::YourTurn);
 }

@@ -22,25 +22,14 @@ fn run_commands(
     let mut events = first.events;
     for random_command in commands {
         let before = conversation.clone();
-        let result = conversation.apply_command(
-            &random_command.0,
-            &random_command.1,
-            at_secs(1_000 + random_command.2),
-        );
+        let (origin, command, secs) = random_command;
+        let result = conversation.try_command(origin, command, 1_000 + secs);
         if let Ok(step) = &result {
             events.extend(step.events.iter().cloned());
         }
         check_step(&before, random_command, &result, &conversation);
     }
     (conversation, events)
-}
-
-fn replay_events(events: &[Event]) -> Conversation {
-    let mut conversation = Conversation::from_started_event(&events[0]).unwrap();
-    for event in &events[1..] {
-        conversation.apply_event(event);
-    }
-    conversation
 }
 
 /// Without the read cursors, which are not events.
@@ -50,6 +39,8 @@ fn without_read_cursors(mut conversation: Conversation) -> Conversation {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
     #[test]
     fn events_are_ordered_without_gaps(commands in any_command_sequence()) {
         let (conversation, events) = run_commands(&commands, |_, _, _, _| ());

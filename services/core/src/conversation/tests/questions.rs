@@ -137,10 +137,7 @@ fn rating_stays_with_its_agent_after_a_transfer() {
     let mut chat = ChatWithRules::start(vec![], None);
     chat.assign_to_agent(ANN);
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
-    chat.run_command(
-        &agent_origin(ANN),
-        &transfer_command(TransferTarget::Queue(queue_id("support"))),
-    );
+    chat.run_command(&agent_origin(ANN), &transfer_to_queue("support"));
     chat.assign_to_agent(BOB);
     assert_eq!(chat.episodes()[0].surveyed_agent(), Some(agent_id(ANN)));
 }

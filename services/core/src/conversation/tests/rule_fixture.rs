@@ -102,9 +102,8 @@ pub(super) struct ChatWithRules {
 impl ChatWithRules {
     /// Starts the conversation at 100 s.
     pub(super) fn start(rules: Vec<Rule>, first_message: Option<&str>) -> Self {
-        let Command::Start(start) = start_command() else { unreachable!() };
         let first_message = first_message.map(|text| ("first".parse().unwrap(), text.into()));
-        Self::start_with_request(rules, StartRequest { first_message, ..start })
+        Self::start_with_request(rules, StartRequest { first_message, ..start_request() })
     }
 
     pub(super) fn start_with_request(rules: Vec<Rule>, start: StartRequest) -> Self {

@@ -122,8 +122,7 @@ proptest! {
             }
         }
 
-        let mut replayed = Conversation::from_started_event(&chat.events[0]).unwrap();
-        chat.events[1..].iter().for_each(|event| replayed.apply_event(event));
+        let mut replayed = replay_events(&chat.events);
         let (visitor_read_seq, agent_read_seq) = chat.conversation.read_cursors();
         replayed.restore_read_cursors(visitor_read_seq, agent_read_seq);
         prop_assert_eq!(&replayed, &chat.conversation);

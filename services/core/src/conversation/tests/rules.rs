@@ -131,7 +131,7 @@ fn macro_runs_once_in_the_name_of_the_agent() {
     chat.assign_to_agent(ANN);
     let command = macro_command("a", "refund");
     for stranger in [visitor_origin(), supervisor_origin()] {
-        assert!(matches!(chat.try_command(&stranger, &command), Err(CommandError::Forbidden(_))));
+        assert_refused!(chat.try_command(&stranger, &command), Forbidden);
     }
     assert!(chat.try_command(&agent_origin(ANN), &macro_command("a", "stars")).is_err());
     assert_eq!(
@@ -161,9 +161,8 @@ fn accepted_invitation_is_the_first_message() {
     let invitation = Invitation { b: Some(english("Need help?")), ..Invitation::default() };
     let rule = Rule::new("help", RuleTrigger::Visit, vec![RuleAction::Invite(invitation.into())]);
     let events_after = |variant: &str| {
-        let Command::Start(start) = start_command() else { unreachable!() };
         let accepted = AcceptedInvitation { rule: "help".into(), variant: variant.into() };
-        let start = StartRequest { invitation: Some(Box::new(accepted)), ..start };
+        let start = StartRequest { invitation: Some(Box::new(accepted)), ..start_request() };
         ChatWithRules::start_with_request(vec![rule.clone()], start).described_events()
     };
     assert_eq!(events_after("b"), ["Started", "rule help", "Need help?", "sales: Started"]);

@@ -5,19 +5,12 @@ use crate::principal::Audience;
 
 fn start_with(
     channel: Option<&str>,
-    extra_minutes: i32,
+    extra_priority_minutes: i32,
 ) -> Result<(Conversation, AppliedCommand), CommandError> {
-    let Command::Start(default_request) = start_command() else {
-        unreachable!("start_command returns Start")
-    };
     let channel = channel.map(Arc::from);
-    let command = Command::Start(StartRequest {
-        channel,
-        extra_priority_minutes: extra_minutes,
-        ..default_request
-    });
-    let id = ConversationId::from_uuid(Uuid::from_u128(100));
-    Conversation::start_conversation(id, &visitor_origin(), &command, at_secs(100))
+    let command =
+        Command::Start(StartRequest { channel, extra_priority_minutes, ..start_request() });
+    try_start(&visitor_origin(), &command, 100)
 }
 
 #[test]
@@ -33,9 +26,11 @@ fn initial_priority_is_internal_and_precedes_queueing() {
     assert_eq!((queued.previous_public_seq, &queued.by), (started.seq, &started.by));
     let summary = conversation.summary();
     assert_eq!((summary.extra_priority_minutes, summary.channel.as_deref()), (10, Some("web")));
-    let mut replayed = Conversation::from_started_event(started).unwrap();
-    step.events[1..].iter().for_each(|event| replayed.apply_event(event));
-    assert_eq!(replayed, conversation, "replaying the events gives the same state");
+    assert_eq!(
+        replay_events(&step.events),
+        conversation,
+        "replaying the events gives the same state"
+    );
 }
 
 #[test]
@@ -51,11 +46,8 @@ fn start_without_extras_creates_two_events() {
 #[test]
 fn invalid_channels_and_priorities_are_refused() {
     for invalid_channel in ["", "Web", "a b", "ä", &"x".repeat(33)] {
-        assert!(
-            matches!(start_with(Some(invalid_channel), 0), Err(CommandError::Invalid(_))),
-            "{invalid_channel:?}"
-        );
+        assert_refused!(start_with(Some(invalid_channel), 0), Invalid);
     }
-    assert!(matches!(start_with(None, 1_441), Err(CommandError::Invalid(_))));
+    assert_refused!(start_with(None, 1_441), Invalid);
     assert!(start_with(Some(&"x".repeat(32)), -1_440).is_ok());
 }

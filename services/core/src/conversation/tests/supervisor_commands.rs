@@ -6,31 +6,26 @@ use crate::principal::Audience;
 #[test]
 fn whisper_is_internal_and_stored_once() {
     let mut conversation = conversation_with_ann();
-    let step = conversation
-        .apply_command(&supervisor_origin(), &whisper_command("w1"), at_secs(120))
-        .unwrap();
+    let step = conversation.try_command(&supervisor_origin(), &whisper_command("w1"), 120).unwrap();
     assert_eq!(step.events[0].body.audience(), Audience::Internal);
-    let again = conversation
-        .apply_command(&supervisor_origin(), &whisper_command("w1"), at_secs(121))
-        .unwrap();
+    let again =
+        conversation.try_command(&supervisor_origin(), &whisper_command("w1"), 121).unwrap();
     assert!(matches!(again.outcome, CommandOutcome::Sent { duplicate: true, .. }));
     for origin in [agent_origin(ANN), visitor_origin()] {
-        let refused = conversation.apply_command(&origin, &whisper_command("w2"), at_secs(122));
-        assert!(matches!(refused, Err(CommandError::Forbidden(_))), "{refused:?}");
+        assert_refused!(conversation.try_command(&origin, &whisper_command("w2"), 122), Forbidden);
     }
-    events_of_command(&mut conversation, &agent_origin(ANN), &Command::Close, 130);
-    assert!(matches!(
-        conversation.apply_command(&supervisor_origin(), &whisper_command("w3"), at_secs(131)),
-        Err(CommandError::InvalidState(_))
-    ));
+    conversation.run_command(&agent_origin(ANN), &Command::Close, 130);
+    assert_refused!(
+        conversation.try_command(&supervisor_origin(), &whisper_command("w3"), 131),
+        InvalidState
+    );
 }
 
 #[test]
 fn takeover_releases_and_assigns_in_one_step() {
     let mut conversation = conversation_with_ann();
-    events_of_command(&mut conversation, &supervisor_origin(), &Command::Join, 119);
-    let step =
-        conversation.apply_command(&Origin::System, &take_over_command(), at_secs(120)).unwrap();
+    conversation.run_command(&supervisor_origin(), &Command::Join, 119);
+    let step = conversation.try_command(&Origin::System, &take_over_command(), 120).unwrap();
     let bodies: Vec<EventBody> = step.events.iter().map(|event| event.body.clone()).collect();
     let released = EventBody::Released {
         agent: agent_participant(ANN),
@@ -43,18 +38,10 @@ fn takeover_releases_and_assigns_in_one_step() {
         "the supervisor is the author, not the system"
     );
     assert_eq!(guest_ids(&conversation), [] as [u128; 0]);
+    assert_eq!(conversation.run_command(&Origin::System, &take_over_command(), 121), []);
+    conversation.run_command(&supervisor_origin(), &send_command("s1", "I have it now."), 122);
     assert_eq!(
-        events_of_command(&mut conversation, &Origin::System, &take_over_command(), 121),
-        []
-    );
-    events_of_command(
-        &mut conversation,
-        &supervisor_origin(),
-        &send_command("s1", "I have it now."),
-        122,
-    );
-    assert_eq!(
-        conversation.apply_command(&agent_origin(ANN), &send_command("a1", "But"), at_secs(123)),
+        conversation.try_command(&agent_origin(ANN), &send_command("a1", "But"), 123),
         Err(CommandError::NotFound)
     );
 }
@@ -63,16 +50,11 @@ fn takeover_releases_and_assigns_in_one_step() {
 fn waiting_and_offered_conversations_can_be_taken_over() {
     let (mut conversation, _) = new_conversation();
     assert_eq!(
-        events_of_command(&mut conversation.clone(), &Origin::System, &take_over_command(), 105),
+        conversation.clone().run_command(&Origin::System, &take_over_command(), 105),
         [EventBody::Assigned { agent: sue_participant() }]
     );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(1, ANN, at_secs(130)),
-        105,
-    );
-    let taken = events_of_command(&mut conversation, &Origin::System, &take_over_command(), 106);
+    conversation.offer_to_agent(1, ANN, 105);
+    let taken = conversation.run_command(&Origin::System, &take_over_command(), 106);
     assert!(matches!(
         taken[..],
         [
@@ -80,22 +62,25 @@ fn waiting_and_offered_conversations_can_be_taken_over() {
             EventBody::Assigned { .. }
         ]
     ));
-    let late = conversation.apply_command(&Origin::System, &accept_command(1, ANN), at_secs(107));
-    assert!(matches!(late, Err(CommandError::InvalidState(_))));
+    assert_refused!(
+        conversation.try_command(&Origin::System, &accept_command(1, ANN), 107),
+        InvalidState
+    );
     assert_assigned_to(&conversation, SUE);
 }
 
 #[test]
 fn clients_cannot_send_takeover_command() {
     let mut conversation = conversation_with_ann();
-    let refused =
-        conversation.apply_command(&supervisor_origin(), &take_over_command(), at_secs(120));
-    assert!(matches!(refused, Err(CommandError::Forbidden(_))));
-    events_of_command(&mut conversation, &agent_origin(ANN), &Command::Close, 130);
-    assert!(matches!(
-        conversation.apply_command(&Origin::System, &take_over_command(), at_secs(131)),
-        Err(CommandError::InvalidState(_))
-    ));
+    assert_refused!(
+        conversation.try_command(&supervisor_origin(), &take_over_command(), 120),
+        Forbidden
+    );
+    conversation.run_command(&agent_origin(ANN), &Command::Close, 130);
+    assert_refused!(
+        conversation.try_command(&Origin::System, &take_over_command(), 131),
+        InvalidState
+    );
 }
 
 #[test]
@@ -103,7 +88,7 @@ fn forced_release_keeps_place_and_excludes_agent() {
     let mut conversation = conversation_with_ann();
     let from_bob = Command::ForceRelease { agent: Some(agent_id(BOB)) };
     assert_eq!(
-        events_of_command(&mut conversation, &supervisor_origin(), &from_bob, 119),
+        conversation.run_command(&supervisor_origin(), &from_bob, 119),
         [],
         "another agent has the conversation"
     );
@@ -114,16 +99,12 @@ fn forced_release_keeps_place_and_excludes_agent() {
         next_agent_name: None,
     };
     let queued = EventBody::Queued { queue: queue_id("sales"), reason: QueuedReason::Released };
-    assert_eq!(
-        events_of_command(&mut conversation, &supervisor_origin(), &put_back, 120),
-        [released, queued]
-    );
-    assert_eq!(events_of_command(&mut conversation, &supervisor_origin(), &put_back, 121), []);
+    assert_eq!(conversation.run_command(&supervisor_origin(), &put_back, 120), [released, queued]);
+    assert_eq!(conversation.run_command(&supervisor_origin(), &put_back, 121), []);
     let summary = conversation.summary();
     assert_eq!((summary.phase, summary.waiting_since), (ConversationPhase::Waiting, at_secs(100)));
     assert_eq!(summary.excluded_agents, [agent_id(ANN)]);
-    let by_agent = conversation.apply_command(&agent_origin(ANN), &put_back, at_secs(122));
-    assert!(matches!(by_agent, Err(CommandError::Forbidden(_))));
+    assert_refused!(conversation.try_command(&agent_origin(ANN), &put_back, 122), Forbidden);
 }
 
 #[test]
@@ -131,27 +112,15 @@ fn priority_is_limited_to_one_day_and_kept() {
     let (mut conversation, _) = new_conversation();
     let set_priority = |minutes| Command::SetPriority { extra_priority_minutes: minutes };
     assert_eq!(
-        events_of_command(&mut conversation, &supervisor_origin(), &set_priority(15), 105),
+        conversation.run_command(&supervisor_origin(), &set_priority(15), 105),
         [EventBody::PriorityChanged { extra_priority_minutes: 15 }]
     );
-    assert_eq!(
-        events_of_command(&mut conversation, &supervisor_origin(), &set_priority(15), 106),
-        []
-    );
+    assert_eq!(conversation.run_command(&supervisor_origin(), &set_priority(15), 106), []);
     for minutes in [MAX_EXTRA_PRIORITY_MINUTES + 1, -MAX_EXTRA_PRIORITY_MINUTES - 1, i32::MIN] {
-        let refused =
-            conversation.apply_command(&supervisor_origin(), &set_priority(minutes), at_secs(107));
+        let refused = conversation.try_command(&supervisor_origin(), &set_priority(minutes), 107);
         assert!(matches!(refused, Err(CommandError::Invalid(_))), "{minutes}");
     }
-    assert!(
-        conversation.apply_command(&agent_origin(ANN), &set_priority(1), at_secs(108)).is_err()
-    );
-    events_of_command(
-        &mut conversation,
-        &Origin::System,
-        &offer_command(1, ANN, at_secs(130)),
-        109,
-    );
-    events_of_command(&mut conversation, &Origin::System, &accept_command(1, ANN), 110);
+    assert!(conversation.try_command(&agent_origin(ANN), &set_priority(1), 108).is_err());
+    conversation.offer_and_accept(1, ANN, 110);
     assert_eq!(conversation.summary().extra_priority_minutes, 15);
 }

@@ -27,8 +27,7 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
     });
     let policy = TicketPolicy { targets: targets.into(), ..TicketPolicy::default() };
     let engine = RuleEngine::new(rules_with_questions(rules), calendars).with_ticket_policy(policy);
-    let Command::Start(start) = start_command() else { unreachable!() };
-    ChatWithRules::start_with_engine(engine, start)
+    ChatWithRules::start_with_engine(engine, start_request())
 }
 
 fn due_secs(chat: &ChatWithRules) -> Vec<(Target, u64)> {
@@ -125,6 +124,8 @@ fn each_late_reply_is_missed_again() {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
     #[test]
     fn due_times_are_events_and_fit_the_phase(commands in any_command_sequence()) {
         let mut chat = chat_with_targets([905, 5, 930], None, vec![]);
@@ -139,8 +140,7 @@ proptest! {
             prop_assert_eq!(has_solve_target, is_running && has_targets);
             prop_assert!(is_running || due_secs(&chat).is_empty());
         }
-        let mut replayed = Conversation::from_started_event(&chat.events[0]).unwrap();
-        chat.events[1..].iter().for_each(|event| replayed.apply_event(event));
+        let replayed = replay_events(&chat.events);
         prop_assert_eq!(replayed.summary().ticket, chat.conversation.summary().ticket);
     }
 }

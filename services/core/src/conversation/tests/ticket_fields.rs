@@ -31,8 +31,7 @@ fn chat_with_fields() -> ChatWithRules {
     ];
     let engine = RuleEngine::new(rules_with_questions(rules), BTreeMap::new())
         .with_ticket_policy(TicketPolicy { settings, ..TicketPolicy::default() });
-    let Command::Start(start) = start_command() else { unreachable!() };
-    let mut chat = ChatWithRules::start_with_engine(engine, start);
+    let mut chat = ChatWithRules::start_with_engine(engine, start_request());
     chat.assign_to_agent(ANN);
     chat
 }
@@ -51,8 +50,7 @@ fn stored_fields(chat: &ChatWithRules) -> Vec<String> {
 fn fields_are_checked_merged_and_cleared() {
     let (mut chat, ann) = (chat_with_fields(), agent_origin(ANN));
     for wrong in [("order", "many"), ("colour", "red")] {
-        let result = chat.try_command(&ann, &fields_command(&[("memo", "a"), wrong]));
-        assert!(matches!(result, Err(CommandError::Invalid(_))), "{result:?}");
+        assert_refused!(chat.try_command(&ann, &fields_command(&[("memo", "a"), wrong])), Invalid);
     }
     chat.run_command(&ann, &fields_command(&[("memo", " call back ")]));
     chat.run_command(&ann, &fields_command(&[("order", "17")]));
@@ -93,7 +91,7 @@ fn erasure_removes_fields_from_state_and_events() {
 fn agents_and_rules_set_named_priorities() {
     let (mut chat, ann) = (chat_with_fields(), agent_origin(ANN));
     let priority = |extra_priority_minutes| Command::SetPriority { extra_priority_minutes };
-    assert!(matches!(chat.try_command(&ann, &priority(89)), Err(CommandError::Forbidden(_))));
+    assert_refused!(chat.try_command(&ann, &priority(89)), Forbidden);
     for (origin, minutes) in [(&ann, 90), (&ann, 0), (&supervisor_origin(), 200)] {
         assert_eq!(chat.run_command(origin, &priority(minutes)), ["PriorityChanged"]);
     }

@@ -7,12 +7,10 @@ use crate::matching::{
     AgentCandidate, EligibilityCache, MatchRequest, MatchingRules, RequirementKey, estimate_wait,
 };
 use crate::presence::{AgentProfile, AgentStatus};
-use crate::queue::{
-    HandlingTimes, OnlineAgentCounts, QueueChatSlots, SharedCapacity, WaitEstimate,
-};
+use crate::queue::{HandlingTimes, QueueChatSlots, SharedCapacity, WaitEstimate};
+use crate::test_support::{agent_view, skills};
 use crate::time::{Millis, Timestamp};
 use std::collections::HashMap;
-use std::sync::Arc;
 
 const QUEUE_COUNT: usize = 4;
 
@@ -261,8 +259,7 @@ fn nine_in_ten_wait_no_longer_than_estimated() {
 #[test]
 fn rare_skill_lengthens_estimate() {
     for relaxes in [None, Some(Millis::from_secs(240))] {
-        let skilled: Skills =
-            [("tax".parse().unwrap(), 3.try_into().unwrap())].into_iter().collect();
+        let skilled = skills(&[("tax", 3)]);
         let mut steps = vec![SkillRequirementStep { after: Millis::ZERO, skills: skilled.clone() }];
         steps
             .extend(relaxes.map(|after| SkillRequirementStep { after, skills: Skills::default() }));
@@ -293,38 +290,15 @@ fn rare_skill_lengthens_estimate() {
 #[test]
 fn no_estimate_without_online_agents() {
     let mut strategy = EstimatingStrategy::default();
-    let candidates = |status| {
-        let centre = centre_with_agents(1);
-        let profile = centre.agents[0].profile.clone();
-        let agent = crate::presence::AgentView {
-            site: "model".parse().unwrap(),
-            id: AgentId::from_uuid(uuid::Uuid::from_u128(1)),
-            profile,
-            status,
-            status_reason: Arc::from(""),
-            status_since: Timestamp::ZERO,
-            used_slots: 0,
-            reservations: vec![],
-            idle_since: Timestamp::ZERO,
-            gateways: vec![("model".parse().unwrap(), 1)],
-            revision: 1,
-            last_assigned_at: Timestamp::ZERO,
-            missed_offers: 0,
-        };
-        vec![AgentCandidate::new(Arc::new(agent))]
-    };
     strategy.on_chat_ended(&queue_id(0), Timestamp::ZERO, Millis::from_secs(60));
-    let agent_counts = |status| {
-        candidates(status).iter().map(|candidate| &*candidate.agent).collect::<OnlineAgentCounts>()
-    };
-    let away =
-        SharedCapacity::from_agent_counts(&[(queue_id(0), 1)], &agent_counts(AgentStatus::Away));
-    let online =
-        SharedCapacity::from_agent_counts(&[(queue_id(0), 1)], &agent_counts(AgentStatus::Online));
-    let handling = &strategy.handling[&queue_id(0)].0;
-    let estimate = |capacity: &SharedCapacity| {
+    let estimate = |status| {
+        let mut agent = agent_view(1, 2, 0, status);
+        agent.profile.queues = vec![queue_id(0)];
+        let capacity =
+            SharedCapacity::from_agent_counts(&[(queue_id(0), 1)], &[&agent].into_iter().collect());
+        let handling = &strategy.handling[&queue_id(0)].0;
         handling.estimate_wait(3.0, capacity.queue_chat_slots(&queue_id(0)), Timestamp::ZERO)
     };
-    assert_eq!(estimate(&away), None);
-    assert!(estimate(&online).is_some());
+    assert_eq!(estimate(AgentStatus::Away), None);
+    assert!(estimate(AgentStatus::Online).is_some());
 }

@@ -90,26 +90,10 @@ fn record_of_outcome(
         ArrivalOutcome::TurnedAway { .. } | ArrivalOutcome::Waiting => None,
     };
     let episode = Episode {
-        began_at: arrival.at,
-        queue: only_queue(),
         first_assigned: served,
-        first_response: None,
         ended,
         assignments: stints,
-        repeated_waits: vec![],
-        answers: vec![],
-        offers: vec![],
-        transfers: vec![],
-        agent_losses: vec![],
-        visitor_messages: 0,
-        staff_messages: vec![],
-        rating: None,
-        requeues: vec![],
-        parkings: vec![],
-        forced_releases: vec![],
-        follow_ups: vec![],
-        nps: None,
-        agent_at_survey: None,
+        ..Episode::new(arrival.at, only_queue())
     };
     ConversationRecord {
         conversation: ConversationId::from_uuid(Uuid::from_u128(n as u128 + 1)),

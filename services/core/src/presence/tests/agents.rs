@@ -14,15 +14,7 @@ fn connected_agent_is_away_until_status_is_set() {
     let mut log = PresenceLogFixture::default();
     let unknown = log.connect_agent(0, 3, 0);
     assert_eq!(refusal_of(&unknown.reply), Some(PresenceRefusal::UnknownNode));
-    log.apply_action(
-        0,
-        PresenceAction::JoinNode {
-            node: gateway_id("gw", 1),
-            role: NodeRole::Gateway,
-            address: "".into(),
-            delivery_key: None,
-        },
-    );
+    log.apply_action(0, join_action(gateway_id("gw", 1), NodeRole::Gateway));
     log.connect_agent(0, 3, 0);
     assert_eq!(log.agent_view().status, AgentStatus::Away);
     log.status(5, AgentStatus::Online);
@@ -70,12 +62,7 @@ fn expired_grace_drops_offers_and_keeps_chats() {
 fn new_gateway_incarnation_drops_old_connections() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     log.connect_agent(0, 3, 1);
-    let join = PresenceAction::JoinNode {
-        node: gateway_id("gw", 2),
-        role: NodeRole::Gateway,
-        address: "".into(),
-        delivery_key: None,
-    };
+    let join = join_action(gateway_id("gw", 2), NodeRole::Gateway);
     let joined = log.apply_action(7, join);
     assert_eq!(joined.changed_agents.len(), 1);
     assert!(log.agent_view().gateways.is_empty());
@@ -193,15 +180,7 @@ fn agent_limits_are_enforced() {
 fn shard_epoch_is_its_assignment_index() {
     let mut log = PresenceLogFixture::default();
     let node = gateway_id("s", 1);
-    log.apply_action(
-        0,
-        PresenceAction::JoinNode {
-            node: node.clone(),
-            role: NodeRole::Sessions,
-            address: "".into(),
-            delivery_key: None,
-        },
-    );
+    log.apply_action(0, join_action(node.clone(), NodeRole::Sessions));
     let shards = crate::cluster::shard::ShardId::all().collect();
     let assigned = log.apply_action(
         0,

@@ -46,6 +46,10 @@ fn agent_profile(capacity: u32) -> AgentProfile {
     }
 }
 
+fn join_action(node: NodeId, role: NodeRole) -> PresenceAction {
+    PresenceAction::JoinNode { node, role, address: "".into(), delivery_key: None }
+}
+
 /// A state with a log that numbers its entries.
 #[derive(Default)]
 struct PresenceLogFixture {
@@ -64,15 +68,7 @@ impl PresenceLogFixture {
     /// An online agent with this capacity and one connection to `gw`.
     fn with_online_agent(capacity: u32) -> Self {
         let mut log = Self::default();
-        log.apply_action(
-            0,
-            PresenceAction::JoinNode {
-                node: gateway_id("gw", 1),
-                role: NodeRole::Gateway,
-                address: "".into(),
-                delivery_key: None,
-            },
-        );
+        log.apply_action(0, join_action(gateway_id("gw", 1), NodeRole::Gateway));
         log.connect_agent(0, capacity, 0);
         log.status(0, AgentStatus::Online);
         log

@@ -11,11 +11,7 @@ fn node_id(n: u64) -> NodeId {
 }
 
 fn join_sessions_node(log: &mut PresenceLogFixture, n: u64) {
-    let role = NodeRole::Sessions;
-    log.apply_action(
-        0,
-        PresenceAction::JoinNode { node: node_id(n), role, address: "".into(), delivery_key: None },
-    );
+    log.apply_action(0, join_action(node_id(n), NodeRole::Sessions));
 }
 
 /// Applies the plan. Returns the number of its steps.
@@ -54,8 +50,23 @@ fn settle_placement(log: &mut PresenceLogFixture, millis: u64) {
     panic!("the plan never ends");
 }
 
+fn settled_nodes(count: u64) -> PresenceLogFixture {
+    let mut log = PresenceLogFixture::default();
+    (1..=count).for_each(|n| join_sessions_node(&mut log, n));
+    settle_placement(&mut log, 0);
+    log
+}
+
+fn count_shards_by_owner(log: &PresenceLogFixture) -> BTreeMap<NodeId, usize> {
+    let mut counts = BTreeMap::new();
+    for (_, placement) in log.state.all_placements() {
+        *counts.entry(placement.owner.clone()).or_default() += 1;
+    }
+    counts
+}
+
 fn shard_counts(log: &PresenceLogFixture) -> Vec<usize> {
-    count_shards_by_owner(&log.state, NodeRole::Sessions).into_values().collect()
+    count_shards_by_owner(log).into_values().collect()
 }
 
 #[test]
@@ -75,9 +86,7 @@ fn second_node_gets_half_of_the_shards() {
 
 #[test]
 fn moving_shard_keeps_its_owner_until_released() {
-    let mut log = PresenceLogFixture::default();
-    join_sessions_node(&mut log, 1);
-    settle_placement(&mut log, 0);
+    let mut log = settled_nodes(1);
     join_sessions_node(&mut log, 2);
     let shard = ShardId::new(7).expect("below 256");
     let place = RoleShard { role: NodeRole::Sessions, shard };
@@ -106,10 +115,7 @@ fn moving_shard_keeps_its_owner_until_released() {
 
 #[test]
 fn operator_placement_stays_until_its_owner_leaves() {
-    let mut log = PresenceLogFixture::default();
-    join_sessions_node(&mut log, 1);
-    join_sessions_node(&mut log, 2);
-    settle_placement(&mut log, 0);
+    let mut log = settled_nodes(2);
     let role = NodeRole::Sessions;
     let theirs: Vec<ShardId> = log
         .state
@@ -153,9 +159,7 @@ fn operator_placement_stays_until_its_owner_leaves() {
 
 #[test]
 fn slow_owner_loses_its_shards() {
-    let mut log = PresenceLogFixture::default();
-    join_sessions_node(&mut log, 1);
-    settle_placement(&mut log, 0);
+    let mut log = settled_nodes(1);
     join_sessions_node(&mut log, 2);
     apply_plan(&mut log, 0);
     let late =
@@ -167,11 +171,7 @@ fn slow_owner_loses_its_shards() {
 
 #[test]
 fn dead_nodes_shards_are_reassigned_at_once() {
-    let mut log = PresenceLogFixture::default();
-    for n in 1..=3 {
-        join_sessions_node(&mut log, n);
-    }
-    settle_placement(&mut log, 0);
+    let mut log = settled_nodes(3);
     log.apply_action(0, PresenceAction::RemoveNode { node: node_id(2) });
     apply_plan(&mut log, 0);
     assert!(
@@ -183,16 +183,10 @@ fn dead_nodes_shards_are_reassigned_at_once() {
 
 #[test]
 fn draining_node_ends_without_shards() {
-    let mut log = PresenceLogFixture::default();
-    join_sessions_node(&mut log, 1);
-    join_sessions_node(&mut log, 2);
-    settle_placement(&mut log, 0);
+    let mut log = settled_nodes(2);
     log.apply_action(0, PresenceAction::DrainNode { node: node_id(1) });
     settle_placement(&mut log, 0);
-    assert_eq!(
-        count_shards_by_owner(&log.state, NodeRole::Sessions).into_iter().collect::<Vec<_>>(),
-        [(node_id(2), 256)]
-    );
+    assert_eq!(count_shards_by_owner(&log).into_iter().collect::<Vec<_>>(), [(node_id(2), 256)]);
 }
 
 #[derive(Debug, Clone)]
@@ -242,7 +236,7 @@ proptest! {
         }
         settle_placement(&mut log, millis);
         let stays: Vec<NodeId> = log.state.all_nodes().filter(|m| !m.draining).map(|m| m.id.clone()).collect();
-        let shares = count_shards_by_owner(&log.state, NodeRole::Sessions);
+        let shares = count_shards_by_owner(&log);
         prop_assert_eq!(shares.values().sum::<usize>(), 256);
         prop_assert!(shares.keys().all(|owner| stays.contains(owner)));
         let (most, least) = (shares.values().max(), stays.iter().map(|n| shares.get(n).unwrap_or(&0)).min());

@@ -1,12 +1,8 @@
 //! Tests the limits of a queue for each agent, and the effect of missed offers.
 
 use super::*;
-use crate::ids::QueueId;
+use crate::test_support::queue_id;
 use proptest::prelude::*;
-
-fn queue_id(name: &str) -> QueueId {
-    name.parse().expect("a slug")
-}
 
 fn queue_limit(name: &str, max: Option<u32>) -> Option<AgentQueueLimit> {
     Some(AgentQueueLimit { queue: queue_id(name), max_per_agent: max })
