@@ -12,8 +12,8 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::{TestClock, at_second, start_request, test_principal};
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::{
-    ApiError, CommandEnvelope, CommandReplyFuture, ConversationOwner as _, GatewayAttachReply,
-    GatewayAttachRequest, Sessions as _,
+    ApiError, CommandEnvelope, CommandReplyFuture, ConversationOwner as _, EventPageQuery,
+    GatewayAttachReply, GatewayAttachRequest, Sessions as _,
 };
 use std::sync::Arc;
 use uuid::Uuid;
@@ -37,13 +37,23 @@ impl SessionsFixture {
 
     /// With conversation 1 of visitor 1, which agent 7 has accepted.
     pub(crate) async fn with_chat() -> (Self, ConversationId, Principal) {
-        let fixture = Self::start().await;
+        Self::with_settings_and_chat(SessionsSettings::default()).await
+    }
+
+    pub(crate) async fn with_settings_and_chat(
+        settings: SessionsSettings,
+    ) -> (Self, ConversationId, Principal) {
+        let fixture = Self::start_with_settings(settings).await;
         let id = fixture.start_assigned_conversation(1).await;
         (fixture, id, test_visitor(1))
     }
 
-    /// Starts the role with a journal that may already have content.
-    pub(crate) async fn start_with_journal(
+    /// Another node that takes all shards over from this one.
+    pub(crate) async fn start_next_owner(&self) -> Self {
+        Self::start_with_journal(self.journal.clone(), SessionsSettings::default(), 2).await
+    }
+
+    async fn start_with_journal(
         journal: Arc<FakeJournal>,
         settings: SessionsSettings,
         epoch: u64,
@@ -82,6 +92,10 @@ impl SessionsFixture {
 
     pub(crate) async fn summary(&self, id: ConversationId) -> ConversationSummary {
         self.sessions.read_conversation_summary(id, None).await.unwrap()
+    }
+
+    pub(crate) fn stored_event_count(&self, id: ConversationId) -> usize {
+        self.journal.lock_state().content.records_of(id).len()
     }
 
     /// The events of a conversation that the gateway `gateway_id()` has received.
@@ -126,8 +140,8 @@ impl SessionsFixture {
 
     /// The conversation as rebuilt from the journal.
     pub(crate) fn replay_from_journal(&self, id: ConversationId) -> Option<Conversation> {
-        let stored = self.journal.lock_state();
-        let mut records = stored.records.get(&id)?.iter();
+        let journal = self.journal.lock_state();
+        let mut records = journal.content.records_of(id).iter();
         let event = |r: &frontdesk_store::journal::Record| {
             decode_event(&r.payload, r.previous_public_seq).unwrap()
         };
@@ -183,6 +197,18 @@ pub(crate) fn message_command(key: &str) -> Command {
         attachments: Vec::new(),
         previous_message: None,
     }
+}
+
+pub(crate) fn note_command(key: &str) -> Command {
+    Command::Note { client_msg_id: key.parse().unwrap(), text: "psst".into(), mentions: vec![] }
+}
+
+pub(crate) fn history_query(
+    conversation: ConversationId,
+    principal: Option<Principal>,
+) -> EventPageQuery {
+    let exclusive_start = Seq::ZERO;
+    EventPageQuery { conversation, principal, exclusive_start, limit: 1_000, backwards: false }
 }
 
 /// Runs all tasks that are ready, without advancing the time.

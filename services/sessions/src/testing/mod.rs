@@ -6,7 +6,7 @@ mod recording_bus;
 
 pub(crate) use fake_journal::{AppendFault, FakeJournal, STALL_TIME};
 pub(crate) use fixture::{
-    SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, sent_seq,
-    start_command, test_agent, test_visitor,
+    SessionsFixture, conversation_id, gateway_id, history_query, message_command, note_command,
+    run_ready_tasks, sent_seq, start_command, test_agent, test_visitor,
 };
 pub(crate) use recording_bus::{RecordingBus, RecordingObserver};

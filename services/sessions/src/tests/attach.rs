@@ -14,9 +14,8 @@ use prost::Message as _;
 
 #[tokio::test(start_paused = true)]
 async fn attach_checks_access_and_cursor() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
-    let visitor_reply = fixture.attach_reader(id, &test_visitor(1), 0).await.unwrap();
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
+    let visitor_reply = fixture.attach_reader(id, &visitor, 0).await.unwrap();
     assert_eq!(visitor_reply.audience, Audience::Public);
     let agent_reply = fixture.attach_reader(id, &test_agent(7), 4).await.unwrap();
     assert_eq!((agent_reply.audience, agent_reply.visible_head), (Audience::Internal, Seq::new(4)));
@@ -32,19 +31,10 @@ async fn attach_checks_access_and_cursor() {
 
 #[tokio::test(start_paused = true)]
 async fn visitor_head_skips_internal_events() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
-    let note = Command::Note {
-        client_msg_id: "n1".parse().unwrap(),
-        text: "psst".into(),
-        mentions: vec![],
-    };
-    fixture.submit_command(id, &test_agent(7), note).await.unwrap();
-    assert_eq!(
-        fixture.attach_reader(id, &test_visitor(1), 0).await.unwrap().visible_head,
-        Seq::new(4)
-    );
-    assert!(fixture.attach_reader(id, &test_visitor(1), 5).await.is_err());
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
+    fixture.submit_command(id, &test_agent(7), note_command("n1")).await.unwrap();
+    assert_eq!(fixture.attach_reader(id, &visitor, 0).await.unwrap().visible_head, Seq::new(4));
+    assert!(fixture.attach_reader(id, &visitor, 5).await.is_err());
 }
 
 #[tokio::test(start_paused = true)]
@@ -95,7 +85,7 @@ async fn typing_and_read_hints_are_not_stored() {
         .collect();
     assert!(matches!(&frames[0], Frame::Typing(t) if t.typing));
     assert!(matches!(&frames[1], Frame::ReadReceipt(r) if r.seq == 4));
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 4);
+    assert_eq!(fixture.stored_event_count(id), 4);
 }
 
 #[tokio::test(start_paused = true)]
@@ -125,8 +115,7 @@ async fn failed_attach_registers_no_gateway() {
 async fn detach_retries_while_mailbox_is_full() {
     let settings =
         SessionsSettings { mailbox_commands: 1.try_into().unwrap(), ..Default::default() };
-    let fixture = SessionsFixture::start_with_settings(settings).await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     let last = fixture.submit_command(id, &visitor, message_command("m1"));
     let refused = fixture.submit_command(id, &visitor, message_command("m2"));

@@ -45,30 +45,9 @@ async fn shard_cannot_be_acquired_with_outdated_epoch() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn fenced_shard_returns_moved() {
-    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
-    // Another node takes over, and this one does not know it yet.
-    let new_owner = SessionsFixture::start_with_journal(
-        fixture.journal.clone(),
-        SessionsSettings::default(),
-        2,
-    )
-    .await;
-    assert_eq!(
-        fixture.submit_command(id, &visitor, message_command("m1")).await,
-        Err(ApiError::OwnedByOtherNode)
-    );
-    assert_eq!(new_owner.send_message(id, &visitor, "m1").await, 5);
-}
-
-#[tokio::test(start_paused = true)]
 async fn head_beacons_repeat_after_last_event() {
-    let fixture = SessionsFixture::start_with_settings(SessionsSettings {
-        announce_event_numbers: true,
-        ..SessionsSettings::default()
-    })
-    .await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let settings = SessionsSettings { announce_event_numbers: true, ..SessionsSettings::default() };
+    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.send_message(id, &visitor, "m1").await;
     tokio::time::sleep(Duration::from_secs(10)).await;

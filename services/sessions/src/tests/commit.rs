@@ -132,7 +132,7 @@ async fn only_own_visitor_can_repeat_start() {
     );
     let other = fixture.submit_command(id, &test_visitor(2), start_command()).await;
     assert!(matches!(other, Err(ApiError::NotFound(_))));
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 2);
+    assert_eq!(fixture.stored_event_count(id), 2);
     let unknown_result =
         fixture.submit_command(conversation_id(2), Origin::System, Command::Close).await;
     assert!(matches!(unknown_result, Err(ApiError::NotFound(_))));

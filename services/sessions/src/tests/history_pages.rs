@@ -1,30 +1,13 @@
 //! Tests of reading pages of events, and of the right to read them.
 
 use crate::testing::*;
-use frontdesk_core::conversation::Command;
-use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::ids::Seq;
 use frontdesk_rpc::{ApiError, ConversationOwner as _, EventPageQuery, Sessions as _};
-
-fn history_query(conversation: ConversationId, principal: Option<Principal>) -> EventPageQuery {
-    EventPageQuery {
-        conversation,
-        principal,
-        exclusive_start: Seq::ZERO,
-        limit: 100,
-        backwards: false,
-    }
-}
 
 #[tokio::test(start_paused = true)]
 async fn each_reader_gets_events_without_gaps() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
-    let note = Command::Note {
-        client_msg_id: "n1".parse().unwrap(),
-        text: "psst".into(),
-        mentions: vec![],
-    };
-    fixture.submit_command(id, &test_agent(7), note).await.unwrap();
+    fixture.submit_command(id, &test_agent(7), note_command("n1")).await.unwrap();
     fixture.submit_command(id, &visitor, message_command("m1")).await.unwrap();
     // Started, queued, offered (internal), assigned, note (internal), message.
     for (principal, seqs) in [(visitor, vec![1, 2, 4, 6]), (test_agent(7), vec![1, 2, 3, 4, 5, 6])]
@@ -43,8 +26,7 @@ async fn each_reader_gets_events_without_gaps() {
 
 #[tokio::test(start_paused = true)]
 async fn history_pages_work_in_both_directions() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, _) = SessionsFixture::with_chat().await;
     let page = |after, backwards| {
         let query = EventPageQuery {
             exclusive_start: Seq::new(after),
@@ -65,8 +47,7 @@ async fn history_pages_work_in_both_directions() {
 
 #[tokio::test(start_paused = true)]
 async fn unreadable_journal_returns_unavailable() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, _) = SessionsFixture::with_chat().await;
     fixture.journal.lock_state().reads_to_fail = 1;
     let page = fixture.sessions.read_event_page(history_query(id, None)).await;
     assert!(matches!(page, Err(ApiError::Unavailable { .. })));
@@ -75,8 +56,7 @@ async fn unreadable_journal_returns_unavailable() {
 
 #[tokio::test(start_paused = true)]
 async fn unrelated_users_get_not_found() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, _) = SessionsFixture::with_chat().await;
     for principal in [test_visitor(2), test_agent(8)] {
         let page =
             fixture.sessions.read_event_page(history_query(id, Some(principal.clone()))).await;

@@ -25,13 +25,12 @@ async fn inspection_names_the_commit_that_is_stuck() {
 async fn inspection_names_a_shard_that_takes_no_requests() {
     let settings =
         SessionsSettings { appends_in_flight: NonZeroUsize::MIN, ..SessionsSettings::default() };
-    let fixture = SessionsFixture::start_with_settings(settings).await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.journal.hold_appends(true);
-    let _unanswered = fixture.submit_command(id, &test_visitor(1), message_command("m1"));
+    let _unanswered = fixture.submit_command(id, &visitor, message_command("m1"));
     run_ready_tasks().await;
     // The site is now paused, and the inspection waits behind its next request.
-    let _paused = fixture.submit_command(id, &test_visitor(1), message_command("m2"));
+    let _paused = fixture.submit_command(id, &visitor, message_command("m2"));
     let view = fixture.sessions.inspect_conversation(id).await.unwrap();
     assert!(view.waits_for.starts_with("its shard") && view.phase.is_none(), "{view:?}");
 }
@@ -42,8 +41,7 @@ async fn inspection_loads_a_conversation_that_is_not_in_memory() {
     let id = conversation_id(1);
     first_owner.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
     first_owner.sessions.stop().await;
-    let settings = SessionsSettings::default();
-    let owner = SessionsFixture::start_with_journal(first_owner.journal.clone(), settings, 2).await;
+    let owner = first_owner.start_next_owner().await;
     let view = owner.sessions.inspect_conversation(id).await.unwrap();
     assert_eq!((view.phase, view.epoch), (Some("waiting"), 2));
     let unknown = owner.sessions.inspect_conversation(conversation_id(2)).await;

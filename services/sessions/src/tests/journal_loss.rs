@@ -12,12 +12,11 @@ use tokio::time::sleep;
 
 /// A followed conversation with six events. The journal keeps the first `kept`.
 async fn lose_events(kept: usize) -> (SessionsFixture, ConversationId) {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
-    fixture.attach_reader(id, &test_visitor(1), 0).await.unwrap();
-    fixture.send_message(id, &test_visitor(1), "a").await;
-    assert_eq!(fixture.send_message(id, &test_visitor(1), "b").await, 6);
-    fixture.journal.lock_state().records.get_mut(&id).unwrap().truncate(kept);
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
+    fixture.attach_reader(id, &visitor, 0).await.unwrap();
+    fixture.send_message(id, &visitor, "a").await;
+    assert_eq!(fixture.send_message(id, &visitor, "b").await, 6);
+    fixture.journal.lock_state().content.records.get_mut(&id).unwrap().truncate(kept);
     (fixture, id)
 }
 
@@ -71,7 +70,7 @@ async fn repeated_erasure_stores_its_lost_events_again() {
     let (fixture, id) = lose_events(6).await;
     let erase = Command::Erase { reason: ErasedReason::Retention };
     fixture.submit_command(id, Origin::System, erase.clone()).await.unwrap();
-    fixture.journal.lock_state().records.get_mut(&id).unwrap().truncate(6);
+    fixture.journal.lock_state().content.records.get_mut(&id).unwrap().truncate(6);
     for _ in 0..2 {
         fixture.submit_command(id, Origin::System, erase.clone()).await.unwrap();
         sleep(Duration::from_secs(2)).await;

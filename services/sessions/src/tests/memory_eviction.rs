@@ -26,7 +26,7 @@ async fn waiting_requests_share_one_load() {
         assert_eq!(sent_seq(reply) as usize, 5 + n, "messages must keep the order of the calls");
     }
     assert_eq!(fixture.journal.lock_state().load_count, 1);
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 54);
+    assert_eq!(fixture.stored_event_count(id), 54);
 }
 
 #[tokio::test(start_paused = true)]
@@ -50,9 +50,9 @@ async fn idle_conversation_is_evicted_and_restored_unchanged() {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
     let before = fixture.summary(id).await;
-    assert!(!fixture.journal.lock_state().snapshots.contains_key(&id));
+    assert!(!fixture.journal.lock_state().content.snapshots.contains_key(&id));
     wait_until_evicted(&fixture).await;
-    assert_eq!(fixture.journal.lock_state().snapshots[&id].seq, Seq::new(64));
+    assert_eq!(fixture.journal.lock_state().content.snapshots[&id].seq, Seq::new(64));
     assert_eq!(fixture.summary(id).await, before);
     assert_eq!(fixture.journal.lock_state().load_count, 1);
 }
@@ -64,7 +64,7 @@ async fn long_conversation_gets_periodic_snapshots() {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
     run_ready_tasks().await;
-    assert_eq!(fixture.journal.lock_state().snapshots[&id].seq, Seq::new(400));
+    assert_eq!(fixture.journal.lock_state().content.snapshots[&id].seq, Seq::new(400));
 }
 
 #[tokio::test(start_paused = true)]
@@ -74,7 +74,7 @@ async fn unusable_snapshot_is_ignored() {
         fixture.send_message(id, &visitor, "m1").await;
         wait_until_evicted(&fixture).await;
         let snapshot = Snapshot { seq: Seq::new(2), payload: payload.into() };
-        fixture.journal.lock_state().snapshots.insert(id, snapshot);
+        fixture.journal.lock_state().content.snapshots.insert(id, snapshot);
         assert_eq!(fixture.send_message(id, &visitor, "m2").await, 6);
     }
 }
@@ -107,15 +107,14 @@ async fn failed_save_of_read_cursors_is_repeated() {
     fixture.journal.lock_state().cursor_writes_to_fail = 1;
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(3) }).await.unwrap();
     tokio::time::sleep(Duration::from_secs(3)).await;
-    assert_eq!(fixture.journal.lock_state().cursors[&id].visitor, Seq::new(3));
+    assert_eq!(fixture.journal.lock_state().content.cursors[&id].visitor, Seq::new(3));
 }
 
 #[tokio::test(start_paused = true)]
 async fn conversation_loaded_during_save_keeps_read_cursors() {
     // Each sweep saves the cursors and then removes the conversation from memory.
     let settings = SessionsSettings { conversations_per_shard: 0, ..Default::default() };
-    let fixture = SessionsFixture::start_with_settings(settings).await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(3) }).await.unwrap();
     fixture.journal.lock_state().cursor_write_delay = Duration::from_millis(300);
     fixture.journal.lock_state().load_delay = Duration::from_millis(200);
@@ -127,12 +126,8 @@ async fn conversation_loaded_during_save_keeps_read_cursors() {
 
 #[tokio::test(start_paused = true)]
 async fn conversations_above_memory_limit_are_evicted() {
-    let fixture = SessionsFixture::start_with_settings(SessionsSettings {
-        conversations_per_shard: 0,
-        ..Default::default()
-    })
-    .await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let settings = SessionsSettings { conversations_per_shard: 0, ..Default::default() };
+    let (fixture, id, _) = SessionsFixture::with_settings_and_chat(settings).await;
     tokio::time::sleep(Duration::from_secs(3)).await;
     fixture.journal.lock_state().load_count = 0;
     fixture.summary(id).await;
@@ -149,8 +144,8 @@ async fn stop_answers_requests_and_saves_state() {
     let last = fixture.submit_command(id, &visitor, message_command("last"));
     fixture.sessions.stop().await;
     assert!(last.await.is_ok());
-    assert_eq!(fixture.journal.lock_state().snapshots[&id].seq, Seq::new(65));
-    assert_eq!(fixture.journal.lock_state().cursors[&id].visitor, Seq::new(3));
+    assert_eq!(fixture.journal.lock_state().content.snapshots[&id].seq, Seq::new(65));
+    assert_eq!(fixture.journal.lock_state().content.cursors[&id].visitor, Seq::new(3));
     let after = fixture.submit_command(id, &visitor, message_command("late")).await;
     assert!(matches!(after, Err(ApiError::OwnedByOtherNode)));
 }

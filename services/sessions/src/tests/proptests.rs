@@ -4,7 +4,7 @@
 
 use crate::SessionsSettings;
 use crate::testing::*;
-use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary};
+use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, Seq};
 use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_core::time::Timestamp;
@@ -74,28 +74,25 @@ struct SentCommand {
     reply: CommandReplyFuture,
 }
 
-fn command_for_action(action: &RandomAction) -> Option<(Origin, Command, Option<String>)> {
+/// The origin, the command and its deduplication key.
+fn command_for_action(
+    visitor: &Principal,
+    action: &RandomAction,
+) -> (Origin, Command, Option<String>) {
     let agent_id = AgentId::from_uuid(test_agent(7).id);
     let offer = |n: u8| OfferId::from_uuid(Uuid::from_u128(u128::from(n)));
-    let test_agent_origin = || Origin::Client(test_agent(7));
-    Some(match action {
-        RandomAction::SendMessage { by_agent: true, key } => {
-            (test_agent_origin(), message_command(&format!("m{key}")), Some(format!("m{key}")))
-        }
-        RandomAction::SendMessage { key, .. } => {
-            (Origin::System, message_command(&format!("m{key}")), Some(format!("m{key}")))
+    let (agent, visitor) = (Origin::Client(test_agent(7)), Origin::Client(visitor.clone()));
+    match action {
+        RandomAction::SendMessage { by_agent, key } => {
+            let key = format!("m{key}");
+            (if *by_agent { agent } else { visitor }, message_command(&key), Some(key))
         }
         RandomAction::AddNote { key } => {
             let key = format!("n{key}");
-            let client_msg_id = key.parse().unwrap();
-            (
-                test_agent_origin(),
-                Command::Note { client_msg_id, text: "psst".into(), mentions: vec![] },
-                Some(key),
-            )
+            (agent, note_command(&key), Some(key))
         }
-        RandomAction::Close => (test_agent_origin(), Command::Close, None),
-        RandomAction::Reopen => (Origin::System, Command::Reopen, None),
+        RandomAction::Close => (agent, Command::Close, None),
+        RandomAction::Reopen => (visitor, Command::Reopen, None),
         RandomAction::OfferToAgent { offer: n } => {
             let (agent, expires_at) =
                 (Participant::agent_participant(agent_id, "Ana"), Timestamp::from_millis(u64::MAX));
@@ -106,17 +103,13 @@ fn command_for_action(action: &RandomAction) -> Option<(Origin, Command, Option<
         }
         RandomAction::LoseAgent => (Origin::System, Command::AgentLost { agent: agent_id }, None),
         RandomAction::SetTag { tag } => {
-            (test_agent_origin(), Command::SetTags { tags: vec![format!("t{tag}").into()] }, None)
+            (agent, Command::SetTags { tags: vec![format!("t{tag}").into()] }, None)
         }
         RandomAction::MarkRead { seq } => {
-            (Origin::System, Command::MarkRead { seq: Seq::new(*seq) }, None)
+            (visitor, Command::MarkRead { seq: Seq::new(*seq) }, None)
         }
-        RandomAction::ReadSummary
-        | RandomAction::AttachVisitor
-        | RandomAction::FailLoad
-        | RandomAction::FailRead
-        | RandomAction::Pause { .. } => return None,
-    })
+        other => unreachable!("{other:?} is no command"),
+    }
 }
 
 /// All answers, each checked on arrival.
@@ -137,7 +130,7 @@ impl AnswerChecker {
             return;
         };
         let stored = fixture.journal.lock_state();
-        let record = stored.records.get(&id).and_then(|r| r.get(seq.get() as usize - 1));
+        let record = stored.content.records_of(id).get(seq.get() as usize - 1);
         let dedup = record
             .and_then(|r| r.dedup_key.as_ref())
             .expect("P1: an acknowledged message is not in the journal");
@@ -178,7 +171,7 @@ async fn run_random_actions(
             RandomAction::FailRead => fixture.journal.lock_state().reads_to_fail += 1,
             RandomAction::ReadSummary => check_summary_is_durable(&fixture, id).await,
             RandomAction::AttachVisitor => drop(fixture.attach_reader(id, &visitor, 0).await),
-            action => sent_commands.extend(submit_action(&fixture, id, &visitor, action)),
+            action => sent_commands.push(submit_action(&fixture, id, &visitor, action)),
         }
     }
     for SentCommand { id, dedup_key: key, reply } in sent_commands {
@@ -202,38 +195,23 @@ async fn run_random_actions(
     check_state_after_takeover(&fixture, &mut checker).await;
 }
 
-/// The summary from the shard's owner, without the visitor's connection state: that is not an
-/// event.
-async fn read_summary_without_presence(
-    fixture: &SessionsFixture,
-    id: ConversationId,
-) -> ConversationSummary {
+/// The summary from the shard's owner must be the one that the journal's events give. Read cursors
+/// and the visitor's connection state are no events. Returns the head.
+async fn check_summary_matches_journal(fixture: &SessionsFixture, id: ConversationId) -> Seq {
     let mut summary = fixture.summary(id).await;
     assert!(summary.alarm_tracker.visitor_connection.take().is_some());
-    summary
+    let mut replayed = fixture.replay_from_journal(id).unwrap().summary();
+    replayed.visitor_read_seq = summary.visitor_read_seq;
+    replayed.agent_read_seq = summary.agent_read_seq;
+    assert_eq!(summary, replayed);
+    replayed.head_seq
 }
 
 /// Another owner must return the same state, with or without snapshots.
 async fn check_state_after_takeover(fixture: &SessionsFixture, checker: &mut AnswerChecker) {
-    let next_owner = SessionsFixture::start_with_journal(
-        fixture.journal.clone(),
-        SessionsSettings::default(),
-        2,
-    )
-    .await;
+    let next_owner = fixture.start_next_owner().await;
     for n in 0..CONVERSATION_COUNT {
-        let id = conversation_id(n);
-        let summary = read_summary_without_presence(&next_owner, id).await;
-        let replayed = next_owner.replay_from_journal(id).unwrap().summary();
-        let (visitor_read, agent_read) = (summary.visitor_read_seq, summary.agent_read_seq);
-        assert_eq!(
-            summary,
-            ConversationSummary {
-                visitor_read_seq: visitor_read,
-                agent_read_seq: agent_read,
-                ..replayed
-            }
-        );
+        check_summary_matches_journal(&next_owner, conversation_id(n)).await;
     }
     let keys: Vec<_> = checker.message_positions.keys().cloned().collect();
     for (id, sender, key) in keys.into_iter().filter(|(.., key)| key.starts_with('m')) {
@@ -253,28 +231,20 @@ fn submit_action(
     id: ConversationId,
     visitor: &Principal,
     action: &RandomAction,
-) -> Option<SentCommand> {
-    let (origin, command, key) = command_for_action(action)?;
-    let by_visitor = matches!(
-        action,
-        RandomAction::SendMessage { .. } | RandomAction::Reopen | RandomAction::MarkRead { .. }
-    );
-    let origin = match origin {
-        Origin::System if by_visitor => Origin::Client(visitor.clone()),
-        origin => origin,
-    };
+) -> SentCommand {
+    let (origin, command, key) = command_for_action(visitor, action);
     let sender = match &origin {
         Origin::Client(principal) => principal.id,
         Origin::System => Uuid::nil(),
     };
     let reply = fixture.submit_command(id, origin, command);
-    Some(SentCommand { id, dedup_key: key.map(|key| (sender, key)), reply })
+    SentCommand { id, dedup_key: key.map(|key| (sender, key)), reply }
 }
 
 /// Checks that a reader never gets a state that is ahead of the journal.
 async fn check_summary_is_durable(fixture: &SessionsFixture, id: ConversationId) {
     if let Ok(summary) = fixture.sessions.read_conversation_summary(id, None).await {
-        let durable = fixture.journal.lock_state().records.get(&id).map_or(0, Vec::len);
+        let durable = fixture.journal.lock_state().content.records_of(id).len();
         assert!(
             summary.head_seq.get() as usize <= durable,
             "the summary shows event {}, which is not durable",
@@ -294,11 +264,8 @@ async fn check_recovery(
         actions.iter().filter(|(_, action)| matches!(action, RandomAction::SendMessage { .. }))
     {
         let (id, visitor) = (conversation_id(*n), test_visitor(*n));
-        let Some(SentCommand { dedup_key: key, reply, .. }) =
-            submit_action(fixture, id, &visitor, action)
-        else {
-            continue;
-        };
+        let SentCommand { dedup_key: key, reply, .. } =
+            submit_action(fixture, id, &visitor, action);
         let reply = tokio::time::timeout(ANSWER_TIMEOUT, reply)
             .await
             .expect("the command was not answered in time");
@@ -311,24 +278,14 @@ async fn check_recovery(
         // The last command also reveals earlier appends whose answers were lost.
         let _ = fixture.submit_command(id, &test_visitor(n), message_command("last")).await;
         run_ready_tasks().await;
-        let replayed = fixture.replay_from_journal(id).unwrap();
-        let summary = read_summary_without_presence(fixture, id).await;
-        let (visitor_read, agent_read) = (summary.visitor_read_seq, summary.agent_read_seq);
-        assert_eq!(
-            summary,
-            ConversationSummary {
-                visitor_read_seq: visitor_read,
-                agent_read_seq: agent_read,
-                ..replayed.summary()
-            }
-        );
+        let head = check_summary_matches_journal(fixture, id).await;
         // Drops duplicates as a gateway does. They may occur after a late append.
         let mut cursor = 2;
         for seq in fixture.published_seqs(id) {
             assert!(seq <= cursor + 1, "P2: {seq} published after {cursor}");
             cursor = cursor.max(seq);
         }
-        assert_eq!(cursor, replayed.head_seq().get(), "P2: not every event was published");
+        assert_eq!(cursor, head.get(), "P2: not every event was published");
     }
 }
 

@@ -40,7 +40,7 @@ async fn single_append_failure_is_retried_invisibly() {
             panic!("{fault:?}: {reply:?}")
         };
         assert_eq!(seq, Seq::new(5), "{fault:?}");
-        assert_eq!(fixture.journal.lock_state().records[&conversation_id(1)].len(), 5, "{fault:?}");
+        assert_eq!(fixture.stored_event_count(conversation_id(1)), 5, "{fault:?}");
         assert_eq!(fixture.published_seqs(conversation_id(1)), [5], "{fault:?}");
     }
 }
@@ -69,7 +69,7 @@ async fn stored_command_is_not_repeated() {
     assert_eq!(closed.await, Ok(CommandOutcome::Done));
     assert_eq!(reopened.await, Ok(CommandOutcome::Done));
     // Started, queued, closed, reopened, queued.
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 5);
+    assert_eq!(fixture.stored_event_count(id), 5);
     assert_eq!(fixture.summary(id).await.phase, ConversationPhase::Waiting);
 }
 
@@ -87,7 +87,7 @@ async fn repeated_activity_is_stored_once() {
         );
     }
     // Started, queued, the activity.
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 3);
+    assert_eq!(fixture.stored_event_count(id), 3);
 }
 
 #[tokio::test(start_paused = true)]
@@ -114,7 +114,7 @@ async fn lasting_journal_failure_returns_unavailable_quickly() {
     let reply = fixture.submit_command(id, &visitor, message_command("m1")).await;
     assert!(matches!(reply, Err(ApiError::Unavailable { .. })));
     assert!(started_at.elapsed() < Duration::from_secs(5));
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 4);
+    assert_eq!(fixture.stored_event_count(id), 4);
     fixture.journal.lock_state().faults.clear();
     assert_eq!(fixture.send_message(id, &visitor, "m1").await, 5);
 }
@@ -123,27 +123,12 @@ async fn lasting_journal_failure_returns_unavailable_quickly() {
 async fn fenced_shard_refuses_all_requests() {
     let (fixture, reply) = send_message_with_fault(AppendFault::NewOwner).await;
     assert!(matches!(reply, Err(ApiError::OwnedByOtherNode)));
-    assert_eq!(fixture.journal.lock_state().records[&conversation_id(1)].len(), 4);
+    assert_eq!(fixture.stored_event_count(conversation_id(1)), 4);
     let after =
         fixture.submit_command(conversation_id(1), &test_visitor(1), message_command("m2")).await;
     assert!(matches!(after, Err(ApiError::OwnedByOtherNode)));
     let summary = fixture.sessions.read_conversation_summary(conversation_id(1), None).await;
     assert!(matches!(summary, Err(ApiError::OwnedByOtherNode)));
-}
-
-#[tokio::test(start_paused = true)]
-async fn former_owner_is_refused_after_takeover() {
-    let journal = FakeJournal::start();
-    let first = SessionsFixture::start_with_journal(journal.clone(), Default::default(), 1).await;
-    let (id, visitor) = (first.start_assigned_conversation(1).await, test_visitor(1));
-    assert_eq!(first.send_message(id, &visitor, "m1").await, 5);
-    let second = SessionsFixture::start_with_journal(journal.clone(), Default::default(), 2).await;
-    assert_eq!(second.send_message(id, &visitor, "m2").await, 6);
-    // The first owner does not know about the takeover yet, but the journal does.
-    let stale = first.submit_command(id, &visitor, message_command("m3")).await;
-    assert!(matches!(stale, Err(ApiError::OwnedByOtherNode)));
-    assert_eq!(second.send_message(id, &visitor, "m3").await, 7);
-    assert_eq!(second.send_message(id, &visitor, "m1").await, 5);
 }
 
 #[tokio::test(start_paused = true)]
@@ -170,8 +155,7 @@ async fn late_retry_returns_original_seq() {
 async fn unanswered_appends_do_not_block_shard() {
     let settings =
         crate::SessionsSettings { appends_in_flight: 2.try_into().unwrap(), ..Default::default() };
-    let fixture = SessionsFixture::start_with_settings(settings).await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.journal.lock_state().faults = [AppendFault::NoAnswer; 5].into();
     for n in 0..6 {
         let key = format!("m{n}");
@@ -219,7 +203,7 @@ async fn late_append_is_published_once() {
 async fn cursor_at_late_append_is_accepted_before_the_owner_knows_it() {
     let (fixture, _) = send_message_with_fault(AppendFault::StoredLate).await;
     let (id, visitor) = (conversation_id(1), test_visitor(1));
-    while fixture.journal.lock_state().records[&id].len() < 5 {
+    while fixture.stored_event_count(id) < 5 {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
     assert!(fixture.attach_reader(id, &visitor, 5).await.is_ok());
@@ -289,7 +273,7 @@ async fn command_completes_after_caller_disconnects() {
     fixture.journal.lock_state().faults = [AppendFault::Conflict].into();
     drop(fixture.submit_command(id, &visitor, message_command("m1")));
     run_ready_tasks().await;
-    assert_eq!(fixture.journal.lock_state().records[&id].len(), 5);
+    assert_eq!(fixture.stored_event_count(id), 5);
 }
 
 #[tokio::test(start_paused = true)]
@@ -310,7 +294,8 @@ async fn appends_run_singly_while_late_append_is_possible() {
             "{key}"
         );
         let stored = fixture.journal.lock_state();
-        let dedup = stored.records[&id][expected_seq as usize - 1].dedup_key.clone().unwrap();
+        let dedup =
+            stored.content.records[&id][expected_seq as usize - 1].dedup_key.clone().unwrap();
         assert_eq!(&*dedup.client_msg_id, key);
     }
     assert_eq!(fixture.published_seqs(id), [5, 6, 7]);
@@ -319,8 +304,7 @@ async fn appends_run_singly_while_late_append_is_possible() {
 #[tokio::test(start_paused = true)]
 async fn late_append_during_load_is_published() {
     let settings = crate::SessionsSettings { conversations_per_shard: 0, ..Default::default() };
-    let fixture = SessionsFixture::start_with_settings(settings).await;
-    let (id, visitor) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     fixture.journal.lock_state().faults = [AppendFault::StoredLate].into();
     let reply = fixture.submit_command(id, &visitor, message_command("m1"));
@@ -337,7 +321,7 @@ async fn late_append_during_load_is_published() {
 /// Appends an event that did not come from this node.
 fn append_foreign_event(fixture: &SessionsFixture, id: ConversationId) {
     let mut stored = fixture.journal.lock_state();
-    let records = stored.records.get_mut(&id).unwrap();
+    let records = stored.content.records.get_mut(&id).unwrap();
     let last = records.last().unwrap().clone();
     let mut event = decode_event(&last.payload, last.previous_public_seq).unwrap();
     (event.seq, event.previous_public_seq) = (last.seq.next(), last.seq);

@@ -2,7 +2,8 @@
 //! Tokio's paused time.
 
 use crate::testing::{
-    conversation_id, gateway_id, message_command, start_command, test_agent, test_visitor,
+    conversation_id, gateway_id, history_query, message_command, start_command, test_agent,
+    test_visitor,
 };
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_bus::{Bus as _, LocalBus, Subscription, SubscriptionItem};
@@ -15,9 +16,10 @@ use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_rpc::{
     ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner as _,
-    EventPageQuery, GatewayAttachRequest, Sessions as _, SystemClock,
+    GatewayAttachRequest, Sessions as _, SystemClock,
 };
-use frontdesk_store::journal::{Journal as _, RecordPageQuery};
+use frontdesk_store::conformance::all_records_query;
+use frontdesk_store::journal::Journal as _;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use futures::future::join_all;
 use prost::Message as _;
@@ -30,11 +32,6 @@ fn open_journal(folder: &tempfile::TempDir) -> Arc<SqliteJournal> {
 fn attach_request(conversation: ConversationId) -> GatewayAttachRequest {
     let (principal, gateway) = (test_visitor(1), gateway_id());
     GatewayAttachRequest { conversation, principal, gateway, cursor: Seq::ZERO }
-}
-
-fn all_events(conversation: ConversationId, principal: Option<Principal>) -> EventPageQuery {
-    let exclusive_start = Seq::ZERO;
-    EventPageQuery { conversation, principal, exclusive_start, limit: 1_000, backwards: false }
 }
 
 async fn start_sessions(
@@ -135,7 +132,7 @@ async fn messages_survive_restart_without_duplicates() {
     let replies =
         join_all(["m0", "new", "m149"].map(|key| send_as_visitor(&sessions, id, key))).await;
     assert_eq!(replies, [(3, true), (153, false), (152, true)]);
-    let page = sessions.read_event_page(all_events(id, Some(visitor.clone()))).await.unwrap();
+    let page = sessions.read_event_page(history_query(id, Some(visitor.clone()))).await.unwrap();
     assert_eq!(
         page.events.iter().map(|e| e.seq.get()).collect::<Vec<_>>(),
         (1..=153).collect::<Vec<_>>()
@@ -196,7 +193,7 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     assert_eq!(erase().await, Ok(CommandOutcome::Done), "erasing again must change nothing");
     let summary = sessions.read_conversation_summary(id, Some(visitor.clone())).await.unwrap();
     assert!(summary.erased && summary.head_seq == Seq::new(204), "{summary:?}");
-    let page = sessions.read_event_page(all_events(id, None)).await.unwrap();
+    let page = sessions.read_event_page(history_query(id, None)).await.unwrap();
     assert_eq!(page.events.len(), 204);
     assert!(!page.events.iter().any(|event| contains_message_text(&event.encoded_event)));
     let scanned = sessions.scan_event_page(id, Audience::Public, Seq::ZERO).await.unwrap();
@@ -239,14 +236,7 @@ async fn erasure_works_in_steps_and_continues_after_a_crash() {
     }
     sessions.finish_erasures(vec![id]).await.unwrap();
     assert_eq!(sessions.list_pending_erasures(None, 10).await.unwrap(), []);
-    let query = RecordPageQuery {
-        conversation: id,
-        audience: Audience::Internal,
-        exclusive_start: Seq::ZERO,
-        limit: 999,
-        max_bytes: usize::MAX,
-        backwards: false,
-    };
+    let query = all_records_query(id);
     assert_eq!(journal.read_record_page(query).await.unwrap().records.len(), 304);
     for entry in std::fs::read_dir(folder.path()).unwrap() {
         let path = entry.unwrap().path();

@@ -46,8 +46,7 @@ fn visitor_lost_alarm(since: u64) -> Command {
 
 #[tokio::test(start_paused = true)]
 async fn visitor_is_connected_while_any_gateway_has_them() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     assert_eq!(visitor_away_since(&fixture, id).await, Some(0), "the visitor has never connected");
     attach_visitor_at(&fixture, id, gateway_id()).await;
     attach_visitor_at(&fixture, id, other_gateway_id()).await;
@@ -63,7 +62,7 @@ async fn visitor_is_connected_while_any_gateway_has_them() {
     fixture.sessions.detach_gateway(&other_gateway_id(), id).await;
     assert_eq!(visitor_away_since(&fixture, id).await, Some(20));
     // The agent at that gateway still receives events.
-    fixture.send_message(id, &test_visitor(1), "m1").await;
+    fixture.send_message(id, &visitor, "m1").await;
     run_ready_tasks().await;
     assert_eq!(fixture.published_seqs(id), [5]);
     attach_visitor_at(&fixture, id, gateway_id()).await;
@@ -72,8 +71,7 @@ async fn visitor_is_connected_while_any_gateway_has_them() {
 
 #[tokio::test(start_paused = true)]
 async fn agents_do_not_count_and_clients_see_no_presence() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, _) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &test_agent(7), 0).await.unwrap();
     assert_eq!(visitor_away_since(&fixture, id).await, Some(0));
     let visitor_summary =
@@ -83,8 +81,7 @@ async fn agents_do_not_count_and_clients_see_no_presence() {
 
 #[tokio::test(start_paused = true)]
 async fn absence_survives_eviction_and_starts_with_gateway_removal() {
-    let fixture = SessionsFixture::start().await;
-    let id = fixture.start_assigned_conversation(1).await;
+    let (fixture, id, _) = SessionsFixture::with_chat().await;
     attach_visitor_at(&fixture, id, gateway_id()).await;
     sleep(Duration::from_secs(300)).await;
     assert_eq!(visitor_away_since(&fixture, id).await, None);
@@ -103,17 +100,11 @@ async fn absence_survives_eviction_and_starts_with_gateway_removal() {
 
 #[tokio::test(start_paused = true)]
 async fn new_owner_counts_absence_from_its_claim() {
-    let first_owner = SessionsFixture::start().await;
-    let id = first_owner.start_assigned_conversation(1).await;
+    let (first_owner, id, _) = SessionsFixture::with_chat().await;
     attach_visitor_at(&first_owner, id, gateway_id()).await;
     first_owner.sessions.stop().await;
     sleep(Duration::from_secs(100)).await;
-    let fixture = SessionsFixture::start_with_journal(
-        first_owner.journal.clone(),
-        crate::SessionsSettings::default(),
-        2,
-    )
-    .await;
+    let fixture = first_owner.start_next_owner().await;
     // The clock of the second fixture starts at zero.
     sleep(Duration::from_secs(30)).await;
     assert_eq!(visitor_away_since(&fixture, id).await, Some(0));

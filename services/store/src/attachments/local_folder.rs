@@ -124,45 +124,19 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::conformance::attachments::AttachmentsSubject;
-    use bytes::Bytes;
-    use std::sync::Arc;
-    use tempfile::TempDir;
-    use uuid::Uuid;
+    use crate::conformance::attachments::try_store_file;
 
-    struct LocalAttachmentsSubject {
-        temp: TempDir,
-        store: Arc<LocalAttachments>,
-    }
-
-    impl LocalAttachmentsSubject {
-        fn new() -> Self {
-            let temp = tempfile::tempdir().unwrap();
-            let store = Arc::new(LocalAttachments::open(temp.path().join("a")).unwrap());
-            Self { temp, store }
-        }
-    }
-
-    #[async_trait]
-    impl AttachmentsSubject for LocalAttachmentsSubject {
-        fn attachment_store(&self) -> Arc<dyn AttachmentStore> {
-            self.store.clone()
-        }
-
-        async fn crash_and_reopen_store(&mut self) {
-            self.store = Arc::new(LocalAttachments::open(self.temp.path().join("a")).unwrap());
-        }
-    }
-
-    crate::attachments_conformance!(LocalAttachmentsSubject::new());
+    crate::attachments_conformance!({
+        let temp = tempfile::tempdir().unwrap();
+        async move || LocalAttachments::open(temp.path().join("a")).unwrap()
+    });
 
     #[tokio::test]
     async fn failures_and_restarts_leave_no_unfinished_files() {
         let temp = tempfile::tempdir().unwrap();
         let store = LocalAttachments::open(temp.path()).unwrap();
         fs::write(temp.path().join(COMPLETE_FILES_FOLDER).join("one"), "in the way").unwrap();
-        let (site, id) = ("one".parse().unwrap(), AttachmentId::from_uuid(Uuid::from_u128(1)));
-        assert!(store.store_file(&site, id, Bytes::from_static(b"x").into()).await.is_err());
+        assert!(try_store_file(&store, 1, 1).await.is_err());
         let unfinished_folder = temp.path().join(UNFINISHED_FILES_FOLDER);
         assert_eq!(fs::read_dir(&unfinished_folder).unwrap().count(), 0);
         fs::write(unfinished_folder.join("left"), "over").unwrap();

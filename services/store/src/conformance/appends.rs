@@ -2,10 +2,11 @@
 
 use super::JournalSubject;
 use super::sample_data::{
-    append_first_records, build_append_after_head, dedup_key, internal_record, new_conversation_id,
-    public_record, read_all_records, read_all_seqs, record_with_key, sender_id,
+    append_first_records, append_records, build_append, dedup_key, internal_record,
+    new_conversation_id, public_record, read_all_records, read_all_seqs, record_with_key,
+    single_record_append,
 };
-use crate::journal::{AppendOutcome, MAX_PAYLOAD_BYTES, Record};
+use crate::journal::{Append, AppendOutcome, MAX_PAYLOAD_BYTES, Record};
 use bytes::Bytes;
 use frontdesk_core::ids::Seq;
 use futures::future::join_all;
@@ -17,44 +18,34 @@ pub async fn append_is_read_back_unchanged(subject: &mut dyn JournalSubject) {
         Record { payload: Bytes::new(), ..public_record(1) },
         Record { previous_public_seq: Seq::new(1), ..internal_record(2) },
         Record {
-            previous_public_seq: Seq::new(1),
-            ..record_with_key(3, dedup_key(sender_id(1), "ключ-✓"))
+            previous_public_seq: Seq::new(1), ..record_with_key(3, dedup_key(1, "ключ-✓"))
         },
     ];
-    let outcome = journal.append(build_append_after_head(id, 0, written.clone())).await;
-    assert_eq!(outcome, AppendOutcome::Ok);
+    append_records(&*journal, id, written.clone()).await;
     assert_eq!(read_all_records(&*journal, id).await, written);
 }
 
 /// If a key is stored already, the answer is its position, however old it is.
 pub async fn duplicate_of_stored_key_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) =
-        (subject.journal(), new_conversation_id(), dedup_key(sender_id(1), "m1"));
+    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
     append_first_records(&*journal, id, 3).await;
-    let first =
-        journal.append(build_append_after_head(id, 3, vec![record_with_key(4, k.clone())])).await;
-    assert_eq!(first, AppendOutcome::Ok);
+    append_records(&*journal, id, vec![record_with_key(4, k.clone())]).await;
     for head in 4..40 {
-        assert_eq!(
-            journal.append(build_append_after_head(id, head, vec![public_record(head + 1)])).await,
-            AppendOutcome::Ok
-        );
+        append_records(&*journal, id, vec![public_record(head + 1)]).await;
     }
-    let again =
-        journal.append(build_append_after_head(id, 40, vec![record_with_key(41, k.clone())])).await;
+    let again = journal.append(build_append(id, vec![record_with_key(41, k.clone())])).await;
     assert_eq!(again, AppendOutcome::Duplicate(Seq::new(4)));
     assert_eq!(read_all_seqs(&*journal, id).await, (1..=40).collect::<Vec<_>>());
     assert_eq!(journal.find_seq_by_dedup_key(id, &k).await, Ok(Some(Seq::new(4))));
-    assert_eq!(journal.find_seq_by_dedup_key(id, &dedup_key(sender_id(1), "m2")).await, Ok(None));
+    assert_eq!(journal.find_seq_by_dedup_key(id, &dedup_key(1, "m2")).await, Ok(None));
 }
 
 /// This holds even if the first append has not been answered yet.
 pub async fn duplicate_key_in_flight_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) =
-        (subject.journal(), new_conversation_id(), dedup_key(sender_id(1), "m1"));
-    let first = journal.append(build_append_after_head(id, 0, vec![record_with_key(1, k.clone())]));
-    let again = journal.append(build_append_after_head(id, 1, vec![record_with_key(2, k)]));
-    let other = journal.append(build_append_after_head(id, 1, vec![public_record(2)]));
+    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
+    let first = journal.append(build_append(id, vec![record_with_key(1, k.clone())]));
+    let again = journal.append(build_append(id, vec![record_with_key(2, k)]));
+    let other = journal.append(single_record_append(id, 0, 1));
     assert_eq!(
         join_all([first, again, other]).await,
         [AppendOutcome::Ok, AppendOutcome::Duplicate(Seq::new(1)), AppendOutcome::Ok]
@@ -64,11 +55,11 @@ pub async fn duplicate_key_in_flight_is_refused(subject: &mut dyn JournalSubject
 /// The same id from another sender or in another conversation is another message.
 pub async fn dedup_keys_are_per_sender_and_conversation(subject: &mut dyn JournalSubject) {
     let (journal, one, two) = (subject.journal(), new_conversation_id(), new_conversation_id());
-    let (mine, theirs) = (dedup_key(sender_id(1), "m1"), dedup_key(sender_id(2), "m1"));
+    let (mine, theirs) = (dedup_key(1, "m1"), dedup_key(2, "m1"));
     let outcomes = join_all([
-        journal.append(build_append_after_head(one, 0, vec![record_with_key(1, mine.clone())])),
-        journal.append(build_append_after_head(one, 1, vec![record_with_key(2, theirs)])),
-        journal.append(build_append_after_head(two, 0, vec![record_with_key(1, mine.clone())])),
+        journal.append(build_append(one, vec![record_with_key(1, mine.clone())])),
+        journal.append(build_append(one, vec![record_with_key(2, theirs)])),
+        journal.append(build_append(two, vec![record_with_key(1, mine.clone())])),
     ]);
     assert_eq!(outcomes.await, [AppendOutcome::Ok, AppendOutcome::Ok, AppendOutcome::Ok]);
     assert_eq!(journal.find_seq_by_dedup_key(two, &mine).await, Ok(Some(Seq::new(1))));
@@ -76,17 +67,15 @@ pub async fn dedup_keys_are_per_sender_and_conversation(subject: &mut dyn Journa
 
 /// The records of an append are stored together or not at all.
 pub async fn duplicate_key_refuses_whole_append(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) =
-        (subject.journal(), new_conversation_id(), dedup_key(sender_id(1), "old"));
-    let new_key = dedup_key(sender_id(1), "new");
+    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "old"));
+    let new_key = dedup_key(1, "new");
     let outcomes = join_all([
-        journal.append(build_append_after_head(id, 0, vec![record_with_key(1, k.clone())])),
-        journal.append(build_append_after_head(
+        journal.append(build_append(id, vec![record_with_key(1, k.clone())])),
+        journal.append(build_append(
             id,
-            1,
             vec![record_with_key(2, new_key.clone()), record_with_key(3, k), public_record(4)],
         )),
-        journal.append(build_append_after_head(id, 1, vec![public_record(2)])),
+        journal.append(single_record_append(id, 0, 1)),
     ]);
     assert_eq!(
         outcomes.await,
@@ -98,39 +87,26 @@ pub async fn duplicate_key_refuses_whole_append(subject: &mut dyn JournalSubject
 
 /// For heads that are too low or too high. A wrong head is reported before a duplicate key.
 pub async fn wrong_expected_head_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) =
-        (subject.journal(), new_conversation_id(), dedup_key(sender_id(1), "m1"));
+    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
     let conflict = |head| AppendOutcome::SeqConflict { head: Seq::new(head) };
-    let early = journal.append(build_append_after_head(id, 2, vec![public_record(3)])).await;
+    let early = journal.append(single_record_append(id, 0, 2)).await;
     assert_eq!(early, conflict(0));
-    assert_eq!(
-        journal.append(build_append_after_head(id, 0, vec![record_with_key(1, k.clone())])).await,
-        AppendOutcome::Ok
-    );
-    assert_eq!(
-        journal.append(build_append_after_head(id, 0, vec![record_with_key(1, k)])).await,
-        conflict(1)
-    );
-    assert_eq!(
-        journal.append(build_append_after_head(id, 7, vec![public_record(8)])).await,
-        conflict(1)
-    );
+    append_records(&*journal, id, vec![record_with_key(1, k.clone())]).await;
+    assert_eq!(journal.append(build_append(id, vec![record_with_key(1, k)])).await, conflict(1));
+    assert_eq!(journal.append(single_record_append(id, 0, 7)).await, conflict(1));
     assert_eq!(read_all_seqs(&*journal, id).await, [1]);
 }
 
 /// Appends that were sent after a refused one expect its head, so they are refused, too.
 pub async fn refused_append_refuses_later_appends(subject: &mut dyn JournalSubject) {
     let (journal, id, other) = (subject.journal(), new_conversation_id(), new_conversation_id());
-    let k = dedup_key(sender_id(1), "m1");
-    assert_eq!(
-        journal.append(build_append_after_head(id, 0, vec![record_with_key(1, k.clone())])).await,
-        AppendOutcome::Ok
-    );
+    let k = dedup_key(1, "m1");
+    append_records(&*journal, id, vec![record_with_key(1, k.clone())]).await;
     let outcomes = join_all([
-        journal.append(build_append_after_head(id, 1, vec![record_with_key(2, k)])),
-        journal.append(build_append_after_head(id, 2, vec![public_record(3)])),
-        journal.append(build_append_after_head(id, 3, vec![public_record(4), public_record(5)])),
-        journal.append(build_append_after_head(other, 0, vec![public_record(1)])),
+        journal.append(build_append(id, vec![record_with_key(2, k)])),
+        journal.append(single_record_append(id, 0, 2)),
+        journal.append(build_append(id, vec![public_record(4), public_record(5)])),
+        journal.append(single_record_append(other, 0, 0)),
     ])
     .await;
     let conflict = AppendOutcome::SeqConflict { head: Seq::new(1) };
@@ -143,8 +119,7 @@ pub async fn refused_append_refuses_later_appends(subject: &mut dyn JournalSubje
 
 /// A defect of the caller does no harm.
 pub async fn malformed_append_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) =
-        (subject.journal(), new_conversation_id(), dedup_key(sender_id(1), "m1"));
+    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
     let too_long = Bytes::from(vec![0; MAX_PAYLOAD_BYTES + 1]);
     for records in [
         vec![],
@@ -153,7 +128,8 @@ pub async fn malformed_append_is_refused(subject: &mut dyn JournalSubject) {
         vec![record_with_key(1, k.clone()), record_with_key(2, k)],
         vec![Record { payload: too_long, ..public_record(1) }],
     ] {
-        let outcome = journal.append(build_append_after_head(id, 0, records)).await;
+        let append = Append { expected_head: Seq::ZERO, ..build_append(id, records) };
+        let outcome = journal.append(append).await;
         assert!(matches!(outcome, AppendOutcome::Unavailable(_)), "{outcome:?}");
     }
     assert_eq!(read_all_seqs(&*journal, id).await, [0; 0]);
@@ -162,11 +138,8 @@ pub async fn malformed_append_is_refused(subject: &mut dyn JournalSubject) {
 /// An append is stored even if its caller stops waiting.
 pub async fn dropped_future_does_not_cancel_append(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());
-    drop(journal.append(build_append_after_head(id, 0, vec![public_record(1)])));
-    assert_eq!(
-        journal.append(build_append_after_head(id, 1, vec![public_record(2)])).await,
-        AppendOutcome::Ok
-    );
+    drop(journal.append(single_record_append(id, 0, 0)));
+    assert_eq!(journal.append(single_record_append(id, 0, 1)).await, AppendOutcome::Ok);
 }
 
 /// Hundreds of conversations, interleaved. No append is awaited before the last is sent.
@@ -174,11 +147,8 @@ pub async fn interleaved_appends_of_many_conversations_succeed(subject: &mut dyn
     let journal = subject.journal();
     let ids: Vec<_> = (0..300).map(|_| new_conversation_id()).collect();
     let rounds = (0..5u32).flat_map(|head| ids.iter().map(move |id| (*id, head)));
-    let pending_appends: Vec<_> = rounds
-        .map(|(id, head)| {
-            journal.append(build_append_after_head(id, head, vec![public_record(head + 1)]))
-        })
-        .collect();
+    let pending_appends: Vec<_> =
+        rounds.map(|(id, head)| journal.append(single_record_append(id, 0, head))).collect();
     assert!(join_all(pending_appends).await.iter().all(|outcome| *outcome == AppendOutcome::Ok));
     for id in ids {
         assert_eq!(read_all_seqs(&*journal, id).await, [1, 2, 3, 4, 5]);
@@ -193,7 +163,6 @@ pub async fn payloads_of_maximum_size_are_stored(subject: &mut dyn JournalSubjec
         ..public_record(n)
     };
     let written: Vec<Record> = (1..=4).map(largest_record).collect();
-    let outcome = journal.append(build_append_after_head(id, 0, written.clone())).await;
-    assert_eq!(outcome, AppendOutcome::Ok);
+    append_records(&*journal, id, written.clone()).await;
     assert_eq!(read_all_records(&*journal, id).await, written);
 }

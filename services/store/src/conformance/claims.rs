@@ -1,20 +1,14 @@
 //! Claims of shards, and the refusal of former owners (promise P5 of the README).
 
 use super::JournalSubject;
-use super::sample_data::{
-    build_append_after_head, new_conversation_id, public_record, read_all_seqs,
-};
-use crate::journal::{Append, AppendOutcome, JournalError};
+use super::sample_data::{new_conversation_id, read_all_seqs, single_record_append};
+use crate::journal::{AppendOutcome, JournalError};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch};
 use futures::future::join_all;
 
 fn shard_id(n: u16) -> ShardId {
     ShardId::new(n).expect("below the number of shards")
-}
-
-fn replace_append_epoch(epoch: u64, append: Append) -> Append {
-    Append { epoch: Epoch::new(epoch), ..append }
 }
 
 fn conversation_id_in_other_shard(other: ConversationId) -> ConversationId {
@@ -46,12 +40,8 @@ pub async fn refused_claim_changes_no_shard(subject: &mut dyn JournalSubject) {
         journal.claim_shards(&[shard_claim(1, 8), shard_claim(2, 8), shard_claim(3, 8)]).await;
     assert_eq!(refused, Err(JournalError::Fenced { shard: shard_id(2), epoch: Epoch::new(9) }));
     assert_eq!(journal.claim_shards(&[shard_claim(1, 7), shard_claim(3, 7)]).await, Ok(()));
-    assert_eq!(
-        journal
-            .claim_shards(&ShardId::all().map(|s| (s, Epoch::new(10))).collect::<Vec<_>>())
-            .await,
-        Ok(())
-    );
+    let all_shards: Vec<_> = ShardId::all().map(|shard| (shard, Epoch::new(10))).collect();
+    assert_eq!(journal.claim_shards(&all_shards).await, Ok(()));
 }
 
 /// Appends of a former owner are refused, including those in flight, whatever their head.
@@ -59,28 +49,14 @@ pub async fn appends_of_former_owner_are_fenced(subject: &mut dyn JournalSubject
     let (journal, id) = (subject.journal(), new_conversation_id());
     let claim = |epoch| [(ShardId::of_conversation(id), Epoch::new(epoch))];
     assert_eq!(journal.claim_shards(&claim(4)).await, Ok(()));
-    let owned = journal
-        .append(replace_append_epoch(4, build_append_after_head(id, 0, vec![public_record(1)])))
-        .await;
+    let owned = journal.append(single_record_append(id, 4, 0)).await;
     assert_eq!(owned, AppendOutcome::Ok);
     assert_eq!(journal.claim_shards(&claim(7)).await, Ok(()));
     let outcomes = join_all([
-        journal.append(replace_append_epoch(
-            4,
-            build_append_after_head(id, 1, vec![public_record(2)]),
-        )),
-        journal.append(replace_append_epoch(
-            6,
-            build_append_after_head(id, 0, vec![public_record(1)]),
-        )),
-        journal.append(replace_append_epoch(
-            7,
-            build_append_after_head(id, 1, vec![public_record(2)]),
-        )),
-        journal.append(replace_append_epoch(
-            4,
-            build_append_after_head(id, 2, vec![public_record(3)]),
-        )),
+        journal.append(single_record_append(id, 4, 1)),
+        journal.append(single_record_append(id, 6, 0)),
+        journal.append(single_record_append(id, 7, 1)),
+        journal.append(single_record_append(id, 4, 2)),
     ]);
     let fenced = AppendOutcome::Fenced { epoch: Epoch::new(7) };
     assert_eq!(outcomes.await, [fenced.clone(), fenced.clone(), AppendOutcome::Ok, fenced]);
@@ -96,14 +72,8 @@ pub async fn fencing_affects_only_lost_shard(subject: &mut dyn JournalSubject) {
         Ok(())
     );
     let outcomes = join_all([
-        journal.append(replace_append_epoch(
-            1,
-            build_append_after_head(id_in_lost_shard, 0, vec![public_record(1)]),
-        )),
-        journal.append(replace_append_epoch(
-            1,
-            build_append_after_head(id_in_owned_shard, 0, vec![public_record(1)]),
-        )),
+        journal.append(single_record_append(id_in_lost_shard, 1, 0)),
+        journal.append(single_record_append(id_in_owned_shard, 1, 0)),
     ]);
     let fenced = AppendOutcome::Fenced { epoch: Epoch::new(2) };
     assert_eq!(outcomes.await, [fenced, AppendOutcome::Ok]);

@@ -1,13 +1,14 @@
 //! Lists of conversations, and their summaries.
 
 use super::JournalSubject;
+use super::desk::site_id;
 use super::sample_data::{
-    append_with_summary, assigned_phase, build_append_after_head, closed_phase,
-    new_conversation_id, offered_phase, public_record, sample_agent, visitor_id, waiting_summary,
+    append_with_summary, assigned_phase, closed_phase, in_phase, new_conversation_id,
+    offered_phase, sample_agent, single_record_append, visitor_id, waiting_summary,
 };
 use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, ReadCursors};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
+use frontdesk_core::ids::{ConversationId, QueueId, Seq};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
 use std::sync::Arc;
@@ -20,16 +21,12 @@ async fn list_conversation_ids(
     all.iter().map(|summary| summary.id).collect()
 }
 
-fn site_id(name: &str) -> SiteId {
-    name.parse().expect("a site")
-}
-
 fn queue_id(name: &str) -> QueueId {
     name.parse().expect("a queue")
 }
 
-fn agent_id_of(agent: &Participant) -> AgentId {
-    agent.agent_id().expect("an agent")
+fn on_second_site(summary: ConversationSummary) -> ConversationSummary {
+    ConversationSummary { site: site_id("two"), ..summary }
 }
 
 /// A visitor's own conversations at the site, newest first, as complete summaries, up to the limit.
@@ -40,12 +37,7 @@ pub async fn visitor_list_begins_with_latest_activity(subject: &mut dyn JournalS
     append_with_summary(&*journal, 0, waiting_summary(new, me, 20)).await;
     append_with_summary(&*journal, 0, waiting_summary(old, me, 10)).await;
     append_with_summary(&*journal, 0, waiting_summary(of_other_visitor, visitor_id(2), 15)).await;
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary { site: site_id("two"), ..waiting_summary(on_other_site, me, 30) },
-    )
-    .await;
+    append_with_summary(&*journal, 0, on_second_site(waiting_summary(on_other_site, me, 30))).await;
     let mine = ConversationListQuery::OfVisitor(site_id("one"), me);
     assert_eq!(list_conversation_ids(&*journal, mine.clone()).await, [new, old]);
     assert_eq!(
@@ -70,11 +62,13 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
     let journal = subject.journal();
     let [open, closed, of_other_visitor] = [(); 3].map(|()| new_conversation_id());
     let (site, visitor) = (site_id("one"), visitor_id(1));
-    let phase = closed_phase();
-    let closed_summary = ConversationSummary { phase, ..waiting_summary(closed, visitor, 20) };
-    append_with_summary(&*journal, 0, closed_summary).await;
-    append_with_summary(&*journal, 0, waiting_summary(open, visitor, 10)).await;
-    append_with_summary(&*journal, 0, waiting_summary(of_other_visitor, visitor_id(2), 15)).await;
+    for summary in [
+        in_phase(closed_phase(), waiting_summary(closed, visitor, 20)),
+        waiting_summary(open, visitor, 10),
+        waiting_summary(of_other_visitor, visitor_id(2), 15),
+    ] {
+        append_with_summary(&*journal, 0, summary).await;
+    }
     let open_ones = ConversationListQuery::OpenOfVisitor(site.clone(), visitor);
     assert_eq!(list_conversation_ids(&*journal, open_ones).await, [open]);
     let page = |changed_since, after_id| ConversationListQuery::OfVisitorChangedSince {
@@ -125,16 +119,18 @@ pub async fn agent_list_has_current_and_optionally_closed(subject: &mut dyn Jour
         last_agent: Some(last.clone()),
         ..waiting_summary(id, visitor_id(1), at)
     };
-    append_with_summary(&*journal, 0, summary_with(held, 1, assigned_phase(&me), &me)).await;
-    append_with_summary(&*journal, 0, summary_with(offer, 2, offered_phase(&me), &other)).await;
-    append_with_summary(&*journal, 0, summary_with(ended, 3, closed_phase(), &me)).await;
-    append_with_summary(&*journal, 0, summary_with(transferred, 4, assigned_phase(&other), &other))
-        .await;
-    append_with_summary(&*journal, 0, summary_with(of_other_agent, 5, closed_phase(), &other))
-        .await;
+    for summary in [
+        summary_with(held, 1, assigned_phase(&me), &me),
+        summary_with(offer, 2, offered_phase(&me), &other),
+        summary_with(ended, 3, closed_phase(), &me),
+        summary_with(transferred, 4, assigned_phase(&other), &other),
+        summary_with(of_other_agent, 5, closed_phase(), &other),
+    ] {
+        append_with_summary(&*journal, 0, summary).await;
+    }
     let mine = |closed| ConversationListQuery::OfAgent {
         site: site_id("one"),
-        agent: agent_id_of(&me),
+        agent: me.agent_id().expect("an agent"),
         include_closed: closed,
     };
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer, held]);
@@ -154,30 +150,14 @@ pub async fn queue_list_begins_with_longest_wait(subject: &mut dyn JournalSubjec
         phase,
         ..waiting_summary(id, visitor_id(1), at)
     };
-    append_with_summary(
-        &*journal,
-        0,
+    for summary in [
         summary_waiting_since(late, 50, 9, ConversationPhase::Waiting),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_waiting_since(early, 40, 1, ConversationPhase::Waiting),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_waiting_since(being_offered, 60, 5, offered_phase(&sample_agent(1))),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_waiting_since(with_agent, 60, 2, assigned_phase(&sample_agent(1))),
-    )
-    .await;
+    ] {
+        append_with_summary(&*journal, 0, summary).await;
+    }
     let sales = ConversationSummary {
         queue: queue_id("sales"),
         ..summary_waiting_since(in_other_queue, 1, 1, ConversationPhase::Waiting)
@@ -188,12 +168,8 @@ pub async fn queue_list_begins_with_longest_wait(subject: &mut dyn JournalSubjec
         list_conversation_ids(&*journal, general.clone()).await,
         [early, being_offered, late]
     );
-    append_with_summary(
-        &*journal,
-        1,
-        summary_waiting_since(early, 70, 1, assigned_phase(&sample_agent(1))),
-    )
-    .await;
+    let assigned = summary_waiting_since(early, 70, 1, assigned_phase(&sample_agent(1)));
+    append_with_summary(&*journal, 1, assigned).await;
     assert_eq!(list_conversation_ids(&*journal, general).await, [being_offered, late]);
 }
 
@@ -209,46 +185,17 @@ pub async fn site_lists_have_all_waiting_or_assigned(subject: &mut dyn JournalSu
         phase,
         ..waiting_summary(id, visitor_id(1), at)
     };
-    append_with_summary(
-        &*journal,
-        0,
+    for summary in [
         summary_of(late, 50, 9, "general", ConversationPhase::Waiting),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_of(early, 60, 1, "sales", ConversationPhase::Waiting),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_of(being_offered, 40, 5, "general", offered_phase(&sample_agent(1))),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_of(with_agent, 30, 2, "general", assigned_phase(&sample_agent(1))),
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
         summary_of(with_other_agent, 70, 3, "sales", assigned_phase(&sample_agent(2))),
-    )
-    .await;
-    append_with_summary(&*journal, 0, summary_of(already_closed, 80, 4, "general", closed_phase()))
-        .await;
-    let other_site_summary =
-        summary_of(on_other_site, 10, 0, "general", ConversationPhase::Waiting);
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary { site: site_id("two"), ..other_site_summary },
-    )
-    .await;
+        summary_of(already_closed, 80, 4, "general", closed_phase()),
+        on_second_site(summary_of(on_other_site, 10, 0, "general", ConversationPhase::Waiting)),
+    ] {
+        append_with_summary(&*journal, 0, summary).await;
+    }
     let waiting = ConversationListQuery::InAnyQueue(site_id("one"));
     assert_eq!(
         list_conversation_ids(&*journal, waiting.clone()).await,
@@ -270,15 +217,8 @@ pub async fn changed_conversations_are_paged_by_change_time(subject: &mut dyn Jo
     for (id, at) in [(last, 9), (first, 5), (twin_a, 7), (twin_b, 7), (before, 4)] {
         append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), at)).await;
     }
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary {
-            site: site_id("two"),
-            ..waiting_summary(on_other_site, visitor_id(1), 6)
-        },
-    )
-    .await;
+    let elsewhere = on_second_site(waiting_summary(on_other_site, visitor_id(1), 6));
+    append_with_summary(&*journal, 0, elsewhere).await;
     let mut twins = [twin_a, twin_b];
     twins.sort();
     let list_page_from = async |at, after_id| {
@@ -301,26 +241,16 @@ pub async fn changed_conversations_are_paged_by_change_time(subject: &mut dyn Jo
 pub async fn open_list_includes_all_sites(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let [waiting, with_agent, already_closed] = [(); 3].map(|()| new_conversation_id());
-    append_with_summary(&*journal, 0, waiting_summary(waiting, visitor_id(1), 1)).await;
-    let other_site_summary = ConversationSummary {
-        site: site_id("two"),
-        ..waiting_summary(with_agent, visitor_id(2), 2)
-    };
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary { phase: assigned_phase(&sample_agent(1)), ..other_site_summary },
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary {
-            phase: closed_phase(),
-            ..waiting_summary(already_closed, visitor_id(3), 3)
-        },
-    )
-    .await;
+    for summary in [
+        waiting_summary(waiting, visitor_id(1), 1),
+        in_phase(
+            assigned_phase(&sample_agent(1)),
+            on_second_site(waiting_summary(with_agent, visitor_id(2), 2)),
+        ),
+        in_phase(closed_phase(), waiting_summary(already_closed, visitor_id(3), 3)),
+    ] {
+        append_with_summary(&*journal, 0, summary).await;
+    }
     assert_eq!(
         list_conversation_ids(&*journal, ConversationListQuery::AllOpen).await,
         [with_agent, waiting]
@@ -335,24 +265,10 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
     for (id, at) in [(first, 5), (twin_a, 7), (twin_b, 7)] {
         append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), at)).await;
     }
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary {
-            site: site_id("two"),
-            ..waiting_summary(on_other_site, visitor_id(2), 8)
-        },
-    )
-    .await;
-    append_with_summary(
-        &*journal,
-        0,
-        ConversationSummary {
-            phase: closed_phase(),
-            ..waiting_summary(already_closed, visitor_id(3), 6)
-        },
-    )
-    .await;
+    let elsewhere = on_second_site(waiting_summary(on_other_site, visitor_id(2), 8));
+    append_with_summary(&*journal, 0, elsewhere).await;
+    let closed = in_phase(closed_phase(), waiting_summary(already_closed, visitor_id(3), 6));
+    append_with_summary(&*journal, 0, closed).await;
     let mut twins = [twin_a, twin_b];
     twins.sort();
     let list_page_from = async |at, after_id| {
@@ -367,12 +283,8 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
     assert_eq!(list_page_from(7, Some(twins[0])).await, [twins[1], on_other_site]);
     append_with_summary(&*journal, 1, waiting_summary(first, visitor_id(1), 10)).await;
     assert_eq!(list_page_from(8, Some(on_other_site)).await, [first]);
-    append_with_summary(
-        &*journal,
-        2,
-        ConversationSummary { phase: closed_phase(), ..waiting_summary(first, visitor_id(1), 11) },
-    )
-    .await;
+    let closed = in_phase(closed_phase(), waiting_summary(first, visitor_id(1), 11));
+    append_with_summary(&*journal, 2, closed).await;
     assert_eq!(list_page_from(8, Some(on_other_site)).await, []);
 }
 
@@ -380,12 +292,8 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
 pub async fn refused_append_changes_no_summary(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());
     append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
-    let changed =
-        ConversationSummary { phase: closed_phase(), ..waiting_summary(id, visitor_id(1), 2) };
-    let refused = Append {
-        summary: Some(Arc::new(changed)),
-        ..build_append_after_head(id, 0, vec![public_record(1)])
-    };
+    let changed = in_phase(closed_phase(), waiting_summary(id, visitor_id(1), 2));
+    let refused = Append { summary: Some(Arc::new(changed)), ..single_record_append(id, 0, 0) };
     let outcome = journal.append(refused).await;
     assert!(matches!(outcome, AppendOutcome::SeqConflict { .. }));
     assert_eq!(

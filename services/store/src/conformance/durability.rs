@@ -1,8 +1,8 @@
 //! Data that a journal keeps when it is closed and opened again (promise P1 of the README).
 
 use super::sample_data::{
-    append_with_summary, build_append_after_head, dedup_key, new_conversation_id, public_record,
-    read_all_seqs, record_with_key, sender_id, visitor_id, waiting_summary,
+    append_records, append_with_summary, dedup_key, new_conversation_id, read_all_seqs,
+    record_with_key, single_record_append, visitor_id, waiting_summary,
 };
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{AppendOutcome, JournalError, ReadCursors, Snapshot};
@@ -21,16 +21,13 @@ pub async fn all_data_survives_crash(subject: &mut dyn JournalSubject) {
 }
 
 async fn check_data_survives_shutdown(subject: &mut dyn JournalSubject, shutdown: JournalShutdown) {
-    let (id, k) = (new_conversation_id(), dedup_key(sender_id(1), "m1"));
+    let (id, k) = (new_conversation_id(), dedup_key(1, "m1"));
     let cursors = ReadCursors { visitor: Seq::new(1), agent: Seq::new(2) };
     let snapshot = Snapshot { seq: Seq::new(1), payload: Bytes::from_static(b"state") };
     {
         let journal = subject.journal();
         append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
-        let outcome = journal
-            .append(build_append_after_head(id, 1, vec![record_with_key(2, k.clone())]))
-            .await;
-        assert_eq!(outcome, AppendOutcome::Ok);
+        append_records(&*journal, id, vec![record_with_key(2, k.clone())]).await;
         journal.save_snapshot(id, snapshot.clone()).await.expect("saved");
         journal.save_read_cursors(vec![(id, cursors)]).await.expect("saved");
         journal
@@ -59,11 +56,8 @@ async fn check_data_survives_shutdown(subject: &mut dyn JournalSubject, shutdown
 pub async fn answered_appends_survive_crash(subject: &mut dyn JournalSubject) {
     let id = new_conversation_id();
     let journal = subject.journal();
-    let pending_appends: Vec<_> = (0..500)
-        .map(|head| {
-            journal.append(build_append_after_head(id, head, vec![public_record(head + 1)]))
-        })
-        .collect();
+    let pending_appends: Vec<_> =
+        (0..500).map(|head| journal.append(single_record_append(id, 0, head))).collect();
     drop(journal);
     subject.shut_down_and_reopen_journal(JournalShutdown::Abrupt).await;
     let answered_count =

@@ -2,8 +2,8 @@
 //! erasure survives a crash.
 
 use super::sample_data::{
-    all_records_query, append_first_records, build_append_after_head, dedup_key,
-    new_conversation_id, public_record, read_all_records, record_with_key, sender_id,
+    all_records_query, append_first_records, append_records, dedup_key, new_conversation_id,
+    public_record, read_all_records, record_with_key, single_record_append,
 };
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{AppendOutcome, PayloadReplacement, Record};
@@ -27,13 +27,11 @@ pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalS
     let (journal, id, other) = (subject.journal(), new_conversation_id(), new_conversation_id());
     append_first_records(&*journal, id, 1).await;
     append_first_records(&*journal, other, 200).await;
-    let k = dedup_key(sender_id(1), "m1");
-    let with_key = build_append_after_head(id, 1, vec![record_with_key(2, k.clone())]);
-    assert_eq!(journal.append(with_key).await, AppendOutcome::Ok);
+    let k = dedup_key(1, "m1");
+    append_records(&*journal, id, vec![record_with_key(2, k.clone())]).await;
     for head in (2..302).step_by(20) {
         let records = (head + 1..=head + 20).map(public_record).collect();
-        let outcome = journal.append(build_append_after_head(id, head, records)).await;
-        assert_eq!(outcome, AppendOutcome::Ok);
+        append_records(&*journal, id, records).await;
     }
     let mut expected = read_all_records(&*journal, id).await;
     drop(journal);
@@ -62,7 +60,7 @@ pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalS
     assert_eq!(journal.find_seq_by_dedup_key(id, &k).await, Ok(Some(Seq::new(2))));
     let untouched: Vec<Record> = (1..=200).map(public_record).collect();
     assert_eq!(read_all_records(&*journal, other).await, untouched);
-    let more = journal.append(build_append_after_head(id, 302, vec![public_record(303)])).await;
+    let more = journal.append(single_record_append(id, 0, 302)).await;
     assert_eq!(more, AppendOutcome::Ok);
 }
 

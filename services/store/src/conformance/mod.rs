@@ -11,9 +11,10 @@ mod conversation_lists;
 pub mod desk;
 mod durability;
 mod erasures;
+mod journal_model;
 mod reads;
 mod reference_model;
-mod sample_data;
+pub(crate) mod sample_data;
 mod ticket_lists;
 
 pub use appends::*;
@@ -21,12 +22,11 @@ pub use claims::*;
 pub use conversation_lists::*;
 pub use durability::*;
 pub use erasures::*;
+pub use journal_model::JournalModel;
 pub use reads::*;
 pub use reference_model::journal_agrees_with_model;
+pub use sample_data::all_records_query;
 pub use ticket_lists::*;
-
-#[cfg(test)]
-pub(crate) use sample_data::{all_records_query, sample_summary};
 
 use crate::journal::Journal;
 use async_trait::async_trait;

@@ -2,17 +2,21 @@
 
 use super::JournalSubject;
 use super::sample_data::{
-    all_records_query, append_first_records, build_append_after_head, internal_record,
-    new_conversation_id, page_seqs, public_record, read_page,
+    all_records_query, append_first_records, append_records, internal_record, new_conversation_id,
+    page_seqs, public_record, read_page,
 };
-use crate::journal::{AppendOutcome, Journal, ReadCursors, RecordPageQuery, Snapshot};
+use crate::journal::{Journal, ReadCursors, RecordPageQuery, Snapshot, StoredConversation};
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 
-async fn read_seqs_and_has_more(journal: &dyn Journal, query: RecordPageQuery) -> (Vec<u32>, bool) {
-    let page = read_page(journal, query).await;
-    (page_seqs(&page), page.has_more)
+async fn assert_page(journal: &dyn Journal, query: RecordPageQuery, seqs: &[u32], has_more: bool) {
+    let page = read_page(journal, query.clone()).await;
+    assert_eq!((&page_seqs(&page)[..], page.has_more), (seqs, has_more), "{query:?}");
+}
+
+async fn load_stored(journal: &dyn Journal, id: ConversationId) -> StoredConversation {
+    journal.load_conversation(id).await.expect("readable").expect("a conversation")
 }
 
 /// Pages after a cursor. `has_more` is exact.
@@ -24,21 +28,12 @@ pub async fn forward_pages_begin_after_cursor(subject: &mut dyn JournalSubject) 
         limit,
         ..all_records_query(id)
     };
-    assert_eq!(
-        read_seqs_and_has_more(&*journal, query_after(0, 4)).await,
-        (vec![1, 2, 3, 4], true)
-    );
-    assert_eq!(
-        read_seqs_and_has_more(&*journal, query_after(4, 6)).await,
-        (vec![5, 6, 7, 8, 9, 10], false)
-    );
-    assert_eq!(read_seqs_and_has_more(&*journal, query_after(9, 6)).await, (vec![10], false));
-    assert_eq!(read_seqs_and_has_more(&*journal, query_after(10, 6)).await, (vec![], false));
-    assert_eq!(read_seqs_and_has_more(&*journal, query_after(u32::MAX, 6)).await, (vec![], false));
-    assert_eq!(
-        read_seqs_and_has_more(&*journal, all_records_query(new_conversation_id())).await,
-        (vec![], false)
-    );
+    assert_page(&*journal, query_after(0, 4), &[1, 2, 3, 4], true).await;
+    assert_page(&*journal, query_after(4, 6), &[5, 6, 7, 8, 9, 10], false).await;
+    assert_page(&*journal, query_after(9, 6), &[10], false).await;
+    assert_page(&*journal, query_after(10, 6), &[], false).await;
+    assert_page(&*journal, query_after(u32::MAX, 6), &[], false).await;
+    assert_page(&*journal, all_records_query(new_conversation_id()), &[], false).await;
 }
 
 pub async fn heads_are_scanned_in_the_given_order(subject: &mut dyn JournalSubject) {
@@ -59,13 +54,10 @@ pub async fn backward_pages_end_before_cursor(subject: &mut dyn JournalSubject) 
         backwards: true,
         ..all_records_query(id)
     };
-    assert_eq!(read_seqs_and_has_more(&*journal, query_before(0, 3)).await, (vec![8, 9, 10], true));
-    assert_eq!(read_seqs_and_has_more(&*journal, query_before(8, 3)).await, (vec![5, 6, 7], true));
-    assert_eq!(
-        read_seqs_and_has_more(&*journal, query_before(5, 4)).await,
-        (vec![1, 2, 3, 4], false)
-    );
-    assert_eq!(read_seqs_and_has_more(&*journal, query_before(1, 4)).await, (vec![], false));
+    assert_page(&*journal, query_before(0, 3), &[8, 9, 10], true).await;
+    assert_page(&*journal, query_before(8, 3), &[5, 6, 7], true).await;
+    assert_page(&*journal, query_before(5, 4), &[1, 2, 3, 4], false).await;
+    assert_page(&*journal, query_before(1, 4), &[], false).await;
 }
 
 /// Public pages contain nothing internal, and limits count only visible records.
@@ -79,15 +71,15 @@ pub async fn public_pages_omit_internal_records(subject: &mut dyn JournalSubject
         public_record(5),
         internal_record(6),
     ];
-    assert_eq!(journal.append(build_append_after_head(id, 0, records)).await, AppendOutcome::Ok);
+    append_records(&*journal, id, records).await;
     let public = RecordPageQuery { audience: Audience::Public, ..all_records_query(id) };
-    assert_eq!(read_seqs_and_has_more(&*journal, public.clone()).await, (vec![1, 4, 5], false));
+    assert_page(&*journal, public.clone(), &[1, 4, 5], false).await;
     let two = RecordPageQuery { limit: 2, ..public };
-    assert_eq!(read_seqs_and_has_more(&*journal, two.clone()).await, (vec![1, 4], true));
+    assert_page(&*journal, two.clone(), &[1, 4], true).await;
     let last_two = RecordPageQuery { backwards: true, ..two };
-    assert_eq!(read_seqs_and_has_more(&*journal, last_two.clone()).await, (vec![4, 5], true));
+    assert_page(&*journal, last_two.clone(), &[4, 5], true).await;
     let rest = RecordPageQuery { exclusive_start: Seq::new(4), ..last_two };
-    assert_eq!(read_seqs_and_has_more(&*journal, rest).await, (vec![1], false));
+    assert_page(&*journal, rest, &[1], false).await;
 }
 
 /// A page ends after the record that exceeds its byte limit. It has at least one record.
@@ -96,18 +88,12 @@ pub async fn pages_end_at_byte_limit(subject: &mut dyn JournalSubject) {
     append_first_records(&*journal, id, 9).await;
     let record_bytes = public_record(1).payload.len();
     let query_with_max_bytes = |max_bytes| RecordPageQuery { max_bytes, ..all_records_query(id) };
-    assert_eq!(read_seqs_and_has_more(&*journal, query_with_max_bytes(0)).await, (vec![1], true));
-    assert_eq!(
-        read_seqs_and_has_more(&*journal, query_with_max_bytes(record_bytes)).await,
-        (vec![1, 2], true)
-    );
-    assert_eq!(
-        read_seqs_and_has_more(&*journal, query_with_max_bytes(record_bytes * 3 - 1)).await,
-        (vec![1, 2, 3], true)
-    );
+    assert_page(&*journal, query_with_max_bytes(0), &[1], true).await;
+    assert_page(&*journal, query_with_max_bytes(record_bytes), &[1, 2], true).await;
+    assert_page(&*journal, query_with_max_bytes(record_bytes * 3 - 1), &[1, 2, 3], true).await;
     let backwards = RecordPageQuery { backwards: true, ..query_with_max_bytes(record_bytes - 1) };
-    assert_eq!(read_seqs_and_has_more(&*journal, backwards).await, (vec![9], true));
-    assert!(!read_seqs_and_has_more(&*journal, query_with_max_bytes(record_bytes * 8)).await.1);
+    assert_page(&*journal, backwards, &[9], true).await;
+    assert!(!read_page(&*journal, query_with_max_bytes(record_bytes * 8)).await.has_more);
 }
 
 /// A conversation without events cannot be loaded, whatever else was stored.
@@ -124,30 +110,24 @@ pub async fn conversation_without_events_is_not_loaded(subject: &mut dyn Journal
 pub async fn load_returns_snapshot_cursors_and_later_records(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());
     let records = vec![public_record(1), internal_record(2), public_record(3), internal_record(4)];
-    assert_eq!(journal.append(build_append_after_head(id, 0, records)).await, AppendOutcome::Ok);
-    let without_snapshot =
-        journal.load_conversation(id).await.expect("readable").expect("a conversation");
+    append_records(&*journal, id, records).await;
+    let without_snapshot = load_stored(&*journal, id).await;
     assert_eq!(
         (without_snapshot.snapshot, without_snapshot.cursors),
         (None, ReadCursors::default())
     );
-    assert_eq!(
-        (
-            page_seqs(&without_snapshot.page_after_snapshot),
-            without_snapshot.page_after_snapshot.has_more
-        ),
-        (vec![1, 2, 3, 4], false)
-    );
+    let page = without_snapshot.page_after_snapshot;
+    assert_eq!((page_seqs(&page), page.has_more), (vec![1, 2, 3, 4], false));
 
     journal.save_snapshot(id, new_snapshot(2, "state")).await.expect("saved");
     journal.save_read_cursors(vec![(id, new_read_cursors(1, 2))]).await.expect("saved");
-    let loaded = journal.load_conversation(id).await.expect("readable").expect("a conversation");
+    let loaded = load_stored(&*journal, id).await;
     assert_eq!(loaded.snapshot, Some(new_snapshot(2, "state")));
     assert_eq!(loaded.cursors, new_read_cursors(1, 2));
     assert_eq!(page_seqs(&loaded.page_after_snapshot), [3, 4]);
 
     journal.save_snapshot(id, new_snapshot(4, "whole")).await.expect("saved");
-    let loaded = journal.load_conversation(id).await.expect("readable").expect("a conversation");
+    let loaded = load_stored(&*journal, id).await;
     assert_eq!(
         (loaded.snapshot, loaded.page_after_snapshot.records.len()),
         (Some(new_snapshot(4, "whole")), 0)
@@ -159,7 +139,7 @@ pub async fn load_ignores_snapshot_ahead_of_events(subject: &mut dyn JournalSubj
     let (journal, id) = (subject.journal(), new_conversation_id());
     append_first_records(&*journal, id, 2).await;
     journal.save_snapshot(id, new_snapshot(5, "ahead")).await.expect("saved");
-    let loaded = journal.load_conversation(id).await.expect("readable").expect("a conversation");
+    let loaded = load_stored(&*journal, id).await;
     assert_eq!((loaded.snapshot, page_seqs(&loaded.page_after_snapshot)), (None, vec![1, 2]));
 }
 
@@ -169,7 +149,7 @@ pub async fn older_snapshot_does_not_replace_newer(subject: &mut dyn JournalSubj
     for (seq, payload) in [(2, "two"), (3, "three"), (1, "one")] {
         journal.save_snapshot(id, new_snapshot(seq, payload)).await.expect("saved");
     }
-    let loaded = journal.load_conversation(id).await.expect("readable").expect("a conversation");
+    let loaded = load_stored(&*journal, id).await;
     assert_eq!(loaded.snapshot, Some(new_snapshot(3, "three")));
 }
 
@@ -186,12 +166,8 @@ pub async fn read_cursors_never_move_back(subject: &mut dyn JournalSubject) {
     journal.save_read_cursors(cursor_updates).await.expect("saved");
     journal.save_read_cursors(vec![(id, new_read_cursors(6, 1))]).await.expect("saved");
     journal.save_read_cursors(vec![]).await.expect("saved");
-    assert_eq!(load_read_cursors(&*journal, id).await, new_read_cursors(6, 2));
-    assert_eq!(load_read_cursors(&*journal, other).await, new_read_cursors(1, 1));
-}
-
-async fn load_read_cursors(journal: &dyn Journal, id: ConversationId) -> ReadCursors {
-    journal.load_conversation(id).await.expect("readable").expect("a conversation").cursors
+    assert_eq!(load_stored(&*journal, id).await.cursors, new_read_cursors(6, 2));
+    assert_eq!(load_stored(&*journal, other).await.cursors, new_read_cursors(1, 1));
 }
 
 fn new_snapshot(seq: u32, payload: &'static str) -> Snapshot {

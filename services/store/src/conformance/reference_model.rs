@@ -1,15 +1,14 @@
 //! Compares a journal with a simple model, for random histories.
 
-use super::sample_data::{self, dedup_key, internal_record, public_record, read_page, sender_id};
-use super::{JournalShutdown, JournalSubject};
-use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, Record, RecordPageQuery};
+use super::sample_data::{self, dedup_key, internal_record, public_record, read_page};
+use super::{JournalModel, JournalShutdown, JournalSubject};
+use crate::journal::{Append, AppendOutcome, DedupKey, Record, RecordPageQuery};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use futures::future::{BoxFuture, join_all};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};
-use std::collections::HashMap;
 use uuid::Uuid;
 
 /// Conversations of a history, in different shards.
@@ -89,69 +88,6 @@ fn any_journal_operation() -> impl Strategy<Value = JournalOperation> {
     prop_oneof![24 => append, 2 => claim, 4 => read, 1 => reopen]
 }
 
-#[derive(Debug, Default)]
-struct JournalModel {
-    shard_epochs: HashMap<ShardId, Epoch>,
-    records: HashMap<ConversationId, Vec<Record>>,
-}
-
-impl JournalModel {
-    fn claim_shard(&mut self, shard: ShardId, new_epoch: Epoch) -> Result<(), JournalError> {
-        let epoch = self.shard_epochs.entry(shard).or_default();
-        if new_epoch < *epoch {
-            return Err(JournalError::Fenced { shard, epoch: *epoch });
-        }
-        *epoch = new_epoch;
-        Ok(())
-    }
-
-    fn append_records(&mut self, append: &Append) -> AppendOutcome {
-        let epoch = self.shard_epochs.get(&append.shard).copied().unwrap_or_default();
-        if append.epoch < epoch {
-            return AppendOutcome::Fenced { epoch };
-        }
-        let events = self.records.entry(append.conversation).or_default();
-        let head = Seq::new(events.len() as u32);
-        if append.expected_head != head {
-            return AppendOutcome::SeqConflict { head };
-        }
-        let mut keys = append.records.iter().filter_map(|r| r.dedup_key.as_ref());
-        let stored_record =
-            keys.find_map(|k| events.iter().find(|e| e.dedup_key.as_ref() == Some(k)));
-        if let Some(record) = stored_record {
-            return AppendOutcome::Duplicate(record.seq);
-        }
-        events.extend(append.records.iter().cloned());
-        AppendOutcome::Ok
-    }
-
-    fn read_records(&self, query: &RecordPageQuery) -> (Vec<Record>, bool) {
-        let from_the_end = query.backwards && query.exclusive_start == Seq::ZERO;
-        let is_wanted = |record: &&Record| {
-            query.audience.may_see_event(record.audience)
-                && match query.backwards {
-                    true => from_the_end || record.seq < query.exclusive_start,
-                    false => record.seq > query.exclusive_start,
-                }
-        };
-        let all: Vec<Record> = self
-            .records
-            .get(&query.conversation)
-            .into_iter()
-            .flatten()
-            .filter(is_wanted)
-            .cloned()
-            .collect();
-        let count = all.len().min(query.limit as usize);
-        let page = if query.backwards { &all[all.len() - count..] } else { &all[..count] };
-        (page.to_vec(), count < all.len())
-    }
-
-    fn head_of_conversation(&self, conversation: ConversationId) -> u32 {
-        self.records.get(&conversation).map_or(0, |events| events.len() as u32)
-    }
-}
-
 /// A history in progress: the journal, the model, and the unanswered appends with the outcomes that
 /// the model expects.
 struct HistoryRun<'s> {
@@ -171,7 +107,7 @@ impl HistoryRun<'_> {
                 let (shard, epoch) =
                     (ShardId::of_conversation(conversation_id(conversation)), Epoch::new(epoch));
                 let claimed = self.subject.journal().claim_shards(&[(shard, epoch)]).await;
-                assert_eq!(claimed, self.model.claim_shard(shard, epoch));
+                assert_eq!(claimed, self.model.claim_shards(&[(shard, epoch)]));
             }
             JournalOperation::Reopen(ending) => {
                 self.await_and_compare_appends().await;
@@ -205,21 +141,16 @@ impl HistoryRun<'_> {
         head: ExpectedHeadChoice,
         drafts: &[RecordDraft],
     ) {
-        let correct_head = self.model.head_of_conversation(conversation);
+        let correct_head = self.model.records_of(conversation).len() as u32;
         let claimed_head = match head {
             ExpectedHeadChoice::Correct => correct_head,
             ExpectedHeadChoice::OneBehind => correct_head.saturating_sub(1),
             ExpectedHeadChoice::OneAhead => correct_head + 1,
         };
-        let append = Append {
-            epoch: Epoch::new(epoch),
-            ..sample_data::build_append_after_head(
-                conversation,
-                claimed_head,
-                build_records_from_drafts(claimed_head, drafts),
-            )
-        };
-        let expected = self.model.append_records(&append);
+        let records = build_records_from_drafts(claimed_head, drafts);
+        let append =
+            Append { epoch: Epoch::new(epoch), ..sample_data::build_append(conversation, records) };
+        let expected = self.model.append(&append);
         self.unanswered_appends.push((self.subject.journal().append(append), expected));
     }
 
@@ -230,9 +161,8 @@ impl HistoryRun<'_> {
     }
 
     async fn compare_page_with_model(&self, query: RecordPageQuery) {
-        let expected = self.model.read_records(&query);
-        let page = read_page(&*self.subject.journal(), query).await;
-        assert_eq!((page.records, page.has_more), expected);
+        let expected = self.model.read_record_page(&query);
+        assert_eq!(read_page(&*self.subject.journal(), query).await, expected);
     }
 }
 
@@ -243,9 +173,8 @@ fn build_records_from_drafts(head: u32, drafts: &[RecordDraft]) -> Vec<Record> {
     (head + 1..)
         .zip(drafts)
         .map(|(seq, draft)| {
-            let key = draft
-                .key_number
-                .map(|n| dedup_key(sender_id(u128::from(n % 2)), &format!("m{}", n / 2)));
+            let key =
+                draft.key_number.map(|n| dedup_key(u128::from(n % 2), &format!("m{}", n / 2)));
             let key = key.filter(|key| !used_keys.contains(key));
             used_keys.extend(key.clone());
             let record = if draft.is_internal { internal_record(seq) } else { public_record(seq) };

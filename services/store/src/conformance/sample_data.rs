@@ -16,16 +16,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
-pub(super) fn new_conversation_id() -> ConversationId {
+pub(crate) fn new_conversation_id() -> ConversationId {
     ConversationId::from_uuid(Uuid::now_v7())
 }
 
-pub(super) fn sender_id(n: u128) -> Uuid {
-    Uuid::from_u128(0xa11ce << 64 | n)
-}
-
-pub(super) fn dedup_key(sender: Uuid, client_msg_id: &str) -> DedupKey {
-    DedupKey { sender, client_msg_id: client_msg_id.into() }
+pub(crate) fn dedup_key(sender: u128, client_msg_id: &str) -> DedupKey {
+    DedupKey {
+        sender: Uuid::from_u128(0xa11ce << 64 | sender),
+        client_msg_id: client_msg_id.into(),
+    }
 }
 
 /// A public record without a key.
@@ -48,36 +47,40 @@ pub(super) fn internal_record(seq: u32) -> Record {
     Record { audience: Audience::Internal, ..public_record(seq) }
 }
 
-/// An append with epoch 0 after `head`.
-pub(super) fn build_append_after_head(
-    conversation: ConversationId,
-    head: u32,
-    records: Vec<Record>,
-) -> Append {
+/// An append with epoch 0 that expects the head before its first record.
+pub(super) fn build_append(conversation: ConversationId, records: Vec<Record>) -> Append {
     Append {
         site: "one".parse().expect("a valid id"),
         shard: ShardId::of_conversation(conversation),
         epoch: Epoch::new(0),
         conversation,
-        expected_head: Seq::new(head),
+        expected_head: Seq::new(records.first().map_or(0, |first| first.seq.get() - 1)),
         records,
         summary: None,
         trace: None,
     }
 }
 
-/// Appends the records 1 to `count`. Panics if that fails.
-pub(super) async fn append_first_records(
-    journal: &dyn Journal,
-    conversation: ConversationId,
-    count: u32,
-) {
-    let records = (1..=count).map(public_record).collect();
-    let outcome = journal.append(build_append_after_head(conversation, 0, records)).await;
-    assert_eq!(outcome, AppendOutcome::Ok);
+/// An append of one public record after `head`.
+pub(crate) fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> Append {
+    Append { epoch: Epoch::new(epoch), ..build_append(conversation, vec![public_record(head + 1)]) }
 }
 
-pub(super) async fn read_all_records(
+/// Panics if the append fails.
+pub(super) async fn append_records(
+    journal: &dyn Journal,
+    id: ConversationId,
+    records: Vec<Record>,
+) {
+    assert_eq!(journal.append(build_append(id, records)).await, AppendOutcome::Ok);
+}
+
+/// Appends the records 1 to `count`. Panics if that fails.
+pub(super) async fn append_first_records(journal: &dyn Journal, id: ConversationId, count: u32) {
+    append_records(journal, id, (1..=count).map(public_record).collect()).await;
+}
+
+pub(crate) async fn read_all_records(
     journal: &dyn Journal,
     conversation: ConversationId,
 ) -> Vec<Record> {
@@ -89,7 +92,7 @@ pub(super) async fn read_all_seqs(journal: &dyn Journal, conversation: Conversat
 }
 
 /// All records in order, as the staff sees them.
-pub(crate) fn all_records_query(conversation: ConversationId) -> RecordPageQuery {
+pub fn all_records_query(conversation: ConversationId) -> RecordPageQuery {
     RecordPageQuery {
         conversation,
         audience: Audience::Internal,
@@ -134,7 +137,7 @@ pub(super) fn closed_phase() -> ConversationPhase {
 
 /// A waiting conversation of the site `one` and the queue `general`, last active at
 /// `last_active_ms`.
-pub(super) fn waiting_summary(
+pub(crate) fn waiting_summary(
     id: ConversationId,
     visitor: VisitorId,
     last_active_ms: u64,
@@ -184,25 +187,24 @@ pub(super) fn waiting_summary(
     }
 }
 
-/// A waiting conversation, for tests outside the suite.
-#[cfg(test)]
-pub(crate) fn sample_summary(id: ConversationId, visitor: VisitorId) -> ConversationSummary {
-    waiting_summary(id, visitor, 1)
-}
-
 /// Appends one record after `head` with a summary. Panics if that fails.
 pub(super) async fn append_with_summary(
     journal: &dyn Journal,
     head: u32,
     summary: ConversationSummary,
 ) {
-    let append = Append {
-        summary: Some(Arc::new(summary.clone())),
-        ..build_append_after_head(summary.id, head, vec![public_record(head + 1)])
-    };
+    let append = single_record_append(summary.id, 0, head);
+    let append = Append { summary: Some(Arc::new(summary)), ..append };
     assert_eq!(journal.append(append).await, AppendOutcome::Ok);
 }
 
-pub(super) fn visitor_id(n: u128) -> VisitorId {
+pub(super) fn in_phase(
+    phase: ConversationPhase,
+    summary: ConversationSummary,
+) -> ConversationSummary {
+    ConversationSummary { phase, ..summary }
+}
+
+pub(crate) fn visitor_id(n: u128) -> VisitorId {
     VisitorId::from_uuid(Uuid::from_u128(0x715 << 64 | n))
 }

@@ -1,16 +1,12 @@
 //! The lists of parked, waiting and due conversations.
 
 use super::JournalSubject;
+use super::desk::site_id;
 use super::sample_data::*;
 use crate::journal::{ConversationListQuery, Journal};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Parking, WakesOn};
-use frontdesk_core::ids::SiteId;
 use frontdesk_core::tickets::{DueTime, Target, TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
-
-fn first_site() -> SiteId {
-    "one".parse().expect("a site")
-}
 
 fn parked_phase(until_ms: Option<u64>) -> ConversationPhase {
     let (since, until) = (Timestamp::ZERO, until_ms.map(Timestamp::from_millis));
@@ -63,21 +59,17 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
     for summary in &summaries {
         // The second append must replace the columns of the first.
         let first = waiting_summary(summary.id, visitor_id(1), 0);
-        append_with_summary(
-            &*journal,
-            0,
-            ConversationSummary { site: summary.site.clone(), ..first },
-        )
-        .await;
+        let first = ConversationSummary { site: summary.site.clone(), ..first };
+        append_with_summary(&*journal, 0, first).await;
         append_with_summary(&*journal, 1, summary.clone()).await;
     }
     let (general, agent) = ("general".parse().expect("a queue"), sample_agent(1).agent_id());
     for filter in [
-        TicketFilter::Parked { site: first_site(), owner: None },
-        TicketFilter::Parked { site: first_site(), owner: agent },
-        TicketFilter::Due { site: first_site(), agent: None },
-        TicketFilter::Due { site: first_site(), agent },
-        TicketFilter::Waiting { site: first_site(), queues: vec![general] },
+        TicketFilter::Parked { site: site_id("one"), owner: None },
+        TicketFilter::Parked { site: site_id("one"), owner: agent },
+        TicketFilter::Due { site: site_id("one"), agent: None },
+        TicketFilter::Due { site: site_id("one"), agent },
+        TicketFilter::Waiting { site: site_id("one"), queues: vec![general] },
         TicketFilter::TimerBefore(Timestamp::from_millis(20)),
     ] {
         let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
@@ -91,11 +83,10 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
 pub async fn parked_conversations_are_not_listed_as_open(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let waiting = waiting_summary(new_conversation_id(), visitor_id(1), 1);
-    append_with_summary(&*journal, 0, ConversationSummary { phase: parked_phase(None), ..waiting })
-        .await;
+    append_with_summary(&*journal, 0, in_phase(parked_phase(None), waiting)).await;
     for (query, expected_rows) in [
-        (ConversationListQuery::OfVisitor(first_site(), visitor_id(1)), 1),
-        (ConversationListQuery::OpenOfVisitor(first_site(), visitor_id(1)), 0),
+        (ConversationListQuery::OfVisitor(site_id("one"), visitor_id(1)), 1),
+        (ConversationListQuery::OpenOfVisitor(site_id("one"), visitor_id(1)), 0),
         (
             ConversationListQuery::OpenChangedSince {
                 changed_since: Timestamp::ZERO,

@@ -5,58 +5,34 @@ use super::connection_pool::PostgresConnection;
 use super::local_server::postgres_command;
 use super::test_database::create_empty_database;
 use super::{PostgresJournal, PostgresSettings};
-use crate::journal::{
-    Append, AppendOutcome, Journal, PayloadReplacement, Record, RecordPageQuery, Snapshot,
+use crate::conformance::sample_data::{
+    read_all_records, single_record_append, visitor_id, waiting_summary,
 };
+use crate::journal::{Append, AppendOutcome, Journal, PayloadReplacement, Snapshot};
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ContactStatus, ConversationSummary};
-use frontdesk_core::ids::{ConversationId, Epoch, Seq, VisitorId};
-use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_core::conversation::ContactStatus;
+use frontdesk_core::ids::{ConversationId, Epoch, Seq};
+use frontdesk_core::principal::Participant;
 use std::sync::Arc;
 use uuid::Uuid;
 
 const ERASED_TEXT: &str = "Mark7Qx";
 const CONVERSATION_ID: ConversationId = ConversationId::from_uuid(Uuid::from_u128(0xF00D));
 
-fn summary_with_text(preview: &str) -> Arc<ConversationSummary> {
-    let visitor = VisitorId::from_uuid(Uuid::from_u128(1));
-    let mut summary = crate::conformance::sample_summary(CONVERSATION_ID, visitor);
-    summary.visitor = Participant::visitor_participant(visitor, preview);
-    (summary.preview, summary.contact_status) = (preview.into(), ContactStatus::NotRequested);
-    Arc::new(summary)
+/// The text is in the record and in the summary.
+fn text_append(epoch: u64, head: u32, text: &str) -> Append {
+    let mut summary = waiting_summary(CONVERSATION_ID, visitor_id(1), 1);
+    summary.visitor = Participant::visitor_participant(visitor_id(1), text);
+    (summary.preview, summary.contact_status) = (text.into(), ContactStatus::NotRequested);
+    let mut append = single_record_append(CONVERSATION_ID, epoch, head);
+    append.records[0].payload = Bytes::copy_from_slice(text.as_bytes());
+    Append { summary: Some(Arc::new(summary)), ..append }
 }
 
-fn single_record_append(epoch: u64, head: u32, text: &str) -> Append {
-    let record = Record {
-        seq: Seq::new(head + 1),
-        previous_public_seq: Seq::new(head),
-        audience: Audience::Public,
-        dedup_key: None,
-        payload: Bytes::copy_from_slice(text.as_bytes()),
-    };
-    Append {
-        site: "one".parse().expect("a valid id"),
-        shard: ShardId::of_conversation(CONVERSATION_ID),
-        epoch: Epoch::new(epoch),
-        conversation: CONVERSATION_ID,
-        expected_head: Seq::new(head),
-        records: vec![record],
-        summary: Some(summary_with_text(text)),
-        trace: None,
-    }
-}
-
-async fn read_all_records(journal: &PostgresJournal) -> Vec<Record> {
-    let query = RecordPageQuery {
-        conversation: CONVERSATION_ID,
-        audience: Audience::Internal,
-        exclusive_start: Seq::ZERO,
-        limit: 100,
-        max_bytes: usize::MAX,
-        backwards: false,
-    };
-    journal.read_record_page(query).await.unwrap().records
+async fn claim_shard(journal: &PostgresJournal, epoch: u64) {
+    let shard = ShardId::of_conversation(CONVERSATION_ID);
+    journal.claim_shards(&[(shard, Epoch::new(epoch))]).await.unwrap();
 }
 
 /// Runs one of PostgreSQL's programs and returns its output.
@@ -72,15 +48,9 @@ fn dump_tables(settings: &PostgresSettings) -> String {
 
 async fn open_journal_with_text(settings: &PostgresSettings) -> PostgresJournal {
     let journal = PostgresJournal::open(settings).await.unwrap();
-    journal
-        .claim_shards(&[(ShardId::of_conversation(CONVERSATION_ID), Epoch::new(50))])
-        .await
-        .unwrap();
+    claim_shard(&journal, 50).await;
     for head in 0..3 {
-        assert_eq!(
-            journal.append(single_record_append(50, head, ERASED_TEXT)).await,
-            AppendOutcome::Ok
-        );
+        assert_eq!(journal.append(text_append(50, head, ERASED_TEXT)).await, AppendOutcome::Ok);
     }
     let snapshot =
         Snapshot { seq: Seq::new(3), payload: Bytes::from_static(ERASED_TEXT.as_bytes()) };
@@ -107,19 +77,16 @@ async fn restored_dump_accepts_new_appends() {
         .unwrap();
     assert!(restored.status.success(), "{}", String::from_utf8_lossy(&restored.stderr));
     let restored_journal = PostgresJournal::open(&target_settings).await.unwrap();
-    assert_eq!(read_all_records(&restored_journal).await, read_all_records(&journal).await);
+    assert_eq!(
+        read_all_records(&restored_journal, CONVERSATION_ID).await,
+        read_all_records(&journal, CONVERSATION_ID).await
+    );
     assert_eq!(
         restored_journal.load_conversation_summary(CONVERSATION_ID).await,
         journal.load_conversation_summary(CONVERSATION_ID).await
     );
-    restored_journal
-        .claim_shards(&[(ShardId::of_conversation(CONVERSATION_ID), Epoch::new(1))])
-        .await
-        .unwrap();
-    assert_eq!(
-        restored_journal.append(single_record_append(1, 3, "on it goes")).await,
-        AppendOutcome::Ok
-    );
+    claim_shard(&restored_journal, 1).await;
+    assert_eq!(restored_journal.append(text_append(1, 3, "on it goes")).await, AppendOutcome::Ok);
 }
 
 #[tokio::test]
@@ -133,7 +100,7 @@ async fn erased_text_is_in_no_table() {
         .await
         .unwrap();
     connection.execute_sql_batch("ANALYZE").await.unwrap();
-    assert_eq!(journal.append(single_record_append(50, 3, "")).await, AppendOutcome::Ok);
+    assert_eq!(journal.append(text_append(50, 3, "")).await, AppendOutcome::Ok);
     let (conversation, blank) = (CONVERSATION_ID, Bytes::from_static(b"blank"));
     let payloads = vec![blank.clone(); 3];
     let replacement = PayloadReplacement { conversation, after: Seq::ZERO, payloads };

@@ -38,20 +38,13 @@ fn write_text_file(folder: &Path, name: &str, text: &str) -> PathBuf {
     path
 }
 
-/// How to reach the test server.
-struct TlsServerAccess<'a> {
-    server: &'a TestPostgresServer,
+fn user_settings(server: &TestPostgresServer, user: &str, query: &str) -> PostgresSettings {
+    let url = server.database_url("postgres").replace("postgres@", &format!("{user}@")) + query;
+    PostgresSettings { url, connect_timeout_seconds: 60, ..Default::default() }
 }
 
-impl TlsServerAccess<'_> {
-    fn settings_for_user(&self, user: &str, query: &str) -> PostgresSettings {
-        let url = self.server.database_url("postgres").replace("postgres@", &format!("{user}@"));
-        PostgresSettings {
-            url: format!("{url}{query}"),
-            connect_timeout_seconds: 60,
-            ..Default::default()
-        }
-    }
+async fn log_in(server: &TestPostgresServer, user: &str, query: &str) -> Result<(), String> {
+    connect_with_tls(&user_settings(server, user, query)).await
 }
 
 async fn connect_with_tls(settings: &PostgresSettings) -> Result<(), String> {
@@ -70,16 +63,15 @@ async fn ssl_mode_decides_which_certificates_are_accepted() {
         (TestCertificateAuthority::new(), TestCertificateAuthority::new());
     let (cert, key) = own_authority.issue_certificate("127.0.0.1", "database");
     let server = TestPostgresServer::start_with_tls(&cert, &key, &own_authority.pem).unwrap();
-    let (access, folder) = (TlsServerAccess { server: &server }, tempfile::tempdir().unwrap());
+    let folder = tempfile::tempdir().unwrap();
     let own_ca_file = write_text_file(folder.path(), "good.pem", &own_authority.pem);
     let other_ca_file = write_text_file(folder.path(), "bad.pem", &other_authority.pem);
     let settings_with_ca = |query: &str, ca: &PathBuf| PostgresSettings {
         ca: Some(ca.clone()),
-        ..access.settings_for_user("postgres", query)
+        ..user_settings(&server, "postgres", query)
     };
     // The server listens a moment before it accepts connections.
-    while connect_with_tls(&access.settings_for_user("postgres", "?sslmode=require")).await.is_err()
-    {
+    while log_in(&server, "postgres", "?sslmode=require").await.is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     for mode in ["verify-full", "verify-ca", "require"] {
@@ -92,17 +84,11 @@ async fn ssl_mode_decides_which_certificates_are_accepted() {
     }
     // Without a configured authority, these modes do not check the certificate.
     for mode in ["require", "prefer"] {
-        connect_with_tls(&access.settings_for_user("postgres", &format!("?sslmode={mode}")))
-            .await
-            .unwrap();
+        log_in(&server, "postgres", &format!("?sslmode={mode}")).await.unwrap();
     }
-    let system_ca_error =
-        connect_with_tls(&access.settings_for_user("postgres", "?sslmode=verify-full"))
-            .await
-            .unwrap_err();
+    let system_ca_error = log_in(&server, "postgres", "?sslmode=verify-full").await.unwrap_err();
     assert!(system_ca_error.contains("certificate"), "{system_ca_error}");
-    let unencrypted_error =
-        connect_with_tls(&access.settings_for_user("postgres", "")).await.unwrap_err();
+    let unencrypted_error = log_in(&server, "postgres", "").await.unwrap_err();
     assert!(
         unencrypted_error.contains("no encryption") || unencrypted_error.contains("pg_hba"),
         "{unencrypted_error}"
@@ -119,19 +105,19 @@ async fn ssl_mode_decides_which_certificates_are_accepted() {
         connect_with_tls(&settings_with_other_host("?sslmode=verify-full")).await.unwrap_err();
     assert!(error.contains("not valid for name"), "{error}");
 
-    check_client_logins(&access, &own_authority, &other_authority, folder.path()).await;
+    check_client_logins(&server, &own_authority, &other_authority, folder.path()).await;
 }
 
 /// Client certificates and passwords.
 async fn check_client_logins(
-    access: &TlsServerAccess<'_>,
+    server: &TestPostgresServer,
     own_authority: &TestCertificateAuthority,
     other_authority: &TestCertificateAuthority,
     folder: &Path,
 ) {
     let ca = write_text_file(folder, "ca.pem", &own_authority.pem);
     let query = format!("?sslmode=verify-full&sslrootcert={}", ca.display());
-    let root = access.settings_for_user("postgres", &query);
+    let root = user_settings(server, "postgres", &query);
     let connection =
         PostgresConnection::connect(&root.connection_target().unwrap(), &root).await.unwrap();
     connection
@@ -144,7 +130,7 @@ async fn check_client_logins(
         PostgresSettings {
             client_cert: Some(write_text_file(folder, &format!("{name}.crt"), &cert)),
             client_key: Some(write_text_file(folder, &format!("{name}.key"), &key)),
-            ..access.settings_for_user("certified", &query)
+            ..user_settings(server, "certified", &query)
         }
     };
     connect_with_tls(&settings_with_client_certificate(own_authority, "ours")).await.unwrap();
@@ -154,7 +140,7 @@ async fn check_client_logins(
             .is_err()
     );
     assert!(
-        connect_with_tls(&access.settings_for_user("certified", &query)).await.is_err(),
+        log_in(server, "certified", &query).await.is_err(),
         "a login without a certificate must be refused"
     );
 
@@ -163,12 +149,8 @@ async fn check_client_logins(
     let password_hash: String = password_hash.await.unwrap()[0].get(0);
     assert!(password_hash.starts_with("SCRAM-SHA-256$"));
     let query_with_binding = format!("{query}&channel_binding=require");
-    connect_with_tls(&access.settings_for_user("secretive:let%20me%20in", &query_with_binding))
-        .await
-        .unwrap();
-    let error = connect_with_tls(&access.settings_for_user("secretive:let%20me", &query))
-        .await
-        .unwrap_err();
+    log_in(server, "secretive:let%20me%20in", &query_with_binding).await.unwrap();
+    let error = log_in(server, "secretive:let%20me", &query).await.unwrap_err();
     assert!(error.contains("password") && !error.contains("let me"), "{error}");
     assert!(examine_postgres(&root).await.is_ok());
 }
@@ -185,16 +167,14 @@ fn invalid_settings_fail_without_showing_password() {
         assert!(!error.contains("hunter2"), "{error}");
         error
     };
-    assert!(error_for(&settings_with_query("?sslmode=verify")).contains("verify-full"));
-    assert!(
-        error_for(&settings_with_query("?sslmode=require&sslrootcert=/none.pem"))
-            .contains("/none.pem")
-    );
-    assert!(
-        error_for(&settings_with_query("?sslmode=require&sslcert=/a"))
-            .contains("must be set together")
-    );
-    assert!(error_for(&settings_with_query("?sslmode=%ff")).contains("not a PostgreSQL URL"));
+    for (query, expected) in [
+        ("?sslmode=verify", "verify-full"),
+        ("?sslmode=require&sslrootcert=/none.pem", "/none.pem"),
+        ("?sslmode=require&sslcert=/a", "must be set together"),
+        ("?sslmode=%ff", "not a PostgreSQL URL"),
+    ] {
+        assert!(error_for(&settings_with_query(query)).contains(expected), "{query}");
+    }
     let key_without_certificate = PostgresSettings {
         client_key: Some("/k".into()),
         ..settings_with_query("?sslmode=require")

@@ -5,12 +5,9 @@ use super::{
     BucketExamination, BucketStepResult, BucketVersioning, S3Attachments, S3Settings,
     examine_bucket,
 };
-use crate::attachments::{AttachmentStore, IncomingFile};
-use crate::conformance::attachments::AttachmentsSubject;
-use async_trait::async_trait;
-use bytes::Bytes;
-use frontdesk_core::ids::{AttachmentId, SiteId};
-use futures::TryStreamExt as _;
+use crate::conformance::attachments::{
+    attachment_id, read_stored_size, try_open_file, try_remove_file, try_store_file,
+};
 use futures::future::join_all;
 use rcgen::{CertificateParams, KeyPair};
 use rustls::ServerConfig;
@@ -22,7 +19,6 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
-use uuid::Uuid;
 
 static SHARED_S3_SERVER: LazyLock<TestS3Server> = LazyLock::new(start_server);
 static NEXT_PREFIX_NUMBER: AtomicU32 = AtomicU32::new(0);
@@ -37,52 +33,14 @@ fn settings_with_empty_prefix() -> S3Settings {
         .settings(&format!("tests/{}", NEXT_PREFIX_NUMBER.fetch_add(1, Ordering::Relaxed)))
 }
 
-fn open_store(settings: &S3Settings) -> Arc<S3Attachments> {
-    Arc::new(S3Attachments::open(settings).expect("the store opens"))
+fn open_store(settings: &S3Settings) -> S3Attachments {
+    S3Attachments::open(settings).expect("the store opens")
 }
 
-struct S3AttachmentsSubject {
-    settings: S3Settings,
-    store: Arc<S3Attachments>,
-}
-
-impl S3AttachmentsSubject {
-    fn new() -> Self {
-        let settings = settings_with_empty_prefix();
-        Self { store: open_store(&settings), settings }
-    }
-}
-
-#[async_trait]
-impl AttachmentsSubject for S3AttachmentsSubject {
-    fn attachment_store(&self) -> Arc<dyn AttachmentStore> {
-        self.store.clone()
-    }
-
-    async fn crash_and_reopen_store(&mut self) {
-        self.store = open_store(&self.settings);
-    }
-}
-
-crate::attachments_conformance!(S3AttachmentsSubject::new());
-
-fn test_site_id() -> SiteId {
-    "one".parse().unwrap()
-}
-
-fn attachment_id(n: u128) -> AttachmentId {
-    AttachmentId::from_uuid(Uuid::from_u128(n))
-}
-
-fn sample_bytes(byte_count: usize) -> IncomingFile<'static> {
-    Bytes::from(vec![7; byte_count]).into()
-}
-
-/// The size of a file; `None` if there is none.
-async fn read_stored_size(store: &S3Attachments, id: AttachmentId) -> Option<usize> {
-    let body = store.open_file(&test_site_id(), id).await.unwrap()?;
-    Some(body.chunks.try_collect::<Vec<_>>().await.unwrap().concat().len())
-}
+crate::attachments_conformance!({
+    let settings = settings_with_empty_prefix();
+    async move || open_store(&settings)
+});
 
 /// The object is below the prefix, with the same key as in a local folder. Nothing remains after
 /// its removal.
@@ -90,11 +48,11 @@ async fn read_stored_size(store: &S3Attachments, id: AttachmentId) -> Option<usi
 async fn file_is_one_object_until_removed() {
     let settings = settings_with_empty_prefix();
     let store = open_store(&settings);
-    store.store_file(&test_site_id(), attachment_id(0x2a), sample_bytes(70_000)).await.unwrap();
+    try_store_file(&store, 0x2a, 70_000).await.unwrap();
     let key = format!("{}/files/one/2a/{}", settings.prefix, attachment_id(0x2a));
     let objects = SHARED_S3_SERVER.read_objects(&settings.prefix).unwrap();
     assert!(objects == [(key, vec![7; 70_000])], "{:?}", objects.first().map(|(key, _)| key));
-    store.remove_file(&test_site_id(), attachment_id(0x2a)).await.unwrap();
+    try_remove_file(&store, 0x2a).await.unwrap();
     assert_eq!(SHARED_S3_SERVER.read_objects(&settings.prefix).unwrap(), []);
 }
 
@@ -103,30 +61,27 @@ async fn file_is_one_object_until_removed() {
 async fn store_outage_fails_calls_but_loses_nothing() {
     let mut server = start_server();
     let store = open_store(&server.settings(""));
-    store.store_file(&test_site_id(), attachment_id(1), sample_bytes(300_000)).await.unwrap();
+    try_store_file(&store, 1, 300_000).await.unwrap();
     server.kill_server();
-    assert!(store.store_file(&test_site_id(), attachment_id(2), sample_bytes(1)).await.is_err());
-    assert!(store.open_file(&test_site_id(), attachment_id(1)).await.is_err());
-    assert!(store.remove_file(&test_site_id(), attachment_id(1)).await.is_err());
+    assert!(try_store_file(&store, 2, 1).await.is_err());
+    assert!(try_open_file(&store, 1).await.is_err());
+    assert!(try_remove_file(&store, 1).await.is_err());
     server.restart_server().unwrap();
-    assert_eq!(read_stored_size(&store, attachment_id(1)).await, Some(300_000));
-    assert_eq!(read_stored_size(&store, attachment_id(2)).await, None);
-    store.store_file(&test_site_id(), attachment_id(2), sample_bytes(1)).await.unwrap();
+    assert_eq!(read_stored_size(&store, 1).await, Some(300_000));
+    assert_eq!(read_stored_size(&store, 2).await, None);
+    try_store_file(&store, 2, 1).await.unwrap();
 }
 
 /// Each file is complete or missing, and acknowledged files are there.
 #[tokio::test]
 async fn store_crash_leaves_no_partial_files() {
     let mut server = start_server();
-    let store = open_store(&server.settings(""));
-    let uploads: Vec<_> = (1..=8)
-        .map(|n| {
-            let store = store.clone();
-            tokio::spawn(async move {
-                store.store_file(&test_site_id(), attachment_id(n), sample_bytes(2_000_000)).await
-            })
-        })
-        .collect();
+    let store = Arc::new(open_store(&server.settings("")));
+    let upload = |n| {
+        let store = store.clone();
+        tokio::spawn(async move { try_store_file(&*store, n, 2_000_000).await })
+    };
+    let uploads: Vec<_> = (1..=8).map(upload).collect();
     while server.read_objects("files").unwrap().is_empty() {
         tokio::task::yield_now().await;
     }
@@ -134,7 +89,7 @@ async fn store_crash_leaves_no_partial_files() {
     let outcomes: Vec<_> = join_all(uploads).await.into_iter().map(Result::unwrap).collect();
     server.restart_server().unwrap();
     for (n, outcome) in (1..).zip(outcomes) {
-        let found = read_stored_size(&store, attachment_id(n)).await;
+        let found = read_stored_size(&*store, n).await;
         assert!(matches!(found, None | Some(2_000_000)), "{found:?}");
         assert!(outcome.is_err() || found.is_some(), "an acknowledged file was lost");
     }
@@ -153,23 +108,19 @@ async fn refused_read_is_not_reported_as_missing() {
         (&missing_bucket, "NoSuchBucket"),
     ] {
         let store = open_store(settings);
-        let error =
-            store.open_file(&test_site_id(), attachment_id(1)).await.err().expect(code).to_string();
+        let error = try_open_file(&store, 1).await.err().expect(code).to_string();
         assert!(error.contains(code), "{error}");
-        assert!(
-            store.store_file(&test_site_id(), attachment_id(1), sample_bytes(1)).await.is_err(),
-            "{code}"
-        );
-        assert!(store.remove_file(&test_site_id(), attachment_id(1)).await.is_err(), "{code}");
+        assert!(try_store_file(&store, 1, 1).await.is_err(), "{code}");
+        assert!(try_remove_file(&store, 1).await.is_err(), "{code}");
         let examination = examine_bucket(settings).await.unwrap();
         assert_eq!(examination.missing_object_lookup, BucketStepResult::Refused(code.into()));
     }
-    assert_eq!(read_stored_size(&open_store(&settings), attachment_id(1)).await, None);
+    assert_eq!(read_stored_size(&open_store(&settings), 1).await, None);
     let other_server_store =
         open_store(&S3Settings { endpoint: Some(start_not_found_server().await), ..settings });
-    assert!(other_server_store.open_file(&test_site_id(), attachment_id(1)).await.is_err());
+    assert!(try_open_file(&other_server_store, 1).await.is_err());
     assert!(
-        other_server_store.remove_file(&test_site_id(), attachment_id(1)).await.is_err(),
+        try_remove_file(&other_server_store, 1).await.is_err(),
         "an erasure must not count this as done"
     );
 }
@@ -221,22 +172,19 @@ async fn calls_to_silent_store_time_out() {
     let endpoint = format!("http://{}", silent_server.local_addr().unwrap());
     let store =
         open_store(&S3Settings { endpoint: Some(endpoint), ..settings_with_empty_prefix() });
-    let assert_failed_within =
-        async |limit_seconds: u64, failed: bool, started_at: tokio::time::Instant| {
-            assert!(
-                failed && started_at.elapsed() <= Duration::from_secs(limit_seconds),
-                "{:?}",
-                started_at.elapsed()
-            );
-        };
-    let now = tokio::time::Instant::now;
-    let (started_at, put) =
-        (now(), store.store_file(&test_site_id(), attachment_id(1), sample_bytes(1_000_000)).await);
-    assert_failed_within(56, put.is_err(), started_at).await;
-    let (started_at, opened) = (now(), store.open_file(&test_site_id(), attachment_id(1)).await);
-    assert_failed_within(21, opened.is_err(), started_at).await;
-    let (started_at, removed) = (now(), store.remove_file(&test_site_id(), attachment_id(1)).await);
-    assert_failed_within(5, removed.is_err(), started_at).await;
+    assert_fails_within(56, try_store_file(&store, 1, 1_000_000)).await;
+    assert_fails_within(21, try_open_file(&store, 1)).await;
+    assert_fails_within(5, try_remove_file(&store, 1)).await;
+}
+
+async fn assert_fails_within<T, E>(limit_seconds: u64, call: impl Future<Output = Result<T, E>>) {
+    let started_at = tokio::time::Instant::now();
+    assert!(call.await.is_err());
+    assert!(
+        started_at.elapsed() <= Duration::from_secs(limit_seconds),
+        "{:?}",
+        started_at.elapsed()
+    );
 }
 
 /// Accepts TLS in front of the real server, with a certificate for 127.0.0.1. Returns the
@@ -287,26 +235,18 @@ async fn store_requires_valid_certificate() {
         ..settings.clone()
     };
     let store = open_store(&settings_with_ca);
-    store.store_file(&test_site_id(), attachment_id(1), sample_bytes(100_000)).await.unwrap();
-    assert_eq!(read_stored_size(&store, attachment_id(1)).await, Some(100_000));
+    try_store_file(&store, 1, 100_000).await.unwrap();
+    assert_eq!(read_stored_size(&store, 1).await, Some(100_000));
 
     let settings_without_ca = S3Settings { ca: None, ..settings_with_ca.clone() };
-    let error = open_store(&settings_without_ca)
-        .store_file(&test_site_id(), attachment_id(2), sample_bytes(1))
-        .await
-        .unwrap_err()
-        .to_string();
+    let error =
+        try_store_file(&open_store(&settings_without_ca), 2, 1).await.unwrap_err().to_string();
     assert!(error.contains("certificate"), "{error}");
     let localhost_endpoint = endpoint.replace("127.0.0.1", "localhost");
     let settings_with_wrong_host =
         S3Settings { endpoint: Some(localhost_endpoint), ..settings_with_ca.clone() };
-    assert!(
-        open_store(&settings_with_wrong_host)
-            .store_file(&test_site_id(), attachment_id(2), sample_bytes(1))
-            .await
-            .is_err()
-    );
-    assert_eq!(read_stored_size(&store, attachment_id(2)).await, None);
+    assert!(try_store_file(&open_store(&settings_with_wrong_host), 2, 1).await.is_err());
+    assert_eq!(read_stored_size(&store, 2).await, None);
 
     std::fs::write(&ca, "nothing").unwrap();
     let error = S3Attachments::open(&settings_with_ca).err().expect("no certificate").to_string();

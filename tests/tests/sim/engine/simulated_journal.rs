@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
+use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, ReadCursors,
     Record, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
@@ -64,15 +65,11 @@ struct AppendsOfProcess {
 /// The stored data and the writes in transit.
 #[derive(Default)]
 pub(crate) struct SimulatedJournalData {
-    pub(crate) records: BTreeMap<ConversationId, Vec<Record>>,
+    pub(crate) content: JournalModel,
     pub(crate) applied_appends: Vec<AppliedAppend>,
     pub(crate) max_pending_appends: usize,
     pub(crate) is_down: bool,
     bug: Option<SimulatedBug>,
-    snapshots: BTreeMap<ConversationId, Snapshot>,
-    cursors: BTreeMap<ConversationId, ReadCursors>,
-    summaries: BTreeMap<ConversationId, Arc<ConversationSummary>>,
-    epochs: BTreeMap<ShardId, Epoch>,
     appends_by_process: BTreeMap<String, AppendsOfProcess>,
 }
 
@@ -127,37 +124,30 @@ impl SimulatedJournalData {
     }
 
     fn apply_append(&mut self, append: Append) -> AppendOutcome {
-        let claimed_epoch = self.epochs.get(&append.shard).copied().unwrap_or_default();
-        if claimed_epoch > append.epoch && self.bug != Some(SimulatedBug::NoFencing) {
-            return AppendOutcome::Fenced { epoch: claimed_epoch };
+        let (epoch, claimed_epoch) = (append.epoch, self.content.claimed_epoch(append.shard));
+        let append = match self.bug {
+            Some(SimulatedBug::NoFencing) => Append { epoch: claimed_epoch, ..append },
+            _ => append,
+        };
+        let outcome = self.content.append(&append);
+        if outcome == AppendOutcome::Ok {
+            self.applied_appends.push(AppliedAppend {
+                applied_at_ms: elapsed_ms(),
+                shard: append.shard,
+                epoch,
+                claimed_epoch,
+                conversation: append.conversation,
+                records: append.records,
+            });
         }
-        let records = self.records.entry(append.conversation).or_default();
-        let head = Seq::new(records.len() as u32);
-        if head != append.expected_head {
-            return AppendOutcome::SeqConflict { head };
-        }
-        for new in append.records.iter().filter(|r| r.dedup_key.is_some()) {
-            if let Some(old) = records.iter().find(|old| old.dedup_key == new.dedup_key) {
-                return AppendOutcome::Duplicate(old.seq);
-            }
-        }
-        records.extend(append.records.iter().cloned());
-        if let Some(summary) = append.summary {
-            self.summaries.insert(append.conversation, summary);
-        }
-        self.applied_appends.push(AppliedAppend {
-            applied_at_ms: elapsed_ms(),
-            shard: append.shard,
-            epoch: append.epoch,
-            claimed_epoch,
-            conversation: append.conversation,
-            records: append.records,
-        });
-        AppendOutcome::Ok
+        outcome
     }
 
     fn list_summaries(&self, query: &ConversationListQuery) -> Vec<Arc<ConversationSummary>> {
         let is_open = |row: &ConversationSummary| row.phase.is_live();
+        let is_waiting = |row: &ConversationSummary| {
+            matches!(row.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_))
+        };
         let is_wanted = |row: &&Arc<ConversationSummary>| match query {
             ConversationListQuery::OfVisitor(site, visitor) => {
                 row.site == *site && row.visitor.id == visitor.as_uuid()
@@ -178,17 +168,9 @@ impl SimulatedJournalData {
                         || was_last_agent)
             }
             ConversationListQuery::InQueue(site, queue) => {
-                let is_waiting =
-                    matches!(row.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
-                row.site == *site && row.queue == *queue && is_waiting
+                row.site == *site && row.queue == *queue && is_waiting(row)
             }
-            ConversationListQuery::InAnyQueue(site) => {
-                row.site == *site
-                    && matches!(
-                        row.phase,
-                        ConversationPhase::Waiting | ConversationPhase::Offered(_)
-                    )
-            }
+            ConversationListQuery::InAnyQueue(site) => row.site == *site && is_waiting(row),
             ConversationListQuery::AllAssigned(site) => {
                 row.site == *site && matches!(row.phase, ConversationPhase::Assigned { .. })
             }
@@ -203,7 +185,7 @@ impl SimulatedJournalData {
             }
         };
         let mut rows: Vec<Arc<ConversationSummary>> =
-            self.summaries.values().filter(is_wanted).cloned().collect();
+            self.content.summaries.values().filter(is_wanted).cloned().collect();
         match query {
             ConversationListQuery::InQueue(..) | ConversationListQuery::InAnyQueue(_) => {
                 rows.sort_by_key(|row| row.waiting_since);
@@ -289,15 +271,7 @@ impl SimulatedJournalConnection {
 #[async_trait]
 impl Journal for SimulatedJournalConnection {
     async fn claim_shards(&self, claims: &[(ShardId, Epoch)]) -> Result<(), JournalError> {
-        let mut data = self.wait_until_reachable().await?;
-        for (shard, epoch) in claims {
-            let claimed_epoch = data.epochs.get(shard).copied().unwrap_or_default();
-            if claimed_epoch > *epoch {
-                return Err(JournalError::Fenced { shard: *shard, epoch: claimed_epoch });
-            }
-        }
-        data.epochs.extend(claims.iter().copied());
-        Ok(())
+        self.wait_until_reachable().await?.content.claim_shards(claims)
     }
 
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome> {
@@ -319,60 +293,26 @@ impl Journal for SimulatedJournalConnection {
         if let Some(early_reply) = early_reply {
             let _ = early_reply.send(AppendOutcome::Ok);
         }
-        outcome
-            .map(|o| {
-                o.unwrap_or_else(|_| {
-                    AppendOutcome::Unknown("the journal dropped the append".into())
-                })
-            })
-            .boxed()
+        let dropped = |_| AppendOutcome::Unknown("the journal dropped the append".into());
+        outcome.map(move |outcome| outcome.unwrap_or_else(dropped)).boxed()
     }
 
     async fn load_conversation(
         &self,
         id: ConversationId,
     ) -> Result<Option<StoredConversation>, JournalError> {
-        let data = self.wait_until_reachable().await?;
-        let Some(records) = data.records.get(&id).filter(|r| !r.is_empty()) else {
-            return Ok(None);
-        };
-        let snapshot = data.snapshots.get(&id).cloned();
-        let snapshot_seq = snapshot.as_ref().map_or(0, |s| s.seq.get()) as usize;
-        let tail: Vec<Record> = records.iter().skip(snapshot_seq).take(16).cloned().collect();
-        let more = snapshot_seq + tail.len() < records.len();
-        let cursors = data.cursors.get(&id).copied().unwrap_or_default();
-        Ok(Some(StoredConversation {
-            snapshot,
-            cursors,
-            page_after_snapshot: RecordPage { records: tail, has_more: more },
-        }))
+        Ok(self.wait_until_reachable().await?.content.load_conversation(id, 16))
     }
 
     async fn read_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
-        let data = self.wait_until_reachable().await?;
-        let records = data.records.get(&query.conversation).into_iter().flatten();
-        let mut visible_records: Vec<Record> = records
-            .filter(|r| query.audience.may_see_event(r.audience))
-            .filter(|r| match query.backwards {
-                false => r.seq > query.exclusive_start,
-                true => query.exclusive_start == Seq::ZERO || r.seq < query.exclusive_start,
-            })
-            .cloned()
-            .collect();
-        let limit = query.limit as usize;
-        let more = visible_records.len() > limit;
-        if query.backwards {
-            visible_records.drain(..visible_records.len().saturating_sub(limit));
-        }
-        visible_records.truncate(limit);
-        Ok(RecordPage { records: visible_records, has_more: more })
+        Ok(self.wait_until_reachable().await?.content.read_record_page(&query))
     }
 
     async fn load_conversation_summary(
         &self,
         id: ConversationId,
     ) -> Result<Option<Arc<ConversationSummary>>, JournalError> {
-        Ok(self.wait_until_reachable().await?.summaries.get(&id).cloned())
+        Ok(self.wait_until_reachable().await?.content.summaries.get(&id).cloned())
     }
 
     async fn list_conversation_summaries(
@@ -390,9 +330,7 @@ impl Journal for SimulatedJournalConnection {
         id: ConversationId,
         key: &DedupKey,
     ) -> Result<Option<Seq>, JournalError> {
-        let data = self.wait_until_reachable().await?;
-        let mut records = data.records.get(&id).into_iter().flatten();
-        Ok(records.find(|r| r.dedup_key.as_ref() == Some(key)).map(|r| r.seq))
+        Ok(self.wait_until_reachable().await?.content.find_seq_by_dedup_key(id, key))
     }
 
     async fn save_snapshot(
@@ -401,8 +339,8 @@ impl Journal for SimulatedJournalConnection {
         snapshot: Snapshot,
     ) -> Result<(), JournalError> {
         let mut data = self.wait_until_reachable().await?;
-        if data.snapshots.get(&id).is_none_or(|old| old.seq < snapshot.seq) {
-            data.snapshots.insert(id, snapshot);
+        if data.content.snapshots.get(&id).is_none_or(|old| old.seq < snapshot.seq) {
+            data.content.snapshots.insert(id, snapshot);
         }
         Ok(())
     }
@@ -411,12 +349,7 @@ impl Journal for SimulatedJournalConnection {
         &self,
         cursors: Vec<(ConversationId, ReadCursors)>,
     ) -> Result<(), JournalError> {
-        let mut data = self.wait_until_reachable().await?;
-        for (id, new) in cursors {
-            let old = data.cursors.entry(id).or_default();
-            old.visitor = old.visitor.max(new.visitor);
-            old.agent = old.agent.max(new.agent);
-        }
+        self.wait_until_reachable().await?.content.save_read_cursors(cursors);
         Ok(())
     }
 }

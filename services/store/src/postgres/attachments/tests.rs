@@ -1,68 +1,29 @@
 //! Runs the conformance suite on a real server, and tests what only PostgreSQL does.
 
 use super::PostgresAttachments;
-use crate::attachments::{AttachmentStore, IncomingFile};
-use crate::conformance::attachments::AttachmentsSubject;
+use crate::attachments::{AttachmentStore as _, IncomingFile};
+use crate::conformance::attachments::{
+    attachment_id, read_stored_size, try_open_file, try_remove_file, try_store_file,
+};
 use crate::postgres::PostgresSettings;
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::test_database::{
     create_empty_database, create_empty_database_on, start_server,
 };
-use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::future::join_all;
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use futures::{StreamExt as _, stream};
 use std::sync::Arc;
 use std::time::Duration;
-use uuid::Uuid;
 
-struct PostgresAttachmentsSubject {
-    settings: PostgresSettings,
-    store: Arc<PostgresAttachments>,
+async fn open_store(settings: &PostgresSettings) -> PostgresAttachments {
+    PostgresAttachments::open(settings).await.expect("the store opens")
 }
 
-impl PostgresAttachmentsSubject {
-    async fn new() -> Self {
-        let settings = create_empty_database().await;
-        Self { store: open_store(&settings).await, settings }
-    }
-}
-
-async fn open_store(settings: &PostgresSettings) -> Arc<PostgresAttachments> {
-    Arc::new(PostgresAttachments::open(settings).await.expect("the store opens"))
-}
-
-#[async_trait]
-impl AttachmentsSubject for PostgresAttachmentsSubject {
-    fn attachment_store(&self) -> Arc<dyn AttachmentStore> {
-        self.store.clone()
-    }
-
-    async fn crash_and_reopen_store(&mut self) {
-        self.store = open_store(&self.settings).await;
-    }
-}
-
-crate::attachments_conformance!(PostgresAttachmentsSubject::new().await);
-
-fn test_site_id() -> SiteId {
-    "one".parse().unwrap()
-}
-
-fn attachment_id(n: u128) -> AttachmentId {
-    AttachmentId::from_uuid(Uuid::from_u128(n))
-}
-
-fn sample_bytes(byte_count: usize) -> IncomingFile<'static> {
-    Bytes::from(vec![7; byte_count]).into()
-}
-
-/// The size of a file that can be read; `None` if there is none.
-async fn read_stored_size(store: &PostgresAttachments, id: AttachmentId) -> Option<usize> {
-    let body = store.open_file(&test_site_id(), id).await.unwrap()?;
-    Some(body.chunks.try_collect::<Vec<_>>().await.unwrap().concat().len())
-}
+crate::attachments_conformance!({
+    let settings = create_empty_database().await;
+    async move || open_store(&settings).await
+});
 
 /// Bytes of all pieces in the database.
 async fn sum_stored_bytes(settings: &PostgresSettings) -> i64 {
@@ -76,20 +37,19 @@ async fn sum_stored_bytes(settings: &PostgresSettings) -> i64 {
 async fn processes_share_files_and_leave_no_orphans() {
     let settings = create_empty_database().await;
     let (first, second) = (open_store(&settings).await, open_store(&settings).await);
-    let (site, id) = (test_site_id(), attachment_id(1));
-    first.store_file(&site, id, sample_bytes(600_000)).await.unwrap();
-    assert_eq!(read_stored_size(&second, id).await, Some(600_000));
+    try_store_file(&first, 1, 600_000).await.unwrap();
+    assert_eq!(read_stored_size(&second, 1).await, Some(600_000));
     assert_eq!(sum_stored_bytes(&settings).await, 600_000);
-    second.remove_file(&site, id).await.unwrap();
+    try_remove_file(&second, 1).await.unwrap();
     assert_eq!(sum_stored_bytes(&settings).await, 0);
 
-    let id = attachment_id(2);
+    let (site, id) = ("one".parse().unwrap(), attachment_id(2));
     let chunks = stream::iter(0..2).then(|_| async {
         second.remove_file(&site, id).await.unwrap();
         Ok(Bytes::from(vec![7; 300_000]))
     });
     assert!(first.store_file(&site, id, IncomingFile::from_chunks(chunks.boxed())).await.is_err());
-    assert_eq!(read_stored_size(&second, id).await, None);
+    assert_eq!(read_stored_size(&second, 2).await, None);
     first.remove_file(&site, id).await.unwrap();
     assert_eq!(sum_stored_bytes(&settings).await, 0);
 }
@@ -99,22 +59,18 @@ async fn processes_share_files_and_leave_no_orphans() {
 async fn store_reconnects_after_server_crash() {
     let mut server = start_server();
     let store = open_store(&create_empty_database_on(&server).await).await;
-    store.store_file(&test_site_id(), attachment_id(1), sample_bytes(300_000)).await.unwrap();
+    try_store_file(&store, 1, 300_000).await.unwrap();
     server.kill_server();
     for _ in 0..3 {
-        assert!(
-            store.store_file(&test_site_id(), attachment_id(2), sample_bytes(1)).await.is_err()
-        );
-        assert!(store.open_file(&test_site_id(), attachment_id(1)).await.is_err());
+        assert!(try_store_file(&store, 2, 1).await.is_err());
+        assert!(try_open_file(&store, 1).await.is_err());
     }
     server.restart_server().unwrap();
-    while store.remove_file(&test_site_id(), attachment_id(2)).await.is_err()
-        || store.store_file(&test_site_id(), attachment_id(2), sample_bytes(1)).await.is_err()
-    {
+    while try_remove_file(&store, 2).await.is_err() || try_store_file(&store, 2, 1).await.is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let body = loop {
-        match store.open_file(&test_site_id(), attachment_id(1)).await {
+        match try_open_file(&store, 1).await {
             Ok(body) => break body.expect("an acknowledged file is kept"),
             Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
@@ -128,15 +84,12 @@ async fn store_reconnects_after_server_crash() {
 async fn server_crash_leaves_no_partial_files() {
     let mut server = start_server();
     let settings = create_empty_database_on(&server).await;
-    let store = open_store(&settings).await;
-    let uploads: Vec<_> = (1..=8)
-        .map(|n| {
-            let store = store.clone();
-            tokio::spawn(async move {
-                store.store_file(&test_site_id(), attachment_id(n), sample_bytes(2_000_000)).await
-            })
-        })
-        .collect();
+    let store = Arc::new(open_store(&settings).await);
+    let upload = |n| {
+        let store = store.clone();
+        tokio::spawn(async move { try_store_file(&*store, n, 2_000_000).await })
+    };
+    let uploads: Vec<_> = (1..=8).map(upload).collect();
     // `kill_server` blocks the thread, so the uploads stop wherever they are.
     while count_stored_files(&settings).await == 0 {
         tokio::task::yield_now().await;
@@ -153,12 +106,12 @@ async fn server_crash_leaves_no_partial_files() {
     };
     let mut complete_files = 0;
     for (n, outcome) in (1..).zip(outcomes) {
-        let found = read_stored_size(&store, attachment_id(n)).await;
+        let found = read_stored_size(&store, n).await;
         assert!(matches!(found, None | Some(2_000_000)), "{found:?}");
         assert!(outcome.is_err() || found.is_some(), "an acknowledged file was lost");
         match found {
             Some(_) => complete_files += 1,
-            None => store.remove_file(&test_site_id(), attachment_id(n)).await.unwrap(),
+            None => try_remove_file(&store, n).await.unwrap(),
         }
     }
     assert_eq!(sum_stored_bytes(&settings).await, complete_files * 2_000_000);

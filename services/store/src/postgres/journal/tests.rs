@@ -4,9 +4,12 @@ use super::PostgresJournal;
 use super::append_queue::{AppendQueue, MAX_GROUP_APPENDS, MAX_QUEUED_APPENDS};
 use super::append_worker::QueuedAppend;
 use super::key_index::LAST_EARLY_SEQ;
+use crate::conformance::sample_data::{
+    all_records_query, dedup_key, new_conversation_id, single_record_append,
+};
 use crate::conformance::{JournalShutdown, JournalSubject};
 use crate::journal::{
-    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, PayloadReplacement, Record,
+    Append, AppendOutcome, ConversationListQuery, Journal, PayloadReplacement, RecordPageQuery,
     Snapshot,
 };
 use crate::postgres::connection_pool::PostgresPool;
@@ -17,12 +20,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
-use uuid::Uuid;
 
 fn with_two_append_connections(database: PostgresSettings) -> PostgresSettings {
     PostgresSettings { url: database.url, append_connections: 2, ..Default::default() }
@@ -39,12 +40,8 @@ struct PostgresJournalSubject {
 
 impl PostgresJournalSubject {
     async fn new() -> Self {
-        Self { settings: create_empty_database().await, journal: None }
-    }
-
-    async fn with_open_journal(mut self) -> Self {
-        self.journal = Some(open_journal(&self.settings).await);
-        self
+        let settings = create_empty_database().await;
+        Self { journal: Some(open_journal(&settings).await), settings }
     }
 }
 
@@ -68,31 +65,7 @@ impl JournalSubject for PostgresJournalSubject {
     }
 }
 
-crate::journal_conformance!(PostgresJournalSubject::new().await.with_open_journal().await);
-
-fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> Append {
-    let record = Record {
-        seq: Seq::new(head + 1),
-        previous_public_seq: Seq::new(head),
-        audience: Audience::Public,
-        dedup_key: None,
-        payload: Bytes::from_static(b"payload"),
-    };
-    Append {
-        site: "one".parse().expect("a valid id"),
-        shard: ShardId::of_conversation(conversation),
-        epoch: Epoch::new(epoch),
-        conversation,
-        expected_head: Seq::new(head),
-        records: vec![record],
-        summary: None,
-        trace: None,
-    }
-}
-
-fn new_conversation_id() -> ConversationId {
-    ConversationId::from_uuid(Uuid::now_v7())
-}
+crate::journal_conformance!(PostgresJournalSubject::new().await);
 
 /// The appends are queued before the worker runs, so they form one group.
 #[tokio::test]
@@ -137,7 +110,7 @@ async fn long_queries_have_their_own_connections() {
         after_id: None,
     };
     assert!(journal.list_conversation_summaries(list, 1).await.is_ok());
-    let page = crate::conformance::all_records_query(new_conversation_id());
+    let page = all_records_query(new_conversation_id());
     assert!(journal.scan_record_page(page.clone()).await.is_ok());
     assert!(journal.read_record_page(page).await.is_err());
 }
@@ -179,7 +152,7 @@ async fn group_waits_only_if_it_is_small_and_follows_another() {
 
 fn message_append(conversation: ConversationId, epoch: u64, head: u32, id: &str) -> Append {
     let mut append = single_record_append(conversation, epoch, head);
-    append.records[0].dedup_key = Some(DedupKey { sender: Uuid::nil(), client_msg_id: id.into() });
+    append.records[0].dedup_key = Some(dedup_key(1, id));
     append
 }
 
@@ -231,7 +204,7 @@ async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
             journal.replace_payloads(PayloadReplacement { conversation, after, payloads })
         });
         assert!(join_all(steps).await.iter().all(Result::is_ok));
-        let query = crate::conformance::all_records_query(conversation);
+        let query = all_records_query(conversation);
         let page = journal.read_record_page(query).await.unwrap();
         assert!(page.records.iter().all(|record| record.payload == payload), "{page:?}");
     }
@@ -248,11 +221,7 @@ async fn concurrent_migrations_succeed() {
 async fn newer_schema_is_refused() {
     let settings = create_empty_database().await;
     migrate_schema(&settings).await.unwrap();
-    let pool = PostgresPool::new(&settings, 1).unwrap();
-    pool.get_or_open_any_connection()
-        .await
-        .unwrap()
-        .execute_sql_batch("INSERT INTO frontdesk_schema VALUES (999)")
+    test_database::execute_sql(&settings, "INSERT INTO frontdesk_schema VALUES (999)")
         .await
         .unwrap();
     let refused = migrate_schema(&settings).await;
@@ -329,14 +298,7 @@ async fn server_crash_keeps_acknowledged_appends() {
 }
 
 async fn read_head_until_available(journal: &PostgresJournal, id: ConversationId) -> u32 {
-    let query = crate::journal::RecordPageQuery {
-        conversation: id,
-        audience: Audience::Internal,
-        exclusive_start: Seq::ZERO,
-        limit: 1,
-        max_bytes: 1_000,
-        backwards: true,
-    };
+    let query = RecordPageQuery { limit: 1, backwards: true, ..all_records_query(id) };
     loop {
         match journal.read_record_page(query.clone()).await {
             Ok(page) => return page.records.last().map_or(0, |record| record.seq.get()),

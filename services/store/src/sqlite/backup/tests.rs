@@ -1,14 +1,14 @@
 //! Backups of a journal that is in use, and refused requests.
 
 use super::{BackupError, check_backup, create_backup, restore_backup};
-use crate::attachments::{AttachmentStore as _, LocalAttachments};
+use crate::attachments::LocalAttachments;
+use crate::conformance::attachments::{read_stored_size, try_store_file};
+use crate::conformance::sample_data::{read_all_records, single_record_append};
 use crate::desk::DeskDatabase;
-use crate::journal::{Append, AppendOutcome, Journal as _, Record, RecordPageQuery};
+use crate::journal::{AppendOutcome, Journal as _};
 use crate::sqlite::{DataFolder, SqliteJournal};
-use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::{AttachmentId, ConversationId, Epoch, Seq};
-use frontdesk_core::principal::Audience;
+use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_core::time::Timestamp;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -33,16 +33,13 @@ impl BackupFixture {
         let journal = SqliteJournal::open(&folder).unwrap();
         journal.claim_shards(&[(ShardId::of_conversation(CONVERSATION), EPOCH)]).await.unwrap();
         let attachments = LocalAttachments::open(folder.path().join("attachments")).unwrap();
-        let file = AttachmentId::from_uuid(Uuid::from_u128(9));
-        attachments
-            .store_file(&"demo".parse().unwrap(), file, Bytes::from_static(b"file").into())
-            .await
-            .unwrap();
+        try_store_file(&attachments, 9, 4).await.unwrap();
         Self { journal, _desk: super::open_test_desk(&folder), temp }
     }
 
     async fn append_event(&self, seq: u32) {
-        let outcome = append_event_with_epoch(&self.journal, EPOCH, seq).await;
+        let outcome =
+            self.journal.append(single_record_append(CONVERSATION, EPOCH.get(), seq - 1)).await;
         assert_eq!(outcome, AppendOutcome::Ok);
     }
 
@@ -53,39 +50,6 @@ impl BackupFixture {
     fn back_up(&self, name: &str) -> Result<super::BackupManifest, BackupError> {
         create_backup(&self.path("data"), &self.path(name), "1.2.3", Timestamp::from_millis(5))
     }
-}
-
-async fn append_event_with_epoch(journal: &SqliteJournal, epoch: Epoch, seq: u32) -> AppendOutcome {
-    let record = Record {
-        seq: Seq::new(seq),
-        previous_public_seq: Seq::new(seq - 1),
-        audience: Audience::Public,
-        dedup_key: None,
-        payload: Bytes::from(format!("event {seq}")),
-    };
-    let append = Append {
-        site: "one".parse().expect("a valid id"),
-        shard: ShardId::of_conversation(CONVERSATION),
-        epoch,
-        conversation: CONVERSATION,
-        expected_head: Seq::new(seq - 1),
-        records: vec![record],
-        summary: None,
-        trace: None,
-    };
-    journal.append(append).await
-}
-
-async fn read_all_records(journal: &SqliteJournal) -> Vec<Record> {
-    let query = RecordPageQuery {
-        conversation: CONVERSATION,
-        audience: Audience::Internal,
-        exclusive_start: Seq::ZERO,
-        limit: 1_000,
-        max_bytes: usize::MAX,
-        backwards: false,
-    };
-    journal.read_record_page(query).await.unwrap().records
 }
 
 #[tokio::test]
@@ -104,17 +68,25 @@ async fn restored_journal_accepts_new_shard_owners() {
         assert_eq!(mode & 0o777, 0o600, "{file}");
     }
     let journal = SqliteJournal::open(&DataFolder::lock(&restored).unwrap()).unwrap();
-    assert_eq!(read_all_records(&journal).await, read_all_records(&server.journal).await[..5]);
-    assert_eq!(append_event_with_epoch(&journal, Epoch::new(1), 6).await, AppendOutcome::Ok);
+    assert_eq!(
+        read_all_records(&journal, CONVERSATION).await,
+        read_all_records(&server.journal, CONVERSATION).await[..5]
+    );
+    assert_eq!(journal.append(single_record_append(CONVERSATION, 1, 5)).await, AppendOutcome::Ok);
     let files = LocalAttachments::open(restored.join("attachments")).unwrap();
-    let file = AttachmentId::from_uuid(Uuid::from_u128(9));
-    assert!(files.open_file(&"demo".parse().unwrap(), file).await.unwrap().is_some());
+    assert_eq!(read_stored_size(&files, 9).await, Some(4));
 }
 
 fn change_file(path: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
     let mut bytes = fs::read(path).unwrap();
     edit(&mut bytes);
     fs::write(path, bytes).unwrap();
+}
+
+/// Replaces the first occurrence.
+fn change_manifest(backup: &Path, from: &str, to: &str) {
+    let path = backup.join("manifest.json");
+    fs::write(&path, fs::read_to_string(&path).unwrap().replacen(from, to, 1)).unwrap();
 }
 
 #[tokio::test]
@@ -134,20 +106,10 @@ async fn damaged_backup_is_refused() {
         (|b| fs::write(b.join("more"), "x").unwrap(), "it is not in the manifest"),
         (|b| change_file(&b.join("manifest.json"), |bytes| bytes.truncate(40)), "EOF"),
         (
-            |b| {
-                let text = fs::read_to_string(b.join("manifest.json")).unwrap();
-                let text = text.replace("\"events\": 1", "\"events\": 2");
-                fs::write(b.join("manifest.json"), text).unwrap();
-            },
+            |b| change_manifest(b, "\"events\": 1", "\"events\": 2"),
             "its counts or formats differ from the databases",
         ),
-        (
-            |b| {
-                let text = fs::read_to_string(b.join("manifest.json")).unwrap();
-                fs::write(b.join("manifest.json"), text.replacen("1", "2", 1)).unwrap();
-            },
-            "has format 2, this program supports up to 1",
-        ),
+        (|b| change_manifest(b, "1", "2"), "has format 2, this program supports up to 1"),
     ];
     for (damage, expected_error) in damages {
         copy_folder(&good, &bad);

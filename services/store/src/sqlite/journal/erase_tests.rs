@@ -1,11 +1,11 @@
 //! Tests that an erasure leaves no byte in the data folder, and that its work is small.
 
-use super::tests::{open_journal, single_record_append};
+use super::tests::{first_append, open_journal};
 use super::{SqliteJournal, schema};
-use crate::conformance::sample_summary;
-use crate::journal::{Append, AppendOutcome, Journal, PayloadReplacement, Record, Snapshot};
+use crate::conformance::sample_data::{single_record_append, visitor_id, waiting_summary};
+use crate::journal::{AppendOutcome, Journal, PayloadReplacement, Snapshot};
 use bytes::Bytes;
-use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::site::privacy::ErasedDataRemnants;
 use futures::future::join_all;
 use rand::rngs::StdRng;
@@ -32,13 +32,11 @@ async fn append_text(
     head: u32,
     text: String,
 ) {
-    let mut summary = sample_summary(conversation, VisitorId::from_uuid(Uuid::from_u128(1)));
+    let mut summary = waiting_summary(conversation, visitor_id(1), 1);
     summary.preview = text.as_str().into();
     let (seq, payload) = (Seq::new(head + 1), Bytes::from(text));
-    let append = single_record_append(payload.clone());
-    let records = vec![Record { seq, ..append.records[0].clone() }];
-    let (expected_head, summary) = (Seq::new(head), Some(Arc::new(summary)));
-    let append = Append { conversation, expected_head, records, summary, ..append };
+    let mut append = single_record_append(conversation, 0, head);
+    (append.records[0].payload, append.summary) = (payload.clone(), Some(Arc::new(summary)));
     assert_eq!(journal.append(append).await, AppendOutcome::Ok);
     journal.save_snapshot(conversation, Snapshot { seq, payload }).await.unwrap();
 }
@@ -96,7 +94,7 @@ async fn appends_continue_while_reader_delays_erasure() {
         async move { journal.finish_erasures(vec![id]).await }
     });
     for _ in 0..20 {
-        assert_eq!(journal.append(single_record_append(Bytes::new())).await, AppendOutcome::Ok);
+        assert_eq!(journal.append(first_append(Bytes::new())).await, AppendOutcome::Ok);
         tokio::task::yield_now().await;
     }
     assert!(!finishing.is_finished(), "the reader still keeps the log");
@@ -114,7 +112,7 @@ async fn erasure_rewrites_only_its_own_pages_and_file_shrinks_later() {
     let path = temp.path().join(schema::JOURNAL_FILE_NAME);
     let journal = open_journal(&temp, 64).unwrap();
     let large_payload = Bytes::from(vec![b'x'; 64 * 1024]);
-    let appends: Vec<_> = (0..768).map(|_| single_record_append(large_payload.clone())).collect();
+    let appends: Vec<_> = (0..768).map(|_| first_append(large_payload.clone())).collect();
     for chunk in appends.chunks(16) {
         join_all(chunk.iter().map(|append| journal.append(append.clone()))).await;
     }

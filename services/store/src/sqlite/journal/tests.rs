@@ -1,20 +1,17 @@
 //! Runs the conformance suite, and tests what only SQLite does.
 
 use super::{SqliteJournal, checkpoint, schema};
+use crate::conformance::sample_data::{new_conversation_id, single_record_append};
 use crate::conformance::{JournalShutdown, JournalSubject, all_records_query};
-use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, Record};
+use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal};
 use crate::sqlite::{DataFolder, SqliteOpenError};
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use futures::future::join_all;
 use rusqlite::Connection;
 use std::sync::Arc;
 use tempfile::TempDir;
-use uuid::Uuid;
 
 struct SqliteJournalSubject {
     journal: Option<Arc<SqliteJournal>>,
@@ -72,25 +69,11 @@ mod with_tiny_tables {
     crate::journal_conformance!(SqliteJournalSubject::new(6));
 }
 
-pub(super) fn single_record_append(payload: Bytes) -> Append {
-    let conversation = ConversationId::from_uuid(Uuid::now_v7());
-    let record = Record {
-        seq: Seq::new(1),
-        previous_public_seq: Seq::ZERO,
-        audience: Audience::Public,
-        dedup_key: None,
-        payload,
-    };
-    Append {
-        site: "one".parse().expect("a valid id"),
-        shard: ShardId::of_conversation(conversation),
-        epoch: Epoch::new(0),
-        conversation,
-        expected_head: Seq::ZERO,
-        records: vec![record],
-        summary: None,
-        trace: None,
-    }
+/// The first append of a new conversation.
+pub(super) fn first_append(payload: Bytes) -> Append {
+    let mut append = single_record_append(new_conversation_id(), 0, 0);
+    append.records[0].payload = payload;
+    append
 }
 
 #[tokio::test]
@@ -102,33 +85,28 @@ async fn full_queue_refuses_appends_and_commits_waiting_ones() {
     let payload = Bytes::from(vec![b'x'; 64 * 1024]);
     // 64 MiB may wait, and 8 MiB may be in the blocked group: at most 1,152 of these records.
     let pending_appends: Vec<_> =
-        (0..1_500).map(|_| journal.append(single_record_append(payload.clone()))).collect();
+        (0..1_500).map(|_| journal.append(first_append(payload.clone()))).collect();
     blocker.execute_batch("ROLLBACK").unwrap();
     let outcomes = join_all(pending_appends).await;
     let committed = outcomes.iter().filter(|outcome| **outcome == AppendOutcome::Ok).count();
     assert!((1_000..=1_152).contains(&committed), "{committed}");
     let refused = outcomes.iter().filter(|o| matches!(o, AppendOutcome::Unavailable(_))).count();
     assert_eq!(committed + refused, outcomes.len());
-    assert_eq!(journal.append(single_record_append(payload)).await, AppendOutcome::Ok);
+    assert_eq!(journal.append(first_append(payload)).await, AppendOutcome::Ok);
 }
 
 #[tokio::test]
 async fn closed_journal_refuses_appends_and_empties_wal() {
     let temp = tempfile::tempdir().unwrap();
     let journal = open_journal(&temp, 1_000).unwrap();
-    let last = journal.append(single_record_append(Bytes::new()));
+    let last = journal.append(first_append(Bytes::new()));
     journal.close();
     journal.close();
     assert_eq!(last.await, AppendOutcome::Ok);
-    let late = journal.append(single_record_append(Bytes::new())).await;
+    let late = journal.append(first_append(Bytes::new())).await;
     assert!(matches!(late, AppendOutcome::Unavailable(_)));
     assert!(journal.save_read_cursors(vec![]).await.is_ok());
-    assert!(
-        journal
-            .load_conversation_summary(single_record_append(Bytes::new()).conversation)
-            .await
-            .is_err()
-    );
+    assert!(journal.load_conversation_summary(new_conversation_id()).await.is_err());
     let log = temp.path().join(format!("{}-wal", schema::JOURNAL_FILE_NAME));
     assert_eq!(std::fs::metadata(log).map_or(0, |log| log.len()), 0);
 }
@@ -146,7 +124,7 @@ async fn folder_stays_locked_until_journal_is_dropped() {
 async fn long_queries_do_not_delay_loading() {
     let temp = tempfile::tempdir().unwrap();
     let journal = open_journal(&temp, 1_000).unwrap();
-    let id = ConversationId::from_uuid(Uuid::now_v7());
+    let id = new_conversation_id();
     let (release, released) = std::sync::mpsc::channel::<()>();
     let slow_query = journal.long_query_thread.run_task(move |_| Ok(released.recv()));
     let site = "one".parse().unwrap();

@@ -131,7 +131,7 @@ impl WriteQueue {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::single_record_append;
+    use super::super::tests::first_append;
     use super::super::writer_jobs::NonAppendWrite;
     use super::*;
     use crate::journal::{Append, ReadCursors, Snapshot};
@@ -185,8 +185,7 @@ mod tests {
     #[test]
     fn quiet_site_is_in_the_next_group_although_another_fills_the_queue() {
         let append_job = |site: &str| {
-            let append =
-                Append { site: site.parse().unwrap(), ..single_record_append(Bytes::new()) };
+            let append = Append { site: site.parse().unwrap(), ..first_append(Bytes::new()) };
             WriterJob::new_append(append).unwrap().0
         };
         let queue = WriteQueue::default();
