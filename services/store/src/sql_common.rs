@@ -35,17 +35,15 @@ pub(crate) fn time_to_column(time: Timestamp) -> i64 {
 
 /// The columns `timer_at` and `due_at`.
 pub(crate) fn ticket_columns(summary: &ConversationSummary) -> (i64, Option<i64>) {
-    let timer_at = time_column(summary.next_timer_at().unwrap_or(NO_TIMER));
-    (timer_at, summary.ticket.earliest_due_time().map(time_column))
+    let timer_at = time_to_column(summary.next_timer_at().unwrap_or(NO_TIMER));
+    (timer_at, summary.ticket.earliest_due_time().map(time_to_column))
 }
 
 /// The time and the id after which a page of tickets begins.
 pub(crate) fn ticket_page_start(after: Option<TicketPosition>) -> (i64, Uuid) {
-    after.map_or((-1, Uuid::nil()), |after| (time_column(after.time), after.conversation.as_uuid()))
-}
-
-pub(crate) fn time_column(time: Timestamp) -> i64 {
-    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
+    after.map_or((-1, Uuid::nil()), |after| {
+        (time_to_column(after.time), after.conversation.as_uuid())
+    })
 }
 
 /// The name of an erasure's reason in its column.

@@ -2,7 +2,7 @@
 
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
-use crate::sql_common::{ticket_page_start, time_column};
+use crate::sql_common::{ticket_page_start, time_to_column};
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use tokio_postgres::Row;
@@ -34,7 +34,7 @@ pub(super) async fn list_ticket_rows(
     let (time, id) = ticket_page_start(after);
     match filter {
         TicketFilter::TimerBefore(end) => {
-            pool.query_rows(SELECT_TIMERS, &[&time, &id, &limit, &time_column(*end)]).await
+            pool.query_rows(SELECT_TIMERS, &[&time, &id, &limit, &time_to_column(*end)]).await
         }
         TicketFilter::Parked { site, owner: None } => {
             pool.query_rows(SELECT_PARKED, &[&time, &id, &limit, &site.as_str()]).await

@@ -1,7 +1,7 @@
 //! Lists parked, waiting and due conversations. Each statement reads only its page from the table.
 
 use super::read_queries::query_summaries;
-use crate::sql_common::{ticket_page_start, time_column};
+use crate::sql_common::{ticket_page_start, time_to_column};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use rusqlite::{Connection, ToSql};
@@ -43,7 +43,7 @@ pub(super) fn list_tickets(
         query_summaries(connection.prepare_cached(sql)?, params.as_slice())
     };
     match filter {
-        TicketFilter::TimerBefore(end) => list(SELECT_TIMERS, &[&time_column(*end)]),
+        TicketFilter::TimerBefore(end) => list(SELECT_TIMERS, &[&time_to_column(*end)]),
         TicketFilter::Parked { site, owner: None } => list(SELECT_PARKED, &[&site.as_str()]),
         TicketFilter::Parked { site, owner: Some(owner) } => {
             list(SELECT_PARKED_BY_OWNER, &[&site.as_str(), owner.as_bytes()])
