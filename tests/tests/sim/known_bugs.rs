@@ -13,7 +13,7 @@ fn missing_fencing_is_found() {
     let faults: Vec<SimulatedFault> = SESSIONS_PROCESSES.map(partition_owner).into();
     let plan =
         |seed| SimulationPlan::with_random_faults(seed, &faults).with_bug(SimulatedBug::NoFencing);
-    assert_some_seed_finds_bug("known_bugs::missing_fencing_is_found", "P5", plan);
+    assert_some_seed_finds_bug("P5", plan);
 }
 
 #[test]
@@ -26,7 +26,7 @@ fn acknowledgement_before_commit_is_found() {
         };
         plan.with_bug(SimulatedBug::AckBeforeCommit)
     };
-    assert_some_seed_finds_bug("known_bugs::acknowledgement_before_commit_is_found", "P1", plan);
+    assert_some_seed_finds_bug("P1", plan);
 }
 
 #[test]
@@ -43,5 +43,5 @@ fn missing_reservation_expiry_is_found() {
         );
         plan.with_bug(SimulatedBug::NoReservationExpiry)
     };
-    assert_some_seed_finds_bug("known_bugs::missing_reservation_expiry_is_found", "P6", plan);
+    assert_some_seed_finds_bug("P6", plan);
 }

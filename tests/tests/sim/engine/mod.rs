@@ -16,7 +16,8 @@ mod simulation_plan;
 mod simulation_run;
 
 pub(crate) use seed_runs::{
-    assert_all_seeds_pass, assert_some_seed_finds_bug, run_and_read_summary,
+    assert_all_seeds_pass, assert_all_seeds_pass_with, assert_some_seed_finds_bug,
+    run_and_read_summary,
 };
 pub(crate) use simulation_plan::{
     CLUSTER_READY_MS, FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES, ROUTING_PROCESSES,

@@ -2,15 +2,17 @@
 //! with the name of the broken promise.
 
 use super::client_records::{ClientRecords, ReceivedEvent};
-use super::simulated_journal::{AppliedAppend, MAX_PENDING_APPENDS, SimulatedJournalData};
+use super::simulated_journal::{AppliedAppend, MAX_PENDING_APPENDS};
 use super::simulation_run::ClusterSimulationResult;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Event, EventBody, QueuedReason, WakeReason};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::decode_event;
+use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::Record;
 use std::collections::{BTreeMap, HashSet};
+use std::ops::Range;
 
 /// All broken promises; empty when there are none.
 pub(crate) fn find_broken_promises(result: &ClusterSimulationResult) -> Vec<String> {
@@ -20,13 +22,13 @@ pub(crate) fn find_broken_promises(result: &ClusterSimulationResult) -> Vec<Stri
     if records.started_conversations.is_empty() {
         broken.push("no visitor could start a chat, so the run proves nothing".to_owned());
     }
-    broken.extend(check_acknowledged_messages_are_stored(&records, &journal));
-    broken.extend(check_events_have_one_order(&records, &journal));
-    broken.extend(check_messages_are_stored_once(&journal));
-    broken.extend(check_no_reader_misses_events(&records, &journal));
+    broken.extend(check_acknowledged_messages_are_stored(&records, &journal.content));
+    broken.extend(check_events_have_one_order(&records, &journal.content));
+    broken.extend(check_messages_are_stored_once(&journal.content));
+    broken.extend(check_no_reader_misses_events(&records, &journal.content));
     broken.extend(check_no_outdated_owner_writes(&journal.applied_appends));
     broken.extend(check_agents_and_capacity(&journal.applied_appends, result.plan.capacity));
-    broken.extend(check_every_visitor_is_assigned(&records, &journal));
+    broken.extend(check_every_visitor_is_assigned(&records, &journal.content));
     broken.extend(check_no_visitor_sees_errors(&records));
     if journal.max_pending_appends > MAX_PENDING_APPENDS {
         broken.push(format!("P8: {} appends waited at the same time", journal.max_pending_appends));
@@ -46,18 +48,15 @@ fn recorded_message_text(record: &Record) -> Option<String> {
     }
 }
 
-fn records_of_conversation<'s>(
-    journal: &'s SimulatedJournalData,
-    conversation: &str,
-) -> &'s [Record] {
+fn records_of_conversation<'s>(journal: &'s JournalModel, conversation: &str) -> &'s [Record] {
     let id: Option<ConversationId> = conversation.parse().ok();
-    id.and_then(|id| journal.records.get(&id)).map_or(&[], Vec::as_slice)
+    id.map_or(&[], |id| journal.records_of(id))
 }
 
 /// P1: every acknowledged message is stored at the acknowledged position.
 fn check_acknowledged_messages_are_stored(
     client_records: &ClientRecords,
-    journal: &SimulatedJournalData,
+    journal: &JournalModel,
 ) -> Vec<String> {
     let mut broken = Vec::new();
     for ((client, message_id), message) in &client_records.sent_messages {
@@ -79,7 +78,7 @@ fn check_acknowledged_messages_are_stored(
 /// P2: the journal is numbered without gaps, and every reader received events in ascending order.
 fn check_events_have_one_order(
     client_records: &ClientRecords,
-    journal: &SimulatedJournalData,
+    journal: &JournalModel,
 ) -> Vec<String> {
     let mut broken = Vec::new();
     for (conversation, records) in &journal.records {
@@ -113,7 +112,7 @@ fn check_events_have_one_order(
 }
 
 /// P3: no message id of a sender is stored twice.
-fn check_messages_are_stored_once(journal: &SimulatedJournalData) -> Vec<String> {
+fn check_messages_are_stored_once(journal: &JournalModel) -> Vec<String> {
     let mut broken = Vec::new();
     for (conversation, records) in &journal.records {
         let mut message_keys = HashSet::new();
@@ -132,7 +131,7 @@ fn check_messages_are_stored_once(journal: &SimulatedJournalData) -> Vec<String>
 /// P4: the visitor and the visitor's second tab received every public event.
 fn check_no_reader_misses_events(
     client_records: &ClientRecords,
-    journal: &SimulatedJournalData,
+    journal: &JournalModel,
 ) -> Vec<String> {
     let mut broken = Vec::new();
     for (visitor, (conversation, _)) in &client_records.started_conversations {
@@ -213,7 +212,7 @@ fn check_agents_and_capacity(appends: &[AppliedAppend], capacity: u32) -> Vec<St
 /// P6: every visitor has an agent in the end, because there are enough slots.
 fn check_every_visitor_is_assigned(
     client_records: &ClientRecords,
-    journal: &SimulatedJournalData,
+    journal: &JournalModel,
 ) -> Vec<String> {
     let mut broken = Vec::new();
     for (visitor, (conversation, started_at_ms)) in &client_records.started_conversations {
@@ -254,23 +253,22 @@ fn check_no_visitor_sees_errors(client_records: &ClientRecords) -> Vec<String> {
 impl ClusterSimulationResult {
     pub(crate) fn has_woken_a_chat_by_time(&self) -> bool {
         let journal = self.journal.lock_data();
-        let mut bodies = journal.records.values().flatten().map(|r| decode_recorded_event(r).body);
+        let mut bodies =
+            journal.content.records.values().flatten().map(|r| decode_recorded_event(r).body);
         let by_time = QueuedReason::Woken(WakeReason::Time);
         bodies.any(|body| matches!(body, EventBody::Queued { reason, .. } if reason == by_time))
     }
 
-    /// The longest wait for an acknowledgement, in milliseconds, among messages sent from `from_ms`
-    /// to before `to_ms`.
-    pub(crate) fn slowest_acknowledgement_ms(&self, from_ms: u64, to_ms: u64) -> u64 {
-        self.slowest_acknowledgement_ms_of(|_| true, from_ms, to_ms)
+    /// The longest wait for an acknowledgement, in milliseconds, among messages sent in the period.
+    pub(crate) fn slowest_acknowledgement_ms(&self, period_ms: Range<u64>) -> u64 {
+        self.slowest_acknowledgement_ms_of(|_| true, period_ms)
     }
 
     /// The same for some of the participants.
     pub(crate) fn slowest_acknowledgement_ms_of(
         &self,
         includes_client: impl Fn(&str) -> bool,
-        from_ms: u64,
-        to_ms: u64,
+        period_ms: Range<u64>,
     ) -> u64 {
         let records = self.client_records.lock_records();
         let sent_messages = records
@@ -278,35 +276,29 @@ impl ClusterSimulationResult {
             .iter()
             .filter(|((client, _), _)| includes_client(client))
             .map(|(_, message)| message);
-        let sent_messages =
-            sent_messages.filter(|message| (from_ms..to_ms).contains(&message.sent_at_ms));
+        let sent_messages = sent_messages.filter(|message| period_ms.contains(&message.sent_at_ms));
         let waits_ms = sent_messages
             .filter_map(|message| Some(message.acknowledgement?.1 - message.sent_at_ms));
         waits_ms.max().unwrap_or(0)
     }
 
-    /// Messages that were acknowledged from `from_ms` to before `to_ms`.
-    pub(crate) fn count_acknowledged_messages(&self, from_ms: u64, to_ms: u64) -> usize {
+    /// Messages that were acknowledged in the period.
+    pub(crate) fn count_acknowledged_messages(&self, period_ms: Range<u64>) -> usize {
         let records = self.client_records.lock_records();
         let acknowledgements =
             records.sent_messages.values().filter_map(|message| message.acknowledgement);
-        acknowledgements.filter(|(_, at_ms)| (from_ms..to_ms).contains(at_ms)).count()
+        acknowledgements.filter(|(_, at_ms)| period_ms.contains(at_ms)).count()
     }
 
-    /// Visitors' messages sent from `from_ms` to before `to_ms` that no agent received within
+    /// Visitors' messages sent in the period that no agent received within
     /// `limit_ms` after their acknowledgement.
-    pub(crate) fn find_late_deliveries(
-        &self,
-        from_ms: u64,
-        to_ms: u64,
-        limit_ms: u64,
-    ) -> Vec<String> {
+    pub(crate) fn find_late_deliveries(&self, period_ms: Range<u64>, limit_ms: u64) -> Vec<String> {
         let records = self.client_records.lock_records();
         let sent_messages =
             records.sent_messages.iter().filter(|((client, _), _)| client.starts_with("visitor"));
         let mut late_deliveries = Vec::new();
         for ((client, message_id), message) in
-            sent_messages.filter(|(_, message)| (from_ms..to_ms).contains(&message.sent_at_ms))
+            sent_messages.filter(|(_, message)| period_ms.contains(&message.sent_at_ms))
         {
             let Some((seq, acknowledged_at_ms)) = message.acknowledgement else { continue };
             let agent_records =

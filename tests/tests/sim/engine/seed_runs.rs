@@ -35,21 +35,30 @@ fn seeds_to_run(count: u64) -> Range<u64> {
     first_seed..first_seed + number_from_environment("SIM_SEED_COUNT").unwrap_or(count)
 }
 
-/// Runs the calling test once for each seed. `test_path` is its path within this crate. Panics with
-/// the first seed that breaks a promise.
+/// The path of the calling test within this crate. The test harness names each thread after it.
+fn calling_test_path() -> String {
+    std::thread::current().name().expect("the test's thread has no name").to_owned()
+}
+
+/// Runs the calling test once for each seed. Panics with the first seed that breaks a promise.
 #[track_caller]
-pub(crate) fn assert_all_seeds_pass(
-    test_path: &str,
+pub(crate) fn assert_all_seeds_pass(plan: impl Fn(u64) -> SimulationPlan) {
+    assert_all_seeds_pass_with(plan, |_| Vec::new());
+}
+
+#[track_caller]
+pub(crate) fn assert_all_seeds_pass_with(
     plan: impl Fn(u64) -> SimulationPlan,
     extra_check: ExtraCheck,
 ) {
+    let test_path = calling_test_path();
     if let Some(seed) = number_from_environment("SIM_SEED") {
         let broken = run_plan(plan(seed), extra_check);
         assert!(broken.is_empty(), "seed {seed} breaks a promise:\n{}", broken.join("\n"));
         return;
     }
     for seed in seeds_to_run(SEEDS_PER_PLAN) {
-        let (passed, output) = run_seed_in_own_process(test_path, seed);
+        let (passed, output) = run_seed_in_own_process(&test_path, seed);
         let repeat_command =
             format!("SIM_SEED={seed} cargo test -p frontdesk-tests --test sim {test_path}");
         assert!(passed, "seed {seed} breaks a promise; to repeat: {repeat_command}\n{output}");
@@ -58,18 +67,12 @@ pub(crate) fn assert_all_seeds_pass(
 
 /// Like `assert_all_seeds_pass`, but for a bug: at least one seed must break this promise.
 #[track_caller]
-pub(crate) fn assert_some_seed_finds_bug(
-    test_path: &str,
-    promise: &str,
-    plan: impl Fn(u64) -> SimulationPlan,
-) {
-    if let Some(seed) = number_from_environment("SIM_SEED") {
-        let broken = run_plan(plan(seed), |_| Vec::new());
-        assert!(broken.is_empty(), "seed {seed} breaks a promise:\n{}", broken.join("\n"));
-        return;
+pub(crate) fn assert_some_seed_finds_bug(promise: &str, plan: impl Fn(u64) -> SimulationPlan) {
+    if number_from_environment("SIM_SEED").is_some() {
+        return assert_all_seeds_pass(plan);
     }
     let finding_seed = seeds_to_run(MAX_SEEDS_PER_BUG).find(|seed| {
-        let (passed, output) = run_seed_in_own_process(test_path, *seed);
+        let (passed, output) = run_seed_in_own_process(&calling_test_path(), *seed);
         !passed && output.contains(promise)
     });
     assert!(finding_seed.is_some(), "no seed finds that the bug breaks {promise}");
@@ -115,5 +118,7 @@ fn run_seed_in_own_process(test_path: &str, seed: u64) -> (bool, String) {
     command.env("SIM_SEED", seed.to_string()).stdin(Stdio::null());
     let output = command.output().expect("cannot run the test program again");
     let printed = [output.stdout, output.stderr].concat();
-    (output.status.success(), String::from_utf8_lossy(&printed).into_owned())
+    let printed = String::from_utf8_lossy(&printed).into_owned();
+    assert!(printed.contains("running 1 test"), "{test_path} is not a test:\n{printed}");
+    (output.status.success(), printed)
 }

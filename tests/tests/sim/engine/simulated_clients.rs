@@ -169,20 +169,12 @@ impl SimulatedClient {
         }
     }
 
-    /// Receives events until this time. `handle_event` may answer them.
-    async fn receive_until(
-        &mut self,
-        deadline: Instant,
-        mut handle_event: impl FnMut(&mut Self, EventPush),
-    ) {
+    /// Receives and records events until this time.
+    async fn receive_until(&mut self, deadline: Instant) {
         loop {
             tokio::select! {
                 result = self.session.next_update() => match result {
-                    Ok(incoming) => {
-                        if let Some(push) = self.record_incoming(incoming) {
-                            handle_event(self, push);
-                        }
-                    }
+                    Ok(incoming) => drop(self.record_incoming(incoming)),
                     Err(error) => {
                         self.records.record_error(format!("P7: the session of {} ended: {error}", self.name));
                         sleep_until(deadline).await;
@@ -218,25 +210,23 @@ pub(crate) async fn run_visitor(
     client.submit_request(Request::Start(start), RequestPurpose::Start);
     while !client.open_requests.is_empty() && elapsed_ms() < LAST_MESSAGE_MS {
         let deadline = Instant::now() + START_POLL_INTERVAL;
-        client.receive_until(deadline, |_, _| {}).await;
+        client.receive_until(deadline).await;
     }
     while elapsed_ms() < LAST_MESSAGE_MS {
         let pause =
             rand::rng().random_range(plan.message_interval_ms / 4..plan.message_interval_ms * 2);
         let deadline = Instant::now() + Duration::from_millis(pause);
-        client.receive_until(deadline, |_, _| {}).await;
+        client.receive_until(deadline).await;
         let content = format!("says {}", client.message_count + 1);
         client.send_new_message(&conversation, &content);
     }
-    client
-        .receive_until(instant_at_elapsed(SIMULATION_END_MS - REPEAT_BEFORE_END_MS), |_, _| {})
-        .await;
+    client.receive_until(instant_at_elapsed(SIMULATION_END_MS - REPEAT_BEFORE_END_MS)).await;
     // Repeated long afterwards, the message must get the same answer and create no new event.
     client.submit_message(&conversation, "m1".into(), format!("{} says 1", client.name));
     let mut second_client = open_second_tab(&client, token, &conversation);
     tokio::join!(
-        client.receive_until(instant_at_elapsed(SIMULATION_END_MS), |_, _| {}),
-        second_client.receive_until(instant_at_elapsed(SIMULATION_END_MS), |_, _| {})
+        client.receive_until(instant_at_elapsed(SIMULATION_END_MS)),
+        second_client.receive_until(instant_at_elapsed(SIMULATION_END_MS))
     );
     Ok(())
 }

@@ -115,11 +115,7 @@ impl SimulationPlan {
             let fault = faults[rng.random_range(0..faults.len())].clone();
             let duration_ms = rng.random_range(300..6_000);
             let from_ms = rng.random_range(CLUSTER_READY_MS + 2_000..FAULTS_END_MS - duration_ms);
-            plan.scheduled_faults.push(ScheduledFault {
-                fault,
-                from_ms,
-                until_ms: from_ms + duration_ms,
-            });
+            plan = plan.with_fault(fault, from_ms, duration_ms);
         }
         plan
     }

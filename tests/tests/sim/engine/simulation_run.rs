@@ -5,7 +5,10 @@ use super::simulated_broker::SimulatedBroker;
 use super::simulated_clients;
 use super::simulated_desk::build_desk;
 use super::simulated_journal::SimulatedJournal;
-use super::simulated_processes::{self, SimulatedServices};
+use super::simulated_processes::{
+    SimulatedServices, run_gateway, run_queueing_process, run_routing_process,
+    run_sessions_process, run_voter,
+};
 use super::simulated_time_and_randomness;
 use super::simulation_plan::{
     FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES, ROUTING_PROCESSES, SESSIONS_PROCESSES,
@@ -78,7 +81,7 @@ pub(crate) fn run_simulation(plan: SimulationPlan) -> ClusterSimulationResult {
         }
         let has_ended = |(n, _): &(usize, SimulatedFault)| plan.scheduled_faults[*n].until_ms <= ms;
         for (_, fault) in active_faults.extract_if(.., |active_fault| has_ended(active_fault)) {
-            cluster.end_fault(&fault);
+            cluster.set_fault_active(&fault, false);
         }
         if let Err(error) = cluster.sim.step() {
             cluster.client_records.record_error(format!("a process failed at {ms} ms: {error}"));
@@ -169,52 +172,43 @@ impl SimulatedCluster {
             ),
             other => other.clone(),
         };
-        match &fault {
-            SimulatedFault::CrashLeader => {}
-            SimulatedFault::Crash(name) => self.crash_process(name),
-            SimulatedFault::Freeze(name) => {
-                self.set_process_isolated(name, true);
-                self.services.journal.lock_data().set_process_frozen(name, true);
-            }
-            SimulatedFault::Isolate(name) => self.set_process_isolated(name, true),
-            SimulatedFault::Partition(first_group, second_group) => {
-                self.set_partitioned(first_group, second_group, true)
-            }
-            SimulatedFault::StopAndRestart(name) => {
-                let _ = self.stop_senders[name].send_replace(true);
-            }
-            SimulatedFault::BrokerDown => self.services.broker.set_is_down(true),
-            SimulatedFault::BrokerLossy => self.services.broker.set_lost_per_thousand(333),
-            SimulatedFault::JournalDown => self.services.journal.lock_data().is_down = true,
-            SimulatedFault::StallClient(client) => {
-                GATEWAY_PROCESSES.iter().for_each(|gateway| self.sim.hold(*client, *gateway))
-            }
-        }
+        self.set_fault_active(&fault, true);
         fault
     }
 
-    fn end_fault(&mut self, fault: &SimulatedFault) {
+    fn set_fault_active(&mut self, fault: &SimulatedFault, is_active: bool) {
         match fault {
             SimulatedFault::CrashLeader => {}
+            SimulatedFault::Crash(name) if is_active => self.crash_process(name),
             SimulatedFault::Crash(name) => self.start_process_if_stopped(name),
             SimulatedFault::Freeze(name) => {
-                self.set_process_isolated(name, false);
-                self.services.journal.lock_data().set_process_frozen(name, false);
+                self.set_process_isolated(name, is_active);
+                self.services.journal.lock_data().set_process_frozen(name, is_active);
             }
-            SimulatedFault::Isolate(name) => self.set_process_isolated(name, false),
+            SimulatedFault::Isolate(name) => self.set_process_isolated(name, is_active),
             SimulatedFault::Partition(first_group, second_group) => {
-                self.set_partitioned(first_group, second_group, false)
+                self.set_partitioned(first_group, second_group, is_active)
+            }
+            SimulatedFault::StopAndRestart(name) if is_active => {
+                self.stop_senders[name].send_replace(true);
             }
             SimulatedFault::StopAndRestart(name) => {
                 // Orchestrators also kill processes that do not stop in time.
                 self.crash_process(name);
                 self.start_process_if_stopped(name);
             }
-            SimulatedFault::BrokerDown => self.services.broker.set_is_down(false),
-            SimulatedFault::BrokerLossy => self.services.broker.set_lost_per_thousand(0),
-            SimulatedFault::JournalDown => self.services.journal.lock_data().is_down = false,
+            SimulatedFault::BrokerDown => self.services.broker.set_is_down(is_active),
+            SimulatedFault::BrokerLossy => {
+                self.services.broker.set_lost_per_thousand(if is_active { 333 } else { 0 })
+            }
+            SimulatedFault::JournalDown => self.services.journal.lock_data().is_down = is_active,
             SimulatedFault::StallClient(client) => {
-                GATEWAY_PROCESSES.iter().for_each(|gateway| self.sim.release(*client, *gateway))
+                for gateway in GATEWAY_PROCESSES {
+                    match is_active {
+                        true => self.sim.hold(*client, gateway),
+                        false => self.sim.release(*client, gateway),
+                    }
+                }
             }
         }
     }
@@ -278,43 +272,24 @@ fn start_processes(
 ) {
     for (n, name) in VOTER_PROCESSES.into_iter().enumerate() {
         let services = services.clone();
-        sim.host(name, move || simulated_processes::run_voter(services.clone(), n));
+        sim.host(name, move || run_voter(services.clone(), n));
     }
-    for name in SESSIONS_PROCESSES {
+    start_role(sim, services, stop_senders, SESSIONS_PROCESSES, run_sessions_process);
+    start_role(sim, services, stop_senders, QUEUEING_PROCESSES, run_queueing_process);
+    start_role(sim, services, stop_senders, ROUTING_PROCESSES, run_routing_process);
+    start_role(sim, services, stop_senders, GATEWAY_PROCESSES, run_gateway);
+}
+
+fn start_role<F: Future<Output = turmoil::Result> + 'static>(
+    sim: &mut Sim<'static>,
+    services: &SimulatedServices,
+    stop_senders: &StopSenders,
+    names: [&'static str; 2],
+    run_process: fn(SimulatedServices, &'static str, watch::Receiver<bool>) -> F,
+) {
+    for name in names {
         let (services, stop_sender) = (services.clone(), stop_senders[name].clone());
-        sim.host(name, move || {
-            simulated_processes::run_sessions_process(
-                services.clone(),
-                name,
-                stop_sender.subscribe(),
-            )
-        });
-    }
-    for name in QUEUEING_PROCESSES {
-        let (services, stop_sender) = (services.clone(), stop_senders[name].clone());
-        sim.host(name, move || {
-            simulated_processes::run_queueing_process(
-                services.clone(),
-                name,
-                stop_sender.subscribe(),
-            )
-        });
-    }
-    for name in ROUTING_PROCESSES {
-        let (services, stop_sender) = (services.clone(), stop_senders[name].clone());
-        sim.host(name, move || {
-            simulated_processes::run_routing_process(
-                services.clone(),
-                name,
-                stop_sender.subscribe(),
-            )
-        });
-    }
-    for name in GATEWAY_PROCESSES {
-        let (services, stop_sender) = (services.clone(), stop_senders[name].clone());
-        sim.host(name, move || {
-            simulated_processes::run_gateway(services.clone(), name, stop_sender.subscribe())
-        });
+        sim.host(name, move || run_process(services.clone(), name, stop_sender.subscribe()));
     }
 }
 

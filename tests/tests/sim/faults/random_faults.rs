@@ -1,7 +1,8 @@
 //! Combines any faults at any time. Also checks that a seed determines the whole run.
 
 use crate::engine::{
-    SimulationPlan, all_possible_faults, assert_all_seeds_pass, run_and_read_summary,
+    SimulationPlan, all_possible_faults, assert_all_seeds_pass, assert_all_seeds_pass_with,
+    run_and_read_summary,
 };
 
 /// In every fourth run, agents park. A forgotten chat or a leaked slot then leaves a visitor without
@@ -17,14 +18,10 @@ fn random_faults_break_no_promise() {
         },
         _ => SimulationPlan::with_random_faults(1_000 + seed, &faults),
     };
-    assert_all_seeds_pass(
-        "faults::random_faults::random_faults_break_no_promise",
-        plan,
-        |result| {
-            let has_not_woken = result.plan.agents_park && !result.has_woken_a_chat_by_time();
-            Vec::from_iter(has_not_woken.then(|| "no chat has woken by time".to_owned()))
-        },
-    );
+    assert_all_seeds_pass_with(plan, |result| {
+        let has_not_woken = result.plan.agents_park && !result.has_woken_a_chat_by_time();
+        Vec::from_iter(has_not_woken.then(|| "no chat has woken by time".to_owned()))
+    });
 }
 
 #[test]
@@ -40,11 +37,7 @@ fn overlapping_random_faults_break_no_promise() {
         plan.scheduled_faults.extend(more_faults.scheduled_faults);
         plan
     };
-    assert_all_seeds_pass(
-        "faults::random_faults::overlapping_random_faults_break_no_promise",
-        plan,
-        |_| Vec::new(),
-    );
+    assert_all_seeds_pass(plan);
 }
 
 #[test]

@@ -8,10 +8,5 @@ fn acknowledged_messages_survive_any_crash() {
         vec![SimulatedFault::JournalDown, SimulatedFault::CrashLeader, SimulatedFault::BrokerDown];
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::Crash));
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::Freeze));
-    let plan = |seed| SimulationPlan::with_random_faults(seed, &faults);
-    assert_all_seeds_pass(
-        "promises::p1_acknowledged_messages_survive::acknowledged_messages_survive_any_crash",
-        plan,
-        |_| Vec::new(),
-    );
+    assert_all_seeds_pass(|seed| SimulationPlan::with_random_faults(seed, &faults));
 }

@@ -9,13 +9,8 @@ fn events_keep_one_order_when_owners_change() {
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::Isolate));
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::StopAndRestart));
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::Freeze));
-    let plan = |seed| SimulationPlan {
+    assert_all_seeds_pass(|seed| SimulationPlan {
         message_interval_ms: 200,
         ..SimulationPlan::with_random_faults(seed, &faults)
-    };
-    assert_all_seeds_pass(
-        "promises::p2_events_have_one_order::events_keep_one_order_when_owners_change",
-        plan,
-        |_| Vec::new(),
-    );
+    });
 }

@@ -10,10 +10,5 @@ fn repeated_messages_are_stored_once() {
     faults.extend(GATEWAY_PROCESSES.map(SimulatedFault::Crash));
     faults.extend(GATEWAY_PROCESSES.map(SimulatedFault::Isolate));
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::Crash));
-    let plan = |seed| SimulationPlan::with_random_faults(seed, &faults);
-    assert_all_seeds_pass(
-        "promises::p3_messages_are_stored_once::repeated_messages_are_stored_once",
-        plan,
-        |_| Vec::new(),
-    );
+    assert_all_seeds_pass(|seed| SimulationPlan::with_random_faults(seed, &faults));
 }

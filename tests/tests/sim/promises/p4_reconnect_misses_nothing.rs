@@ -12,10 +12,5 @@ fn reconnecting_clients_miss_nothing() {
     faults.extend(GATEWAY_PROCESSES.map(SimulatedFault::Crash));
     faults.extend(GATEWAY_PROCESSES.map(SimulatedFault::StopAndRestart));
     faults.extend(GATEWAY_PROCESSES.map(SimulatedFault::Isolate));
-    let plan = |seed| SimulationPlan::with_random_faults(seed, &faults);
-    assert_all_seeds_pass(
-        "promises::p4_reconnect_misses_nothing::reconnecting_clients_miss_nothing",
-        plan,
-        |_| Vec::new(),
-    );
+    assert_all_seeds_pass(|seed| SimulationPlan::with_random_faults(seed, &faults));
 }

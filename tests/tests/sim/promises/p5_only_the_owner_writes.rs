@@ -17,13 +17,8 @@ fn journal_refuses_outdated_owners() {
         SESSIONS_PROCESSES
             .map(|owner| SimulatedFault::Partition(VOTER_PROCESSES.into(), vec![owner, "g1"])),
     );
-    let plan = |seed| SimulationPlan {
+    assert_all_seeds_pass(|seed| SimulationPlan {
         message_interval_ms: 200,
         ..SimulationPlan::with_random_faults(seed, &faults)
-    };
-    assert_all_seeds_pass(
-        "promises::p5_only_the_owner_writes::journal_refuses_outdated_owners",
-        plan,
-        |_| Vec::new(),
-    );
+    });
 }

@@ -13,15 +13,10 @@ fn conversations_have_one_agent_at_a_time() {
     faults.extend(ROUTING_PROCESSES.map(SimulatedFault::Freeze));
     faults.extend(QUEUEING_PROCESSES.map(SimulatedFault::Crash));
     faults.push(SimulatedFault::Partition(ROUTING_PROCESSES.into(), vec!["s1", "s2"]));
-    let plan = |seed| SimulationPlan {
+    assert_all_seeds_pass(|seed| SimulationPlan {
         agents: 2,
         capacity: 2,
         arrivals_ms: CLUSTER_READY_MS..FAULTS_END_MS - 2_000,
         ..SimulationPlan::with_random_faults(seed, &faults)
-    };
-    assert_all_seeds_pass(
-        "promises::p6_one_agent_at_a_time::conversations_have_one_agent_at_a_time",
-        plan,
-        |_| Vec::new(),
-    );
+    });
 }

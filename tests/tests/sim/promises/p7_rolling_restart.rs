@@ -29,9 +29,5 @@ fn rolling_restart_causes_no_client_errors() {
             plan.with_fault(fault, at_ms, RESTART_INTERVAL_MS)
         })
     };
-    assert_all_seeds_pass(
-        "promises::p7_rolling_restart::rolling_restart_causes_no_client_errors",
-        plan,
-        |_| Vec::new(),
-    );
+    assert_all_seeds_pass(plan);
 }

@@ -7,13 +7,8 @@ use crate::engine::{SESSIONS_PROCESSES, SimulatedFault, SimulationPlan, assert_a
 fn queues_stay_bounded_while_nothing_is_stored() {
     let mut faults = vec![SimulatedFault::JournalDown];
     faults.extend(SESSIONS_PROCESSES.map(SimulatedFault::Freeze));
-    let plan = |seed| SimulationPlan {
+    assert_all_seeds_pass(|seed| SimulationPlan {
         message_interval_ms: 60,
         ..SimulationPlan::with_random_faults(seed, &faults)
-    };
-    assert_all_seeds_pass(
-        "promises::p8_bounded_queues::queues_stay_bounded_while_nothing_is_stored",
-        plan,
-        |_| Vec::new(),
-    );
+    });
 }
