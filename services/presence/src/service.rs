@@ -9,8 +9,7 @@ use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{
-    AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply, RequestId, RoleShard,
-    ShardPlacement,
+    AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply, RequestId,
 };
 use frontdesk_rpc::{ApiError, Clock, PresenceBackend, PresenceChange};
 use frontdesk_telemetry::tasks;
@@ -142,16 +141,6 @@ impl PresenceService {
                 .collect()),
             other => Err(ApiError::Internal(format!("unexpected answer of presence: {other}"))),
         }
-    }
-
-    /// Owner and epoch of every shard that was ever assigned.
-    pub async fn read_shard_placements(
-        &self,
-    ) -> Result<Vec<(RoleShard, ShardPlacement)>, ApiError> {
-        let placements = self
-            .group
-            .read_latest_state(|s| s.all_placements().map(|(s, p)| (s, p.clone())).collect());
-        placements.await.map_err(ApiError::from)
     }
 
     /// Stops the tasks, then the group, and closes its files.

@@ -3,17 +3,20 @@
 mod support;
 
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceRefusal, PresenceReply};
-use frontdesk_presence::{GroupError, GroupSettings, RaftTransport};
+use frontdesk_presence::{
+    GroupError, GroupSettings, PresenceGroup, RaftTransport, VoterRequest, VoterRequestKind,
+};
 use frontdesk_rpc::MembershipChange;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use support::{
-    VoterCluster, agent_key, bring_agent_online, gateway_id, new_request_id, reserve_action,
-    retry_until_some,
+    VoterCluster, agent_key, bring_agent_online, gateway_id, new_request_id, propose,
+    reserve_action, retry_until_some, used_slots,
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn single_voter_restores_state_after_restart() {
-    let mut cluster = VoterCluster::with_voter_count(1).await;
+    let mut cluster = VoterCluster::with_voter_count(1);
     let group = cluster.start_voter(1).await;
     bring_agent_online(&group, 3).await;
     let first = new_request_id();
@@ -28,10 +31,7 @@ async fn single_voter_restores_state_after_restart() {
     assert!(!group.is_running());
 
     let group = cluster.start_voter(1).await;
-    let load = group
-        .read_latest_state(|s| s.find_agent(&agent_key()).map(|a| a.used_slots))
-        .await
-        .expect("cannot read the state");
+    let load = group.read_latest_state(used_slots).await.expect("cannot read the state");
     assert_eq!(load, Some(1));
     // The request id was stored too, so a retry changes nothing.
     let before = group.read_local_state(|s| s.find_agent(&agent_key()).map(|a| a.revision));
@@ -42,22 +42,19 @@ async fn single_voter_restores_state_after_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn acknowledged_changes_survive_crash() {
-    let mut cluster = VoterCluster::with_voter_count(1).await;
+    let mut cluster = VoterCluster::with_voter_count(1);
     let group = cluster.start_voter(1).await;
     bring_agent_online(&group, 100).await;
     for n in 0..20 {
-        group
-            .propose_action(new_request_id(), reserve_action(n))
-            .await
-            .expect("cannot propose the action");
+        propose(&group, reserve_action(n)).await;
     }
     // The files that a crash at this moment would leave on the disk.
     let crash_files = cluster.copy_voter_files(1);
     cluster.stop_voter(1).await;
-    cluster.replace_voter_files(1, &crash_files);
+    cluster.replace_voter_files(1, crash_files);
 
     let group = cluster.start_voter(1).await;
-    let load = group.read_local_state(|s| s.find_agent(&agent_key()).map(|a| a.used_slots));
+    let load = group.read_local_state(used_slots);
     assert_eq!(load, Some(20), "a ready voter has applied everything");
     cluster.stop_voter(1).await;
 }
@@ -69,14 +66,11 @@ async fn compacted_log_restores_from_snapshot() {
         entries_kept_after_snapshot: 5,
         ..GroupSettings::default()
     };
-    let mut cluster = VoterCluster::with_settings(1, settings).await;
+    let mut cluster = VoterCluster::with_settings(1, settings);
     let group = cluster.start_voter(1).await;
     bring_agent_online(&group, 100).await;
     for n in 0..99 {
-        group
-            .propose_action(new_request_id(), reserve_action(n))
-            .await
-            .expect("cannot propose the action");
+        propose(&group, reserve_action(n)).await;
     }
     group.compact_log().await.expect("cannot compact the log");
     cluster.stop_voter(1).await;
@@ -86,27 +80,18 @@ async fn compacted_log_restores_from_snapshot() {
     );
 
     let group = cluster.start_voter(1).await;
-    assert_eq!(
-        group.read_local_state(|s| s.find_agent(&agent_key()).map(|a| a.used_slots)),
-        Some(99)
-    );
+    assert_eq!(group.read_local_state(used_slots), Some(99));
     cluster.stop_voter(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn refused_action_returns_reply_and_changes_are_published() {
-    let mut cluster = VoterCluster::with_voter_count(1).await;
+    let mut cluster = VoterCluster::with_voter_count(1);
     let group = cluster.start_voter(1).await;
     let mut changes = group.subscribe_agent_changes();
     bring_agent_online(&group, 1).await;
-    group
-        .propose_action(new_request_id(), reserve_action(0))
-        .await
-        .expect("cannot propose the action");
-    let refused = group
-        .propose_action(new_request_id(), reserve_action(1))
-        .await
-        .expect("cannot propose the action");
+    propose(&group, reserve_action(0)).await;
+    let refused = propose(&group, reserve_action(1)).await;
     assert_eq!(refused, PresenceReply::Refused(PresenceRefusal::NoRoom));
     let mut loads = Vec::new();
     while let Ok(change) = changes.try_recv() {
@@ -119,7 +104,7 @@ async fn refused_action_returns_reply_and_changes_are_published() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_voters_continue_after_leader_stops() {
-    let mut cluster = VoterCluster::with_voter_count(3).await;
+    let mut cluster = VoterCluster::with_voter_count(3);
     cluster.start_all_voters().await;
     let leader = cluster.wait_for_leader().await;
     let follower = cluster.other_voters(leader)[0];
@@ -141,8 +126,7 @@ async fn three_voters_continue_after_leader_stops() {
 
     // The old leader returns and receives the changes.
     let restarted = cluster.start_voter(leader).await;
-    let load =
-        restarted.read_latest_state(|s| s.find_agent(&agent_key()).map(|a| a.used_slots)).await;
+    let load = restarted.read_latest_state(used_slots).await;
     assert_eq!(load, Ok(Some(1)));
     cluster.stop_all_voters().await;
 }
@@ -155,46 +139,35 @@ async fn minority_is_refused_then_catches_up_by_snapshot() {
         request_timeout: Duration::from_secs(2),
         ..GroupSettings::default()
     };
-    let mut cluster = VoterCluster::with_settings(3, settings).await;
+    let mut cluster = VoterCluster::with_settings(3, settings);
     cluster.start_all_voters().await;
     let leader = cluster.wait_for_leader().await;
     bring_agent_online(&cluster.presence_group(leader), 100).await;
 
     let isolated_voter = cluster.other_voters(leader)[0];
-    cluster.network.disconnect_voter(isolated_voter);
+    cluster.network.disconnected_voters.lock().insert(isolated_voter);
     let isolated_result = cluster
         .presence_group(isolated_voter)
         .propose_action(new_request_id(), reserve_action(0))
         .await;
     assert_eq!(isolated_result, Err(GroupError::Timeout(Duration::from_secs(2))));
     for n in 0..99 {
-        cluster
-            .presence_group(leader)
-            .propose_action(new_request_id(), reserve_action(n))
-            .await
-            .expect("cannot propose the action");
+        propose(&cluster.presence_group(leader), reserve_action(n)).await;
     }
     // The next leader has the whole state, but has already removed the old log entries.
     let next_leader = cluster.other_voters(leader).into_iter().find(|id| *id != isolated_voter);
     let next_leader = cluster.presence_group(next_leader.expect("there are three voters"));
-    retry_until_some(|| async {
-        next_leader.read_local_state(|s| {
-            s.find_agent(&agent_key()).filter(|a| a.used_slots == 99).cloned()
-        })
-    })
-    .await;
+    let wait_for_all_changes = async |group: &PresenceGroup| {
+        retry_until_some(|| async { group.read_local_state(used_slots).filter(|n| *n == 99) }).await
+    };
+    wait_for_all_changes(&next_leader).await;
     next_leader.compact_log().await.expect("cannot compact the log");
     cluster.stop_voter(leader).await;
-    cluster.network.reconnect_voter(isolated_voter);
+    cluster.network.disconnected_voters.lock().clear();
     let group = cluster.presence_group(isolated_voter);
-    retry_until_some(|| async {
-        group.read_local_state(|s| {
-            s.find_agent(&agent_key()).filter(|a| a.used_slots == 99).cloned()
-        })
-    })
-    .await;
+    wait_for_all_changes(&group).await;
     assert!(
-        cluster.network.transferred_snapshots() > 0,
+        cluster.network.transferred_snapshots.load(Ordering::Relaxed) > 0,
         "the missing log entries were removed, so a snapshot is needed"
     );
     assert_eq!(
@@ -206,26 +179,17 @@ async fn minority_is_refused_then_catches_up_by_snapshot() {
 
 #[tokio::test]
 async fn unknown_voter_is_refused() {
-    let cluster = VoterCluster::with_voter_count(1).await;
-    let unreachable = cluster
-        .network
-        .call_voter(
-            &support::voter_address(9),
-            frontdesk_presence::VoterRequest {
-                kind: frontdesk_presence::VoterRequestKind::Vote,
-                body: Vec::new(),
-            },
-            Duration::from_secs(1),
-        )
-        .await;
-    assert!(unreachable.is_err());
+    let cluster = VoterCluster::with_voter_count(1);
+    let request = VoterRequest { kind: VoterRequestKind::Vote, body: Vec::new() };
+    let (peer, deadline) = (support::voter_address(9), Duration::from_secs(1));
+    assert!(cluster.network.router.call_voter(&peer, request, deadline).await.is_err());
     let opened = cluster.open_voter(2).await;
     assert!(matches!(opened, Err(GroupError::Settings(_))));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn gateway_restart_removes_its_old_connections() {
-    let mut cluster = VoterCluster::with_voter_count(1).await;
+    let mut cluster = VoterCluster::with_voter_count(1);
     let group = cluster.start_voter(1).await;
     bring_agent_online(&group, 3).await;
     let join = PresenceAction::JoinNode {
@@ -242,7 +206,7 @@ async fn gateway_restart_removes_its_old_connections() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn address_added_twice_concurrently_gets_one_id() {
-    let mut cluster = VoterCluster::with_voter_count(1).await;
+    let mut cluster = VoterCluster::with_voter_count(1);
     let group = cluster.start_voter(1).await;
     let add = || {
         let address = "10.0.0.9:7100".to_owned();

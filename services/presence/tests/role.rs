@@ -67,10 +67,7 @@ impl PresenceFixture {
     }
 
     async fn bring_agent_online(&self, capacity: u32) -> AgentView {
-        self.service
-            .join_node(gateway_id(1), NodeRole::Gateway)
-            .await
-            .expect("cannot add the node");
+        self.join_node(1, NodeRole::Gateway).await;
         let profile = AgentProfile { name: Arc::from("Ann"), capacity, ..AgentProfile::default() };
         let connect = NewAgentConnection {
             site: site_id(),
@@ -97,6 +94,14 @@ impl PresenceFixture {
             queue_claim: None,
         };
         self.service.reserve_capacity(request).await
+    }
+
+    async fn confirm_reservation(&self, n: u128) -> Result<(), ApiError> {
+        self.service.confirm_reservation(&site_id(), agent_id(), conversation_id(n)).await
+    }
+
+    async fn join_node(&self, incarnation: u64, role: NodeRole) {
+        self.service.join_node(gateway_id(incarnation), role).await.expect("cannot add the node");
     }
 
     async fn read_agent(&self) -> AgentView {
@@ -186,11 +191,7 @@ async fn released_slot_is_free_after_wrap_up() {
     fixture.bring_agent_online(1).await;
     fixture.reserve_slot(0, Millis::from_secs(20)).await.expect("cannot reserve capacity");
     let (site, agent) = (site_id(), agent_id());
-    fixture
-        .service
-        .confirm_reservation(&site, agent, conversation_id(0))
-        .await
-        .expect("cannot confirm the reservation");
+    fixture.confirm_reservation(0).await.expect("cannot confirm the reservation");
     let mut changes = fixture.service.subscribe_presence_changes();
     let wrap_up = Millis::from_secs(10);
     for _ in 0..2 {
@@ -219,7 +220,7 @@ async fn invalid_requests_return_matching_api_errors() {
     let long = "x".repeat(201);
     let set = fixture.service.set_agent_status(&site, agent_id(), AgentStatus::Away, &long).await;
     assert!(matches!(set, Err(ApiError::InvalidArgument(_))));
-    let confirm = fixture.service.confirm_reservation(&site, agent_id(), conversation_id(7)).await;
+    let confirm = fixture.confirm_reservation(7).await;
     assert!(matches!(confirm, Err(ApiError::InvalidState(_))));
     fixture.service.shutdown().await;
     let late = fixture.reserve_slot(0, Millis::from_secs(5)).await;
@@ -231,16 +232,8 @@ async fn restart_keeps_agents_and_raises_epochs() {
     let fixture = PresenceFixture::start().await;
     fixture.bring_agent_online(2).await;
     fixture.reserve_slot(0, Millis::from_secs(60)).await.expect("cannot reserve capacity");
-    fixture
-        .service
-        .confirm_reservation(&site_id(), agent_id(), conversation_id(0))
-        .await
-        .expect("cannot confirm the reservation");
-    fixture
-        .service
-        .join_node(gateway_id(1), NodeRole::Sessions)
-        .await
-        .expect("cannot add the node");
+    fixture.confirm_reservation(0).await.expect("cannot confirm the reservation");
+    fixture.join_node(1, NodeRole::Sessions).await;
     let first = fixture
         .service
         .assign_all_conversation_shards(gateway_id(1))
@@ -252,7 +245,7 @@ async fn restart_keeps_agents_and_raises_epochs() {
     let PresenceFixture { clock, folder, .. } = fixture;
     let fixture = PresenceFixture::start_in_folder(folder, clock).await;
     for role in [NodeRole::Gateway, NodeRole::Sessions] {
-        fixture.service.join_node(gateway_id(2), role).await.expect("cannot add the node");
+        fixture.join_node(2, role).await;
     }
     let second = fixture
         .service
@@ -260,9 +253,8 @@ async fn restart_keeps_agents_and_raises_epochs() {
         .await
         .expect("cannot assign shards");
     assert!(first.iter().zip(&second).all(|((_, old), (_, new))| new > old));
-    let placement =
-        fixture.service.read_shard_placements().await.expect("cannot read from presence");
-    assert!(placement.iter().all(|(_, p)| p.owner == gateway_id(2)));
+    let group = fixture.service.presence_group();
+    assert!(group.read_local_state(|s| s.all_placements().all(|(_, p)| p.owner == gateway_id(2))));
     let view = fixture.read_agent().await;
     assert_eq!((view.used_slots, view.gateways.len()), (1, 0));
     let mut changes = fixture.service.subscribe_presence_changes();

@@ -1,13 +1,12 @@
 //! Tests the checker with histories whose result is known.
 
-use crate::register_model::{
-    ReadValue, RegisterAccess, RegisterModel, RegisterOperation, duration_from_millis,
-};
+use crate::register_model::{ReadValue, RegisterAccess, RegisterModel, RegisterOperation};
 use frontdesk_tests::linearizability::{
     AgentCapacityModel, LinearizabilityFailure, LinearizabilityViolation, Operation,
     OperationOutcome, ReservedSlots, SlotAnswer, SlotRequest, check_linearizability,
     check_linearizability_with_limit,
 };
+use std::time::Duration;
 
 const CAPACITY_MODEL: AgentCapacityModel = AgentCapacityModel { capacity: 3 };
 
@@ -19,15 +18,15 @@ fn answered_operation<I, O>(
     input: I,
     output: O,
 ) -> Operation<I, O> {
-    let outcome = OperationOutcome::Returned { at: duration_from_millis(to), output };
-    Operation { process, input, invoked_at: duration_from_millis(from), outcome }
+    let outcome = OperationOutcome::Returned { at: Duration::from_millis(to), output };
+    Operation { process, input, invoked_at: Duration::from_millis(from), outcome }
 }
 
 fn unanswered_operation<I, O>(process: u32, called_ms: u64, input: I) -> Operation<I, O> {
     Operation {
         process,
         input,
-        invoked_at: duration_from_millis(called_ms),
+        invoked_at: Duration::from_millis(called_ms),
         outcome: OperationOutcome::Unknown,
     }
 }

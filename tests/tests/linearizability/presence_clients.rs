@@ -18,13 +18,14 @@ use frontdesk_tests::linearizability::{
     AgentCapacityModel, Operation, OperationOutcome, OperationRecorder, ReservedSlots, SlotAnswer,
     SlotRequest,
 };
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex as AsyncMutex, watch};
 use tokio::time::{sleep, timeout};
@@ -76,16 +77,8 @@ pub(crate) async fn bring_agents_online(voter_client: &TestVoterClient) {
         };
         wait_until("an agent is online", async || {
             let (node, role, address) = (gateway.clone(), NodeRole::Gateway, "gateway:1".into());
-            voter_client
-                .cluster_client
-                .propose_action(PresenceAction::JoinNode {
-                    node,
-                    role,
-                    address,
-                    delivery_key: None,
-                })
-                .await
-                .ok()?;
+            let join = PresenceAction::JoinNode { node, role, address, delivery_key: None };
+            voter_client.cluster_client.propose_action(join).await.ok()?;
             voter_client.presence.add_agent_connection(request.clone()).await.ok()?;
             let (site, agent) = (test_site_id(), agent_id(agent));
             voter_client.presence.set_agent_status(&site, agent, AgentStatus::Online, "").await.ok()
@@ -129,9 +122,7 @@ impl SharedClientState {
         recorder: &mut SlotRecorder,
     ) {
         if let SlotRequest::Reserve { agent, conversation, .. } = request {
-            self.with_possible_reservations(|reservations| {
-                reservations.entry(agent).or_default().insert(conversation)
-            });
+            self.lock_possible_reservations(agent).insert(conversation);
         }
         let answer = async {
             timeout(timeout_after, send_slot_request(&self.voter_clients[&host], request))
@@ -147,38 +138,43 @@ impl SharedClientState {
         match (request, output) {
             (SlotRequest::Release { agent, conversation }, SlotAnswer::Released)
             | (SlotRequest::Reserve { agent, conversation, .. }, SlotAnswer::TooFewFreeSlots) => {
-                self.with_possible_reservations(|reservations| {
-                    reservations.entry(agent).or_default().remove(&conversation)
-                });
+                self.lock_possible_reservations(agent).remove(&conversation);
             }
             // A request without an answer may still have taken effect.
             (SlotRequest::Read { agent }, SlotAnswer::Reserved(reserved_slots)) => {
-                self.with_possible_reservations(|reservations| {
-                    reservations.entry(agent).or_default().extend(reserved_slots.keys())
-                });
+                self.lock_possible_reservations(agent).extend(reserved_slots.keys());
             }
             _ => {}
         }
     }
 
-    fn with_possible_reservations<T>(
+    fn lock_possible_reservations(&self, agent: u32) -> MappedMutexGuard<'_, BTreeSet<u32>> {
+        MutexGuard::map(self.possible_reservations.lock(), |all| all.entry(agent).or_default())
+    }
+
+    /// Repeats a request until there is an answer.
+    pub(crate) async fn request_until_answered(
         &self,
-        update: impl FnOnce(&mut BTreeMap<u32, BTreeSet<u32>>) -> T,
-    ) -> T {
-        update(
-            &mut self
-                .possible_reservations
-                .lock()
-                .expect("a client panicked while it held the lock"),
-        )
+        host: HostNumber,
+        request: SlotRequest,
+        recorder: &AsyncMutex<SlotRecorder>,
+    ) -> SlotAnswer {
+        wait_until(format_args!("host {host} answers {request:?}"), async || {
+            let mut recorder = recorder.lock().await;
+            self.send_request(host, request, FAULTLESS_ANSWER_TIMEOUT, &mut recorder).await;
+            match &recorder.last_operation()?.outcome {
+                OperationOutcome::Returned { output, .. } => Some(output.clone()),
+                OperationOutcome::Unknown => None,
+            }
+        })
+        .await
     }
 
     fn choose_request(&self, rng: &mut SmallRng) -> SlotRequest {
         let agent = rng.random_range(AGENT_NUMBERS);
         let weight = rng.random_range(RESERVATION_WEIGHTS);
-        let reserved_conversations: Vec<u32> = self.with_possible_reservations(|reservations| {
-            reservations.entry(agent).or_default().iter().copied().collect()
-        });
+        let reserved_conversations: Vec<u32> =
+            self.lock_possible_reservations(agent).iter().copied().collect();
         match (rng.random_range(0..10), reserved_conversations.choose(rng)) {
             (0..3, Some(conversation)) => {
                 SlotRequest::Release { agent, conversation: *conversation }
@@ -231,22 +227,7 @@ pub(crate) async fn read_all_agents_at_all_voters(
     for (host, agent) in
         hosts.iter().flat_map(|host| AGENT_NUMBERS.map(move |agent| (*host, agent)))
     {
-        wait_until(format_args!("host {host} answers a read of agent {agent}"), async || {
-            let mut recorder = recorder.lock().await;
-            state
-                .send_request(
-                    host,
-                    SlotRequest::Read { agent },
-                    FAULTLESS_ANSWER_TIMEOUT,
-                    &mut recorder,
-                )
-                .await;
-            recorder
-                .last_operation()
-                .filter(|last| last.outcome != OperationOutcome::Unknown)
-                .map(|_| ())
-        })
-        .await;
+        state.request_until_answered(host, SlotRequest::Read { agent }, recorder).await;
     }
     recorder.lock().await.clone().into_operations()
 }

@@ -52,10 +52,6 @@ impl SequentialModel for RegisterModel {
     }
 }
 
-pub(crate) fn duration_from_millis(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
-
 /// Whether any order explains the history. Tries every permutation of the answered operations with
 /// any of the others.
 fn is_explained_by_any_order(history: &[RegisterOperation], order: &mut Vec<usize>) -> bool {
@@ -119,12 +115,12 @@ fn any_operation() -> impl Strategy<Value = RegisterOperation> {
             let output = matches!(input, RegisterAccess::Read { .. }).then_some(value);
             let outcome = match duration {
                 Some(duration) => OperationOutcome::Returned {
-                    at: duration_from_millis(invoked + duration),
+                    at: Duration::from_millis(invoked + duration),
                     output,
                 },
                 None => OperationOutcome::Unknown,
             };
-            Operation { process: 0, input, invoked_at: duration_from_millis(invoked), outcome }
+            Operation { process: 0, input, invoked_at: Duration::from_millis(invoked), outcome }
         },
     )
 }
@@ -145,10 +141,10 @@ fn sequential_history() -> impl Strategy<Value = Vec<RegisterOperation>> {
                 }
                 RegisterAccess::Read { register } => Some(registers[usize::from(register)]),
             };
-            step.invoked_at = duration_from_millis(now - early);
+            step.invoked_at = Duration::from_millis(now - early);
             if step.outcome != OperationOutcome::Unknown {
                 step.outcome =
-                    OperationOutcome::Returned { at: duration_from_millis(now + late), output };
+                    OperationOutcome::Returned { at: Duration::from_millis(now + late), output };
             }
             step
         });

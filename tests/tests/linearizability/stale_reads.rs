@@ -5,35 +5,14 @@ use crate::presence_clients::{
 };
 use crate::presence_group::{FOUNDER_HOSTS, TestPresenceGroup, TestVoterClient};
 use crate::proxied_network::LinkState;
-use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::linearizability::{
     AgentCapacityModel, LinearizabilityFailure, Operation, OperationOutcome, SlotAnswer,
     SlotRequest, check_linearizability,
 };
-use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 
 const AGENT_NUMBER: u32 = 1;
 const READ_REQUEST: SlotRequest = SlotRequest::Read { agent: AGENT_NUMBER };
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
-
-/// Repeats a request until there is an answer.
-async fn request_until_answered(
-    state: &SharedClientState,
-    host: usize,
-    request: SlotRequest,
-    recorder: &Mutex<SlotRecorder>,
-) -> SlotAnswer {
-    wait_until(format_args!("an answer to {request:?}"), async || {
-        let mut recorder = recorder.lock().await;
-        state.send_request(host, request, ANSWER_TIMEOUT, &mut recorder).await;
-        match &recorder.last_operation()?.outcome {
-            OperationOutcome::Returned { output, .. } => Some(output.clone()),
-            OperationOutcome::Unknown => None,
-        }
-    })
-    .await
-}
 
 /// Disconnects a follower and reserves slots elsewhere. Then the outdated state of the follower is
 /// recorded as an answer, which the checker must reject.
@@ -51,17 +30,14 @@ async fn checker_finds_stale_read_of_disconnected_voter() {
     let follower =
         FOUNDER_HOSTS.into_iter().find(|host| *host != leader).expect("all founders are leaders");
     // A voter that answers has applied all earlier changes, so it knows the agents.
-    request_until_answered(&state, follower, READ_REQUEST, &recorder).await;
+    state.request_until_answered(follower, READ_REQUEST, &recorder).await;
     group.network.set_links_between(follower, &FOUNDER_HOSTS, LinkState::Cut);
     let reserve = SlotRequest::Reserve {
         agent: AGENT_NUMBER,
         conversation: 1,
         weight: CAPACITY_MODEL.capacity,
     };
-    assert_eq!(
-        request_until_answered(&state, leader, reserve, &recorder).await,
-        SlotAnswer::Granted
-    );
+    assert_eq!(state.request_until_answered(leader, reserve, &recorder).await, SlotAnswer::Granted);
     let mut stale_recorder = recorder.lock().await.clone();
     stale_recorder
         .record_operation(READ_REQUEST, async {
@@ -73,11 +49,11 @@ async fn checker_finds_stale_read_of_disconnected_voter() {
         .await;
     let second_reserve = SlotRequest::Reserve { agent: AGENT_NUMBER, conversation: 2, weight: 1 };
     assert_eq!(
-        request_until_answered(&state, leader, second_reserve, &recorder).await,
+        state.request_until_answered(leader, second_reserve, &recorder).await,
         SlotAnswer::TooFewFreeSlots
     );
     group.network.open_all_links();
-    request_until_answered(&state, follower, READ_REQUEST, &recorder).await;
+    state.request_until_answered(follower, READ_REQUEST, &recorder).await;
     for voter_client in state.voter_clients.into_values() {
         voter_client.stop_client_tasks().await;
     }

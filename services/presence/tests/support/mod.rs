@@ -5,7 +5,8 @@
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId};
 use frontdesk_core::presence::{
-    AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, RequestId, build_node_id,
+    AgentKey, AgentProfile, AgentStatus, NodeRole, PresenceAction, PresenceReply, PresenceState,
+    RequestId, build_node_id,
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_presence::{
@@ -13,10 +14,11 @@ use frontdesk_presence::{
     VoterAddress, VoterDisk, VoterRequest, VoterRequestKind,
 };
 use frontdesk_rpc::{SystemClock, VoterId};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tempfile::TempDir;
 use uuid::Uuid;
@@ -27,46 +29,9 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// The network of all voters. A disconnected voter neither sends nor receives.
 #[derive(Default)]
 pub struct InterruptibleNetwork {
-    router: LocalRouter,
-    disconnected_voters: Mutex<HashSet<VoterId>>,
-    transferred_snapshots: AtomicU64,
-}
-
-impl InterruptibleNetwork {
-    pub fn disconnect_voter(&self, id: VoterId) {
-        self.disconnected_voters.lock().expect("another test thread has panicked").insert(id);
-    }
-
-    pub fn reconnect_voter(&self, id: VoterId) {
-        self.disconnected_voters.lock().expect("another test thread has panicked").remove(&id);
-    }
-
-    /// Number of transferred snapshots.
-    pub fn transferred_snapshots(&self) -> u64 {
-        self.transferred_snapshots.load(Ordering::Relaxed)
-    }
-
-    fn is_disconnected(&self, id: VoterId) -> bool {
-        self.disconnected_voters.lock().expect("another test thread has panicked").contains(&id)
-    }
-}
-
-#[async_trait]
-impl RaftTransport for InterruptibleNetwork {
-    async fn call_voter(
-        &self,
-        peer: &VoterAddress,
-        request: VoterRequest,
-        deadline: Duration,
-    ) -> Result<Vec<u8>, RaftTransportError> {
-        if self.is_disconnected(peer.id) {
-            return Err(RaftTransportError::Unreachable(peer.id));
-        }
-        if request.kind == VoterRequestKind::Snapshot {
-            self.transferred_snapshots.fetch_add(1, Ordering::Relaxed);
-        }
-        self.router.call_voter(peer, request, deadline).await
-    }
+    pub router: LocalRouter,
+    pub disconnected_voters: Mutex<HashSet<VoterId>>,
+    pub transferred_snapshots: AtomicU64,
 }
 
 /// The transport of one voter.
@@ -83,10 +48,14 @@ impl RaftTransport for VoterTransport {
         request: VoterRequest,
         deadline: Duration,
     ) -> Result<Vec<u8>, RaftTransportError> {
-        if self.network.is_disconnected(self.own_id) {
+        let is_disconnected = |id| self.network.disconnected_voters.lock().contains(&id);
+        if is_disconnected(self.own_id) || is_disconnected(peer.id) {
             return Err(RaftTransportError::Unreachable(peer.id));
         }
-        self.network.call_voter(peer, request, deadline).await
+        if request.kind == VoterRequestKind::Snapshot {
+            self.network.transferred_snapshots.fetch_add(1, Ordering::Relaxed);
+        }
+        self.network.router.call_voter(peer, request, deadline).await
     }
 }
 
@@ -98,11 +67,11 @@ pub struct VoterCluster {
 }
 
 impl VoterCluster {
-    pub async fn with_voter_count(voters: VoterId) -> Self {
-        Self::with_settings(voters, GroupSettings::default()).await
+    pub fn with_voter_count(voters: VoterId) -> Self {
+        Self::with_settings(voters, GroupSettings::default())
     }
 
-    pub async fn with_settings(voters: VoterId, settings: GroupSettings) -> Self {
+    pub fn with_settings(voters: VoterId, settings: GroupSettings) -> Self {
         let folder = |id| (id, tempfile::tempdir().expect("cannot create a folder"));
         Self {
             settings,
@@ -184,10 +153,8 @@ impl VoterCluster {
         copy
     }
 
-    pub fn replace_voter_files(&mut self, id: VoterId, files: &TempDir) {
-        let folder = tempfile::tempdir().expect("cannot create a folder");
-        copy_folder(files.path(), folder.path());
-        self.folders.insert(id, folder);
+    pub fn replace_voter_files(&mut self, id: VoterId, files: TempDir) {
+        self.folders.insert(id, files);
     }
 
     /// Number of entries in the file of a stopped voter.
@@ -251,6 +218,14 @@ pub fn reserve_action(n: u128) -> PresenceAction {
     }
 }
 
+pub async fn propose(group: &PresenceGroup, action: PresenceAction) -> PresenceReply {
+    group.propose_action(new_request_id(), action).await.expect("cannot propose the action")
+}
+
+pub fn used_slots(state: &PresenceState) -> Option<u32> {
+    state.find_agent(&agent_key()).map(|agent| agent.used_slots)
+}
+
 /// Brings the agent online with this capacity.
 pub async fn bring_agent_online(group: &PresenceGroup, capacity: u32) {
     let profile = AgentProfile { name: Arc::from("Ann"), capacity, ..AgentProfile::default() };
@@ -270,6 +245,6 @@ pub async fn bring_agent_online(group: &PresenceGroup, capacity: u32) {
         },
     ];
     for step in steps {
-        group.propose_action(new_request_id(), step).await.expect("cannot propose the action");
+        propose(group, step).await;
     }
 }

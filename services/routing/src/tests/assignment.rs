@@ -13,6 +13,7 @@ use frontdesk_proto::v1::{OfferOutcome, server_frame::Frame};
 use frontdesk_rpc::{ApiError, Routing};
 use std::sync::Arc;
 
+/// There are also more of them than one round reads from a queue.
 #[tokio::test(start_paused = true)]
 async fn offers_beyond_operation_limit_follow_later() {
     let fixture = RoutingFixture::start();

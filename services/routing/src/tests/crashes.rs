@@ -4,7 +4,7 @@
 use super::fixture::*;
 use CrashTestEvent::*;
 use frontdesk_core::conversation::{
-    Command, ConversationPhase, ConversationSummary, ParkRequest, TransferTarget, WakesOn,
+    Command, ConversationPhase, ParkRequest, TransferTarget, WakesOn,
 };
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::UserRole;
@@ -60,23 +60,22 @@ fn any_event() -> impl Strategy<Value = CrashTestEvent> {
     ]
 }
 
+/// `None` if the conversation has not been opened.
+fn find_phase(fixture: &RoutingFixture, id: u128) -> Option<ConversationPhase> {
+    let mut summaries = fixture.roles.sessions.summaries().into_iter();
+    summaries.find(|summary| summary.id == conversation_id(id)).map(|summary| summary.phase)
+}
+
 /// An agent answers an offer, and waits at most one second for the reply.
 async fn answer_offer(fixture: &RoutingFixture, id: u128, accepts: bool) {
-    let Some(summary) =
-        fixture.roles.sessions.summaries().into_iter().find(|s| s.id == conversation_id(id))
-    else {
-        return;
-    };
-    let ConversationPhase::Offered(offer) = &summary.phase else {
-        return;
-    };
+    let Some(ConversationPhase::Offered(offer)) = find_phase(fixture, id) else { return };
     let caller = principal(UserRole::Agent, offer.agent.id.as_u128());
     let routing = fixture.routing();
     let call = async {
         if accepts {
-            routing.accept_offer(&caller, summary.id, offer.id).await
+            routing.accept_offer(&caller, conversation_id(id), offer.id).await
         } else {
-            routing.decline_offer(&caller, summary.id, offer.id, "").await
+            routing.decline_offer(&caller, conversation_id(id), offer.id, "").await
         }
     };
     let _ = timeout(Duration::from_secs(1), call).await;
@@ -89,32 +88,27 @@ async fn take_over(fixture: &RoutingFixture, id: u128, by: u128) {
 }
 
 fn return_to_queue(fixture: &RoutingFixture, id: u128) {
-    let is_open = |s: &ConversationSummary| !matches!(s.phase, ConversationPhase::Closed { .. });
-    if fixture.roles.sessions.summaries().iter().any(|s| s.id == conversation_id(id) && is_open(s))
-    {
+    if find_phase(fixture, id).is_some_and(|p| !matches!(p, ConversationPhase::Closed { .. })) {
         let command = Command::ForceRelease { agent: None };
         fixture.send_client_command(UserRole::Supervisor, SUE, id, command);
     }
 }
 
 fn wake_if_parked(fixture: &RoutingFixture, id: u128) {
-    let summaries = fixture.roles.sessions.summaries();
-    if summaries.iter().any(|s| s.id == conversation_id(id) && s.phase.parking().is_some()) {
+    if find_phase(fixture, id).is_some_and(|phase| phase.parking().is_some()) {
         fixture.send_client_command(UserRole::Supervisor, SUE, id, Command::Wake);
     }
 }
 
 fn close_as_visitor(fixture: &RoutingFixture, id: u128) {
-    if fixture.roles.sessions.summaries().iter().any(|s| s.id == conversation_id(id)) {
+    if find_phase(fixture, id).is_some() {
         fixture.send_client_command(UserRole::Visitor, id, id, Command::Close);
     }
 }
 
 /// The agent who has the conversation sends a command.
 fn send_as_assigned_agent(fixture: &RoutingFixture, id: u128, command: Command) {
-    let found =
-        fixture.roles.sessions.summaries().into_iter().find(|s| s.id == conversation_id(id));
-    if let Some(ConversationPhase::Assigned { agent, .. }) = found.map(|s| s.phase) {
+    if let Some(ConversationPhase::Assigned { agent, .. }) = find_phase(fixture, id) {
         fixture.send_client_command(UserRole::Agent, agent.id.as_u128(), id, command);
     }
 }

@@ -136,20 +136,3 @@ async fn limit_of_active_conversations_per_queue_is_respected() {
     let offered = (1..=4).filter(|id| fixture.open_offer(*id).is_some()).count();
     assert_eq!(offered, 2);
 }
-
-/// A round has a maximum number of offers. The next round follows at once and makes the rest.
-#[tokio::test(start_paused = true)]
-async fn conversations_beyond_round_limit_are_offered_next() {
-    let fixture = RoutingFixture::start();
-    for id in 1..=300 {
-        fixture.open_conversation(id);
-    }
-    for id in 0..4 {
-        fixture.connect_agent(1_000 + id, 80);
-    }
-    fixture.let_tasks_run().await;
-    fixture.advance_seconds(1).await;
-    let offered = (1..=300).filter(|id| fixture.open_offer(*id).is_some()).count();
-    // A round reads the first 256 conversations of a queue. Offered ones make room for the others.
-    assert_eq!(offered, 300);
-}
