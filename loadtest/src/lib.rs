@@ -11,7 +11,7 @@ pub mod fault_injection;
 pub mod load_plan;
 pub mod message_audit;
 pub mod message_payload;
-mod number_format;
+pub mod number_format;
 pub mod progress_view;
 pub mod resource_usage;
 pub mod results;

@@ -4,23 +4,35 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use prost::encoding::{decode_varint, encode_varint};
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::time::Duration;
 
 /// The longest header, including the space after it.
 pub const MAX_HEADER_BYTES: usize = 39;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    strum::Display,
+    strum::IntoStaticStr,
+)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum ChatSide {
     Visitor,
     Agent,
 }
 
 impl ChatSide {
-    pub const BOTH: [Self; 2] = [Self::Visitor, Self::Agent];
-
     pub fn opposite_side(self) -> Self {
         match self {
             Self::Visitor => Self::Agent,
@@ -30,16 +42,7 @@ impl ChatSide {
 
     /// The name in results.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Visitor => "visitor",
-            Self::Agent => "agent",
-        }
-    }
-}
-
-impl fmt::Display for ChatSide {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
+        self.into()
     }
 }
 
@@ -54,6 +57,11 @@ pub struct MessageSender {
 impl MessageSender {
     /// The only sender on the visitor's side.
     pub const VISITOR: Self = Self { side: ChatSide::Visitor, assignment_number: 0 };
+
+    /// Twice the assignment number, plus one for an agent.
+    pub(crate) fn to_code(self) -> u32 {
+        u32::from(self.assignment_number) << 1 | u32::from(self.side == ChatSide::Agent)
+    }
 
     /// `assignment_number` counts the assigned agents from 1.
     pub fn nth_assigned_agent(assignment_number: u16) -> Self {
@@ -79,11 +87,10 @@ impl MessagePayload {
         let mut header = Vec::with_capacity(32);
         header.extend_from_slice(&[0; 2]);
         header.extend_from_slice(&self.run_id.to_be_bytes());
-        let is_agent = u64::from(self.sender.side == ChatSide::Agent);
-        append_varint(&mut header, self.conversation_number.into());
-        append_varint(&mut header, u64::from(self.sender.assignment_number) << 1 | is_agent);
-        append_varint(&mut header, self.message_number.into());
-        append_varint(&mut header, u64::try_from(self.planned_at.as_micros()).unwrap_or(u64::MAX));
+        encode_varint(self.conversation_number.into(), &mut header);
+        encode_varint(self.sender.to_code().into(), &mut header);
+        encode_varint(self.message_number.into(), &mut header);
+        encode_varint(u64::try_from(self.planned_at.as_micros()).unwrap_or(u64::MAX), &mut header);
         let header_checksum = hash_to_16_bits(&header[2..]);
         header[..2].copy_from_slice(&header_checksum.to_be_bytes());
         let mut text = String::with_capacity(length.max(MAX_HEADER_BYTES));
@@ -110,7 +117,7 @@ impl MessagePayload {
             return None;
         }
         let (run, mut numbers) = body.split_at(4);
-        let mut next_number = || read_varint(&mut numbers);
+        let mut next_number = || decode_varint(&mut numbers).ok();
         let (conversation, sender, number, micros) =
             (next_number()?, next_number()?, next_number()?, next_number()?);
         if !numbers.is_empty() {
@@ -125,9 +132,7 @@ impl MessagePayload {
             planned_at: Duration::from_micros(micros),
         })
     }
-}
 
-impl MessagePayload {
     /// Decodes the beginning of a message, as an offer shows it.
     pub fn decode_preview(preview: &str) -> Option<Self> {
         let header = preview.split(' ').next()?;
@@ -137,28 +142,6 @@ impl MessagePayload {
 
 fn padding_char(position: usize) -> char {
     char::from(b'a' + (position % 26) as u8)
-}
-
-/// Appends a number in groups of seven bits (LEB128).
-fn append_varint(buffer: &mut Vec<u8>, mut number: u64) {
-    while number >= 0x80 {
-        buffer.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    buffer.push(number as u8);
-}
-
-fn read_varint(bytes: &mut &[u8]) -> Option<u64> {
-    let mut number = 0;
-    for shift in (0..64).step_by(7) {
-        let (byte, rest) = bytes.split_first()?;
-        *bytes = rest;
-        number |= u64::from(byte & 0x7f) << shift;
-        if byte & 0x80 == 0 {
-            return Some(number);
-        }
-    }
-    None
 }
 
 /// FNV-1a, folded to 16 bits.

@@ -23,7 +23,11 @@ pub(crate) fn format_number(value: f64) -> String {
 }
 
 pub(crate) fn group_thousands(count: u64) -> String {
-    let digits = count.to_string();
+    group_digits(&count.to_string())
+}
+
+/// Separates thousands with commas.
+pub fn group_digits(digits: &str) -> String {
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
     for (index, digit) in digits.chars().enumerate() {
         if index > 0 && (digits.len() - index).is_multiple_of(3) {

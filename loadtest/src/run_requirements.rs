@@ -72,14 +72,16 @@ impl RunRequirements {
     }
 }
 
+fn slot_seconds(plan: &LoadPlan) -> impl Iterator<Item = f64> {
+    plan.population_slots.iter().map(|period| (period.end - period.start).as_secs_f64())
+}
+
 fn estimate_conversations(scenario: &Scenario, plan: &LoadPlan) -> usize {
-    let slot_durations =
-        plan.population_slots.iter().map(|period| (period.end - period.start).as_secs_f64());
     let slot_conversations = match scenario.load.conversation.pace {
         MessagePace::Scripted { .. } => {
             let seconds_per_conversation =
                 scenario.load.conversation.mean_conversation_seconds().max(0.1);
-            slot_durations
+            slot_seconds(plan)
                 .map(|seconds| (seconds / seconds_per_conversation).ceil().max(1.0) as usize)
                 .sum()
         }
@@ -95,11 +97,7 @@ fn estimate_messages(scenario: &Scenario, plan: &LoadPlan, conversations: usize)
         MessagePace::Silent => conversations,
         MessagePace::Scripted { messages, .. } => conversations * messages.mean_value(),
         MessagePace::Rate { per_second, .. } => {
-            let slot_durations = plan
-                .population_slots
-                .iter()
-                .map(|period| (period.end - period.start).as_secs_f64());
-            conversations + slot_durations.sum::<f64>() * per_second
+            conversations + slot_seconds(plan).sum::<f64>() * per_second
         }
     };
     Some(count.round() as u64)
@@ -144,20 +142,12 @@ mod tests {
 
     #[test]
     fn connections_are_spread_over_workers_and_addresses() {
-        let four_gateways = requirements_of_scenario("idle-50k.toml", 4);
+        let idle = requirements_of_scenario("idle-50k.toml", 4);
         assert_eq!(
-            (
-                four_gateways.max_concurrent_connections,
-                four_gateways.workers,
-                four_gateways.source_addresses
-            ),
+            (idle.max_concurrent_connections, idle.workers, idle.source_addresses),
             (50_000, 4, 2)
         );
-        assert!(
-            four_gateways.open_files_per_worker < 20_000,
-            "{}",
-            four_gateways.open_files_per_worker
-        );
+        assert!(idle.open_files_per_worker < 20_000, "{idle:?}");
         assert_eq!(requirements_of_scenario("idle-50k.toml", 1).source_addresses, 7);
         let smoke = requirements_of_scenario("smoke.toml", 1);
         assert_eq!((smoke.workers, smoke.source_addresses), (1, 1));
@@ -171,11 +161,7 @@ mod tests {
         assert_eq!((steady.conversations, steady.max_chats_per_agent), (200, 20));
         assert_eq!(requirements_of_scenario("saturate.toml", 1).messages, None);
         let day = requirements_of_scenario("support-day.toml", 1);
-        assert!((2_200..2_600).contains(&day.conversations), "{}", day.conversations);
-        assert!(
-            (100..400).contains(&day.max_concurrent_conversations),
-            "{}",
-            day.max_concurrent_conversations
-        );
+        assert!((2_200..2_600).contains(&day.conversations), "{day:?}");
+        assert!((100..400).contains(&day.max_concurrent_conversations), "{day:?}");
     }
 }

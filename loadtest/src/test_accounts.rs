@@ -1,5 +1,6 @@
 //! Reads the accounts that the load test signs in with, from a server's ready message or a file.
 
+use frontdesk_client::GatewayAddress;
 use serde::Deserialize;
 use std::path::Path;
 
@@ -11,6 +12,13 @@ pub struct TestAccounts {
     pub site_key: String,
     /// Accounts without a password are not used.
     pub agents: Vec<TestAccount>,
+}
+
+/// Gateways with the accounts that they share.
+#[derive(Debug, Clone)]
+pub(crate) struct TargetSystem {
+    pub(crate) gateway_addresses: Vec<GatewayAddress>,
+    pub(crate) accounts: TestAccounts,
 }
 
 #[derive(Debug, Clone, Deserialize)]

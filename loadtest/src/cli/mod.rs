@@ -240,11 +240,8 @@ fn compare_with_baseline_file(
     any_machine: bool,
 ) -> Result<BaselineComparison, CliError> {
     let machines = if any_machine { AllowedMachines::Any } else { AllowedMachines::Same };
-    Ok(compare_with_baseline(
-        &Baseline::from_json(&read_text_file(baseline_path)?)?,
-        result,
-        machines,
-    )?)
+    let baseline = Baseline::from_json(&read_text_file(baseline_path)?)?;
+    Ok(compare_with_baseline(&baseline, result, machines)?)
 }
 
 impl OutputFiles {

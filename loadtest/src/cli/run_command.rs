@@ -6,7 +6,7 @@ use frontdesk_loadtest::coordinator::{self, RunOptions, WorkerDeployment};
 use frontdesk_loadtest::load_plan::LoadPlan;
 use frontdesk_loadtest::progress_view::ProgressMode;
 use frontdesk_loadtest::resource_usage::{MetricsPage, ResourceUsageSource};
-use frontdesk_loadtest::results::{Baseline, RunResult, RunVerdict, VerdictReason, text_summary};
+use frontdesk_loadtest::results::{Baseline, RunVerdict, text_summary};
 use frontdesk_loadtest::run_requirements::RunRequirements;
 use frontdesk_loadtest::scenario::Scenario;
 use frontdesk_loadtest::test_accounts::TestAccounts;
@@ -46,10 +46,7 @@ pub(super) fn run_scenario(mut args: RunArgs) -> Result<ExitCode, CliError> {
     };
     if let Some(comparison) = &comparison {
         print_to_stdout(&format!("{comparison}\n"))?;
-        comparison
-            .regression_reasons()
-            .into_iter()
-            .for_each(|reason| add_verdict_reason(&mut result, reason));
+        result.add_reasons(comparison.regression_reasons());
     }
     args.output_files.write_output_files(&result, comparison.as_ref())?;
     print_to_stdout(&text_summary(&result))?;
@@ -66,15 +63,6 @@ async fn resolve_all_addresses(
         resolved.extend(addresses);
     }
     Ok(resolved)
-}
-
-/// Adds a reason to a result that already has a verdict.
-fn add_verdict_reason(result: &mut RunResult, reason: VerdictReason) {
-    result.reasons.push(reason);
-    result.reasons.sort_by_key(|reason| std::cmp::Reverse(reason.verdict));
-    let worst = result.reasons.iter().map(|reason| reason.verdict).max();
-    result.verdict = worst.unwrap_or(result.verdict);
-    result.exit_status = result.verdict.exit_status();
 }
 
 pub(super) fn build_tokio_runtime() -> std::io::Result<tokio::runtime::Runtime> {

@@ -15,7 +15,7 @@ use crate::load_plan::LoadPlan;
 use crate::progress_view::{ProgressMode, ProgressView, RunOverview};
 use crate::results::RunResult;
 use crate::scenario::Scenario;
-use crate::test_accounts::{TestAccounts, TestAccountsError};
+use crate::test_accounts::{TargetSystem, TestAccounts, TestAccountsError};
 use crate::worker::WorkerError;
 use crate::worker_protocol::{self, WorkerAssignment};
 use crate::{resource_usage::ResourceUsageSource, run_requirements::RunRequirements};
@@ -129,9 +129,9 @@ impl RunOptions {
             .collect()
     }
 
-    fn build_read_back_systems(&self) -> Result<Vec<read_back::ReadBackSystem>, CoordinatorError> {
+    fn build_read_back_systems(&self) -> Result<Vec<TargetSystem>, CoordinatorError> {
         let target_systems = self.target_systems.iter().map(|(addresses, accounts)| {
-            Ok(read_back::ReadBackSystem {
+            Ok(TargetSystem {
                 gateway_addresses: addresses.clone(),
                 accounts: TestAccounts::parse_accounts(accounts)?,
             })

@@ -4,9 +4,9 @@
 use super::CoordinatorError;
 use crate::message_audit::{AuditFindings, ConversationAudit, StoredConversationAuditor};
 use crate::results::{AuditViolation, ViolationDetails};
-use crate::test_accounts::TestAccounts;
+use crate::test_accounts::TargetSystem;
 use frontdesk_client::{
-    ClientSession, ClientSessionSettings, GatewayAddress, RequestError, TokenClient, Transport,
+    ClientSession, ClientSessionSettings, RequestError, TokenClient, Transport,
 };
 use futures::future::try_join_all;
 use parking_lot::Mutex;
@@ -22,15 +22,10 @@ pub(super) struct ReadBackResult {
     pub(super) message_count: u64,
 }
 
-pub(super) struct ReadBackSystem {
-    pub(super) gateway_addresses: Vec<GatewayAddress>,
-    pub(super) accounts: TestAccounts,
-}
-
 /// The number of a conversation determines from which target system it is read.
 pub(super) async fn read_back_all_conversations(
     run_id: u32,
-    target_systems: &[ReadBackSystem],
+    target_systems: &[TargetSystem],
     audited_conversations: &BTreeMap<u32, ConversationAudit>,
 ) -> Result<ReadBackResult, CoordinatorError> {
     let mut total = ReadBackResult::default();
@@ -67,7 +62,7 @@ pub(super) async fn read_back_all_conversations(
     Ok(total)
 }
 
-async fn sign_in_as_supervisor(target_system: &ReadBackSystem) -> Result<String, CoordinatorError> {
+async fn sign_in_as_supervisor(target_system: &TargetSystem) -> Result<String, CoordinatorError> {
     let login = target_system.accounts.supervisor_logins(1)?.remove(0);
     let tokens = TokenClient::new(&target_system.gateway_addresses[0])?;
     let token = tokens.sign_in(&target_system.accounts.site, &login.email, &login.password).await?;
@@ -82,25 +77,21 @@ async fn read_back_conversation(
     result: &mut ReadBackResult,
 ) -> Result<(), RequestError> {
     let mut auditor = StoredConversationAuditor::new(run_id, conversation_number, conversation);
+    let id = conversation.conversation_id();
     loop {
-        let page = match session
-            .read_events_after(conversation.conversation_id(), auditor.last_seq())
-            .await
-        {
+        let page = match session.read_events_after(id, auditor.last_seq()).await {
             Ok(page) => page,
             // If the start was never acknowledged, the conversation need not exist.
             Err(RequestError::Refused(_)) if conversation.acknowledged_count() == 0 => {
                 return Ok(());
             }
             Err(RequestError::Refused(error)) => {
-                result.findings.record_violation(ViolationDetails {
-                    violation: AuditViolation::Lost,
-                    conversation_or_agent_id: conversation.conversation_id().to_owned(),
-                    sender: None,
-                    message_number: None,
-                    seq: None,
-                    detail: format!("cannot be read back: {}", error.message),
-                });
+                let detail = format!("cannot be read back: {}", error.message);
+                result.findings.record_violation(ViolationDetails::new(
+                    AuditViolation::Lost,
+                    id,
+                    detail,
+                ));
                 return Ok(());
             }
             Err(error) => return Err(error),

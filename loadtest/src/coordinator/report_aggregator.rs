@@ -2,12 +2,15 @@
 //! the audit's conversations. Histograms are merged, never averaged.
 
 use crate::message_audit::{AuditFindings, ConversationAudit, ParticipantRecord};
-use crate::results::{LatencyDistribution, ResultTimeSeries, latency};
+use crate::results::{
+    CountedEvent, LatencyDistribution, MeasuredLatency, ResultTimeSeries, latency,
+};
 use crate::scenario::Scenario;
-use crate::worker::{CountedEvent, MeasuredLatency, MeasurementBucket, WorkerError};
+use crate::worker::{MeasurementBucket, WorkerError};
 use crate::worker_protocol::ProgressReport;
 use hdrhistogram::Histogram;
 use std::collections::{BTreeMap, BTreeSet};
+use strum::VariantArray as _;
 
 /// Seconds for which latency distributions are kept separately. A message that was due earlier
 /// still counts in the totals, but no longer in the series.
@@ -15,18 +18,7 @@ const MAX_OPEN_SECONDS: u32 = 120;
 /// Different notes that one run shows.
 const MAX_SHOWN_NOTES: usize = 200;
 
-/// The last report of a worker.
-#[derive(Debug, Default, Clone)]
-struct LatestWorkerReport {
-    open_connections: u64,
-    open_conversations: u64,
-    waiting_conversations: u64,
-    sent_messages: u64,
-    answered_messages: u64,
-    delivered_messages: u64,
-    cpu_seconds: f64,
-}
-
+/// The current values of one worker, or their sum over all workers.
 #[derive(Debug, Default, Clone, Copy, PartialEq)]
 pub(super) struct WorkerTotals {
     pub(super) open_connections: u64,
@@ -36,6 +28,12 @@ pub(super) struct WorkerTotals {
     pub(super) answered_messages: u64,
     pub(super) delivered_messages: u64,
     pub(super) cpu_seconds: f64,
+}
+
+impl WorkerTotals {
+    pub(super) fn message_counts(&self) -> [u64; 3] {
+        [self.sent_messages, self.answered_messages, self.delivered_messages]
+    }
 }
 
 /// Measurements of the coordinator at the end of a second.
@@ -49,7 +47,7 @@ pub(super) struct ResourceSample {
 
 pub(super) struct ReportAggregator {
     scenario: Scenario,
-    latest_reports: Vec<LatestWorkerReport>,
+    latest_reports: Vec<WorkerTotals>,
     measured_part: MeasurementBucket,
     phase_measurements: Vec<MeasurementBucket>,
     open_seconds: BTreeMap<u32, MeasurementBucket>,
@@ -71,7 +69,7 @@ impl ReportAggregator {
         Self {
             phase_measurements: vec![MeasurementBucket::default(); scenario.phases.len()],
             scenario,
-            latest_reports: vec![LatestWorkerReport::default(); worker_count],
+            latest_reports: vec![WorkerTotals::default(); worker_count],
             measured_part: MeasurementBucket::default(),
             open_seconds: BTreeMap::new(),
             second_samples: BTreeMap::new(),
@@ -116,7 +114,7 @@ impl ReportAggregator {
             }
         }
         if let Some(latest) = self.latest_reports.get_mut(worker) {
-            *latest = LatestWorkerReport {
+            *latest = WorkerTotals {
                 open_connections: report.open_connections,
                 open_conversations: report.open_conversations,
                 waiting_conversations: report.waiting_conversations,
@@ -207,8 +205,8 @@ impl ReportAggregator {
         }
         let empty = MeasurementBucket::default();
         let bucket = self.open_seconds.get(&second).unwrap_or(&empty);
-        for event in CountedEvent::ALL {
-            let name = format!("{}_per_s", event.name());
+        for event in CountedEvent::VARIANTS {
+            let name = format!("{event}_per_s");
             columns.insert(name, bucket.event_count(*event) as f64);
         }
         for latency in [MeasuredLatency::PlannedToAcknowledged, MeasuredLatency::PlannedToDelivered]
@@ -219,7 +217,7 @@ impl ReportAggregator {
                 ("p99", histogram.value_at_quantile(0.99)),
                 ("max", histogram.max()),
             ] {
-                columns.insert(format!("{}_{name}_ms", latency.name()), micros as f64 / 1e3);
+                columns.insert(format!("{latency}_{name}_ms"), micros as f64 / 1e3);
             }
         }
         columns
@@ -242,7 +240,7 @@ impl ReportAggregator {
 
     /// A counter by second, for the evaluation of faults.
     pub(super) fn event_counts_by_second(&self, event: CountedEvent) -> Vec<(f64, u64)> {
-        let name = format!("{}_per_s", event.name());
+        let name = format!("{event}_per_s");
         let column = self.series.columns.get(&name).into_iter().flatten();
         let rows = self.series.at_s.iter().zip(column);
         rows.map(|(at, value)| (*at, value.unwrap_or(0.0) as u64)).collect()

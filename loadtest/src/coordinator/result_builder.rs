@@ -11,15 +11,16 @@ use crate::fault_injection::{
 use crate::load_plan::LoadPlan;
 use crate::resource_usage::{self, ResourceUsageSource};
 use crate::results::{
-    AuditResult, FaultResult, GeneratorStatistics, LatencyDistribution, MeasuredPeriod,
-    PhaseResult, RESULT_SCHEMA, RunResult, RunVerdict, ScenarioInfo, ThresholdResult,
-    VerdictReason, determine_verdict,
+    AuditResult, CountedEvent, FaultResult, GeneratorStatistics, LatencyDistribution,
+    MeasuredLatency, MeasuredPeriod, PhaseResult, RESULT_SCHEMA, RunResult, RunVerdict,
+    ScenarioInfo, ThresholdResult, VerdictReason, determine_verdict,
 };
 use crate::scenario::Scenario;
-use crate::worker::{CountedEvent, MeasuredLatency, MeasurementBucket};
-use frontdesk_proto::protobuf_time::ProtoTimestamp;
+use crate::worker::MeasurementBucket;
+use chrono::{DateTime, SecondsFormat, Utc};
 use std::collections::BTreeMap;
 use std::time::SystemTime;
+use strum::VariantArray as _;
 
 /// The course of a finished run.
 pub(super) struct FinishedRun {
@@ -42,10 +43,9 @@ pub(super) fn build_run_result(
     let FinishedRun { stopped_at: stopped, drained_at, aggregated_results, usage_sampler, faults } =
         finished_run;
     let scenario = &options.scenario;
-    let (audit, unanswered) = (
-        build_audit_result(&aggregated_results, read_back),
-        count_unanswered_messages(&aggregated_results),
-    );
+    let audit = build_audit_result(&aggregated_results, read_back);
+    let totals = aggregated_results.totals;
+    let unanswered = totals.sent_messages.saturating_sub(totals.answered_messages);
     let missing_visitors =
         reason_for_missing_visitors(scenario, &aggregated_results.phase_measurements);
     let usage = usage_sampler.into_measured_usage(
@@ -63,7 +63,7 @@ pub(super) fn build_run_result(
             model: scenario.open_or_closed_model(),
             purpose: scenario.purpose,
         },
-        started_at: format_rfc3339(start_time),
+        started_at: DateTime::<Utc>::from(start_time).to_rfc3339_opts(SecondsFormat::Secs, true),
         targets: options.target_addresses(),
         worker_count: options.worker_deployment.worker_count(),
         machine: resource_usage::read_machine_info(matches!(
@@ -123,14 +123,6 @@ fn build_audit_result(
     }
 }
 
-/// Messages that the server neither acknowledged nor refused.
-fn count_unanswered_messages(aggregated_results: &AggregatedResults) -> u64 {
-    aggregated_results
-        .totals
-        .sent_messages
-        .saturating_sub(aggregated_results.totals.answered_messages)
-}
-
 /// Reports planned visitors who never connected.
 fn reason_for_missing_visitors(
     scenario: &Scenario,
@@ -155,16 +147,16 @@ fn reason_for_missing_visitors(
 }
 
 fn event_counts_by_name(measurements: &MeasurementBucket) -> BTreeMap<String, u64> {
-    CountedEvent::ALL.iter().map(|c| (c.name().to_owned(), measurements.event_count(*c))).collect()
+    CountedEvent::VARIANTS.iter().map(|c| (c.to_string(), measurements.event_count(*c))).collect()
 }
 
 fn latencies_by_name(measurements: &MeasurementBucket) -> BTreeMap<String, LatencyDistribution> {
-    let measured = MeasuredLatency::ALL
+    let measured = MeasuredLatency::VARIANTS
         .iter()
         .filter_map(|latency| Some((latency, measurements.latency_histogram(*latency)?)));
     measured
         .map(|(latency, histogram)| {
-            (latency.name().to_owned(), LatencyDistribution::from_histogram(histogram))
+            (latency.to_string(), LatencyDistribution::from_histogram(histogram))
         })
         .collect()
 }
@@ -200,21 +192,14 @@ fn build_fault_results(
     faults: &[(PlannedFault, FaultCommandResult)],
     aggregated_results: &AggregatedResults,
 ) -> Vec<FaultResult> {
+    let AggregatedResults { delivered_by_second, reconnects_by_second, .. } = aggregated_results;
     let all = faults.iter().enumerate().map(|(n, (fault, command_result))| {
         let fault_time = fault.planned_at.as_secs_f64();
-        let next_fault_time = faults
-            .get(n + 1)
-            .map_or(f64::INFINITY, |(next_fault_time, _)| next_fault_time.planned_at.as_secs_f64());
-        let peak = peak_rate_after_fault(
-            &aggregated_results.reconnects_by_second,
-            fault_time,
-            next_fault_time,
-        );
-        fault.build_fault_result(
-            command_result,
-            measure_recovery(&aggregated_results.delivered_by_second, fault_time),
-            peak,
-        )
+        let next_fault_time =
+            faults.get(n + 1).map_or(f64::INFINITY, |(next, _)| next.planned_at.as_secs_f64());
+        let recovery = measure_recovery(delivered_by_second, fault_time);
+        let peak = peak_rate_after_fault(reconnects_by_second, fault_time, next_fault_time);
+        fault.build_fault_result(command_result, recovery, peak)
     });
     all.collect()
 }
@@ -246,7 +231,7 @@ fn find_problems_without_threshold(
         ),
     ] {
         let count = measured_part.event_count(event);
-        if count > 0 && !has_threshold(event.name()) {
+        if count > 0 && !has_threshold(&event.to_string()) {
             add_problem(RunVerdict::Failed, format!("{count} {problem}"));
         }
     }
@@ -264,12 +249,4 @@ fn find_problems_without_threshold(
         );
     }
     reasons
-}
-
-/// A UTC time in whole seconds (RFC 3339).
-fn format_rfc3339(at: SystemTime) -> String {
-    let seconds = at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
-    let time = ProtoTimestamp { seconds: seconds.cast_signed(), nanos: 0 };
-    let json = serde_json::to_value(time).ok();
-    json.as_ref().and_then(|text| text.as_str()).unwrap_or_default().to_owned()
 }

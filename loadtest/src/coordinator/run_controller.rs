@@ -52,21 +52,9 @@ pub(super) async fn run_workers_and_build_result(
     run_unless_stopped(&mut stop_request, all_ready).await?;
     let start_time = SystemTime::now() + START_DELAY;
     let start_instant = Instant::now() + START_DELAY;
-    worker_pool
-        .send_to_all_workers(coordinator_message::Message::StartLoad(StartLoad {
-            at_unix_us: time_to_unix_micros(start_time),
-        }))
-        .await;
-    let controller = RunController {
-        options,
-        view,
-        start_instant,
-        report_aggregator: ReportAggregator::new(options.scenario.clone(), worker_count),
-        usage_sampler: UsageSampler::with_first_snapshot(options.usage_source.clone()).await,
-        running_faults: JoinSet::new(),
-        finished_faults: Vec::new(),
-        finished_workers: 0,
-    };
+    let start = StartLoad { at_unix_us: time_to_unix_micros(start_time) };
+    worker_pool.send_to_all_workers(coordinator_message::Message::StartLoad(start)).await;
+    let controller = RunController::new(options, view, start_instant).await;
     let finished_run =
         controller.run_load_phases(&mut worker_pool, plan, &mut stop_request).await?;
     let conversations = &finished_run.aggregated_results.audited_conversations;
@@ -123,14 +111,6 @@ struct RunController<'a> {
     finished_workers: usize,
 }
 
-/// Sorts by time, because a slow command may end after the next one.
-fn sort_faults_by_time(
-    mut faults: Vec<(PlannedFault, FaultCommandResult)>,
-) -> Vec<(PlannedFault, FaultCommandResult)> {
-    faults.sort_by_key(|(fault, _)| fault.planned_at);
-    faults
-}
-
 enum RunEvent {
     WorkerReport(usize, worker_message::Message),
     SecondEnded,
@@ -138,7 +118,21 @@ enum RunEvent {
     StopRequested,
 }
 
-impl RunController<'_> {
+impl<'a> RunController<'a> {
+    async fn new(options: &'a RunOptions, view: &'a ProgressView, start_instant: Instant) -> Self {
+        let worker_count = options.worker_deployment.worker_count() as usize;
+        Self {
+            options,
+            view,
+            start_instant,
+            report_aggregator: ReportAggregator::new(options.scenario.clone(), worker_count),
+            usage_sampler: UsageSampler::with_first_snapshot(options.usage_source.clone()).await,
+            running_faults: JoinSet::new(),
+            finished_faults: Vec::new(),
+            finished_workers: 0,
+        }
+    }
+
     async fn run_load_phases(
         mut self,
         worker_pool: &mut WorkerPool,
@@ -174,20 +168,11 @@ impl RunController<'_> {
                     if drained_at.is_none() && (second >= length || stopped_at.is_some()) {
                         drained_at = Some(second);
                         self.report_aggregator.is_loading = false;
-                        worker_pool
-                            .send_to_all_workers(coordinator_message::Message::StopSending(
-                                StopSending {},
-                            ))
-                            .await;
+                        let stop = coordinator_message::Message::StopSending(StopSending {});
+                        worker_pool.send_to_all_workers(stop).await;
                     }
                     let totals = self.report_aggregator.sum_worker_totals();
-                    let has_progress =
-                        (totals.sent_messages, totals.answered_messages, totals.delivered_messages)
-                            != (
-                                previous_totals.sent_messages,
-                                previous_totals.answered_messages,
-                                previous_totals.delivered_messages,
-                            );
+                    let has_progress = totals.message_counts() != previous_totals.message_counts();
                     quiet_seconds =
                         if has_progress || drained_at.is_none() { 0 } else { quiet_seconds + 1 };
                     previous_totals = totals;
@@ -202,12 +187,14 @@ impl RunController<'_> {
         run_unless_stopped(stop_request, self.end_sessions(worker_pool)).await?;
         let notes = self.report_aggregator.take_new_notes();
         notes.into_iter().for_each(|note| self.view.show_note(note));
+        // A slow command may end after the next one.
+        self.finished_faults.sort_by_key(|(fault, _)| fault.planned_at);
         Ok(FinishedRun {
             stopped_at,
             drained_at: drained_at.unwrap_or(second),
             aggregated_results: self.report_aggregator.into_aggregated_results(),
             usage_sampler: self.usage_sampler,
-            faults: sort_faults_by_time(self.finished_faults),
+            faults: self.finished_faults,
         })
     }
 
@@ -375,16 +362,7 @@ mod tests {
             worker_count: 1,
         };
         let view = ProgressView::start(overview, options.view_mode).unwrap();
-        let controller = RunController {
-            options: &options,
-            view: &view,
-            start_instant: Instant::now(),
-            report_aggregator: ReportAggregator::new(options.scenario.clone(), 1),
-            usage_sampler: UsageSampler::with_first_snapshot(options.usage_source.clone()).await,
-            running_faults: JoinSet::new(),
-            finished_faults: Vec::new(),
-            finished_workers: 0,
-        };
+        let controller = RunController::new(&options, &view, Instant::now()).await;
         let mut stop_request = futures::stream::iter([(), ()]).fuse().boxed();
         let (mut worker_pool, _reports) = WorkerPool::without_workers();
         let plan = LoadPlan::from_scenario(&options.scenario);

@@ -30,6 +30,7 @@ pub(super) struct UsageSampler {
 }
 
 /// Results of the measured period.
+#[derive(Default)]
 pub(super) struct MeasuredUsage {
     pub(super) generator_cores_used: f64,
     pub(super) idle_cpu_share: f64,
@@ -39,14 +40,12 @@ pub(super) struct MeasuredUsage {
 
 impl UsageSampler {
     pub(super) async fn with_first_snapshot(source: ResourceUsageSource) -> Self {
-        let last = take_usage_snapshot(&source, Duration::ZERO).await;
-        let slope = MemoryPerConnectionEstimator::default();
         Self {
+            last_sample: take_usage_snapshot(&source, Duration::ZERO).await,
             source,
-            last_sample: last,
             first_measured_sample: None,
             last_measured_sample: None,
-            memory_slope: slope,
+            memory_slope: MemoryPerConnectionEstimator::default(),
             last_resident_bytes: 0,
             has_gaps: false,
         }
@@ -101,12 +100,7 @@ impl UsageSampler {
     pub(super) fn into_measured_usage(self, delivered_messages: u64) -> MeasuredUsage {
         let (Some(first), Some(last)) = (self.first_measured_sample, self.last_measured_sample)
         else {
-            return MeasuredUsage {
-                generator_cores_used: 0.0,
-                idle_cpu_share: 0.0,
-                stolen_cpu_share: 0.0,
-                server_cost: None,
-            };
+            return MeasuredUsage::default();
         };
         let seconds = (last.taken_at - first.taken_at).as_secs_f64().max(1e-3);
         let cpu_shares =
@@ -126,12 +120,9 @@ impl UsageSampler {
             bytes_per_connection: self.memory_slope.bytes_per_connection(),
             connection_memory_points: self.memory_slope.into_points(),
         });
+        let generator_cpu = last.generator_cpu.saturating_sub(first.generator_cpu);
         MeasuredUsage {
-            generator_cores_used: last
-                .generator_cpu
-                .saturating_sub(first.generator_cpu)
-                .as_secs_f64()
-                / seconds,
+            generator_cores_used: generator_cpu.as_secs_f64() / seconds,
             idle_cpu_share: cpu_shares.map_or(0.0, |shares| shares.idle),
             stolen_cpu_share: cpu_shares.map_or(0.0, |shares| shares.stolen),
             server_cost: server,

@@ -1,7 +1,7 @@
 //! The workers of a run: one in this process, several child processes, or remote ones that connect.
 //! All use the same protocol.
 
-use super::CoordinatorError;
+use super::{CoordinatorError, time_to_unix_micros};
 use crate::worker;
 use crate::worker_protocol::coordinator_server::{Coordinator, CoordinatorServer};
 use crate::worker_protocol::{
@@ -58,6 +58,19 @@ pub(super) struct WorkerPool {
 }
 
 impl WorkerPool {
+    /// An empty pool, and the sender through which workers report to it.
+    pub(super) fn without_workers() -> (Self, mpsc::Sender<(usize, WorkerMessage)>) {
+        let (report_sender, reports) = mpsc::channel(MAX_QUEUED_REPORTS);
+        let worker_pool = Self {
+            message_senders: Vec::new(),
+            reports,
+            in_process_worker: None,
+            child_processes: Vec::new(),
+            grpc_server: None,
+        };
+        (worker_pool, report_sender)
+    }
+
     /// Waits for the workers and sends each its assignment.
     pub(super) async fn start_workers(
         deployment: WorkerDeployment,
@@ -87,9 +100,10 @@ impl WorkerPool {
     fn start_in_process_worker() -> Self {
         let (message_sender, message_receiver) = mpsc::channel(MAX_QUEUED_MESSAGES);
         let (report_sender, mut worker_reports) = mpsc::channel(MAX_QUEUED_REPORTS);
-        let (pool_reports, report_receiver) = mpsc::channel(MAX_QUEUED_REPORTS);
+        let (mut worker_pool, pool_reports) = Self::without_workers();
+        worker_pool.message_senders.push(message_sender);
         // The pool owns this task and joins it.
-        let in_process_worker = tokio::spawn(async move {
+        worker_pool.in_process_worker = Some(tokio::spawn(async move {
             let work = worker::run_worker(message_receiver, report_sender);
             let forward = async {
                 while let Some(report) = worker_reports.recv().await {
@@ -104,14 +118,8 @@ impl WorkerPool {
                 // Fails only when the coordinator has ended.
                 let _ = pool_reports.send((0, WorkerMessage { message })).await;
             }
-        });
-        Self {
-            message_senders: vec![message_sender],
-            reports: report_receiver,
-            in_process_worker: Some(in_process_worker),
-            child_processes: Vec::new(),
-            grpc_server: None,
-        }
+        }));
+        worker_pool
     }
 
     async fn accept_workers(
@@ -120,7 +128,8 @@ impl WorkerPool {
         child_processes: Vec<Child>,
     ) -> Result<Self, CoordinatorError> {
         let (worker_sender, mut connected_workers) = mpsc::channel(count as usize);
-        let (reports, report_receiver) = mpsc::channel(MAX_QUEUED_REPORTS);
+        let (mut worker_pool, reports) = Self::without_workers();
+        worker_pool.child_processes = child_processes;
         let coordinator_service = CoordinatorService {
             worker_sender,
             reports,
@@ -136,24 +145,11 @@ impl WorkerPool {
             .http2_keepalive_interval(Some(Duration::from_secs(10)))
             .add_service(CoordinatorServer::new(coordinator_service))
             .serve_with_incoming(connections);
-        let grpc_server_task = tokio::spawn(grpc_server);
-        let mut worker_pool = Self {
-            message_senders: Vec::new(),
-            reports: report_receiver,
-            in_process_worker: None,
-            child_processes,
-            grpc_server: Some(grpc_server_task),
-        };
-        while worker_pool.message_senders.len() < count as usize {
-            match timeout(CONNECT_TIMEOUT, connected_workers.recv()).await {
-                Ok(Some(message_sender)) => worker_pool.message_senders.push(message_sender),
-                _ => {
-                    return Err(CoordinatorError::MissingWorkers {
-                        have: worker_pool.message_senders.len(),
-                        count,
-                    });
-                }
-            }
+        worker_pool.grpc_server = Some(tokio::spawn(grpc_server));
+        for have in 0..count as usize {
+            let connected = timeout(CONNECT_TIMEOUT, connected_workers.recv()).await.ok().flatten();
+            let missing = CoordinatorError::MissingWorkers { have, count };
+            worker_pool.message_senders.push(connected.ok_or(missing)?);
         }
         Ok(worker_pool)
     }
@@ -170,19 +166,14 @@ impl WorkerPool {
     pub(super) async fn next_report(
         &mut self,
     ) -> Result<(usize, worker_message::Message), CoordinatorError> {
-        match self.reports.recv().await {
-            Some((
-                worker,
-                WorkerMessage { message: Some(worker_message::Message::Error(reason)) },
-            )) => Err(CoordinatorError::Worker { worker, reason }),
-            Some((worker, WorkerMessage { message: Some(message) })) => Ok((worker, message)),
-            Some((worker, WorkerMessage { message: None })) => {
-                Err(CoordinatorError::Worker { worker, reason: "sent an unknown message".into() })
-            }
-            None => Err(CoordinatorError::Worker {
-                worker: 0,
-                reason: "all workers have disconnected".into(),
-            }),
+        let failure = |worker, reason: String| CoordinatorError::Worker { worker, reason };
+        let Some((worker, report)) = self.reports.recv().await else {
+            return Err(failure(0, "all workers have disconnected".into()));
+        };
+        match report.message {
+            Some(worker_message::Message::Error(reason)) => Err(failure(worker, reason)),
+            Some(message) => Ok((worker, message)),
+            None => Err(failure(worker, "sent an unknown message".into())),
         }
     }
 
@@ -199,22 +190,6 @@ impl WorkerPool {
                 let _ = child.start_kill();
             }
         }
-    }
-}
-
-#[cfg(test)]
-impl WorkerPool {
-    /// A pool without workers. The test sends their reports.
-    pub(super) fn without_workers() -> (Self, mpsc::Sender<(usize, WorkerMessage)>) {
-        let (report_sender, reports) = mpsc::channel(MAX_QUEUED_REPORTS);
-        let worker_pool = Self {
-            message_senders: Vec::new(),
-            reports,
-            in_process_worker: None,
-            child_processes: Vec::new(),
-            grpc_server: None,
-        };
-        (worker_pool, report_sender)
     }
 }
 
@@ -293,12 +268,12 @@ impl Coordinator for CoordinatorService {
             // Fails only when the coordinator has ended.
             let _ = reports.send((worker, WorkerMessage { message })).await;
         });
-        let message_stream =
-            stream::unfold(message_receiver, async |mut received: mpsc::Receiver<_>| {
-                received.recv().await.map(|message| (Ok(message), received))
-            });
-        Ok(Response::new(message_stream.boxed()))
+        Ok(Response::new(receiver_to_stream(message_receiver).map(Ok).boxed()))
     }
+}
+
+fn receiver_to_stream<T: Send + 'static>(mut receiver: mpsc::Receiver<T>) -> BoxStream<'static, T> {
+    stream::poll_fn(move |cx| receiver.poll_recv(cx)).boxed()
 }
 
 fn check_worker_hello(hello: &WorkerHello) -> Result<(), Status> {
@@ -326,19 +301,15 @@ pub async fn run_worker_process(coordinator_url: String) -> Result<(), Coordinat
             .map_err(|e| CoordinatorError::CoordinatorUnreachable(e.to_string()))?
             .max_decoding_message_size(64 << 20);
     let (reports, report_receiver) = mpsc::channel(MAX_QUEUED_REPORTS);
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let hello = WorkerHello {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         pid: std::process::id(),
-        clock_unix_us: u64::try_from(now.as_micros()).unwrap_or_default(),
+        clock_unix_us: time_to_unix_micros(SystemTime::now()),
     };
     let message = Some(worker_message::Message::Hello(hello));
     // Cannot fail: the queue is new.
     let _ = reports.send(WorkerMessage { message }).await;
-    let report_stream =
-        stream::unfold(report_receiver, async |mut report_stream: mpsc::Receiver<_>| {
-            report_stream.recv().await.map(|report| (report, report_stream))
-        });
+    let report_stream = receiver_to_stream(report_receiver);
     let unreachable =
         |status: Status| CoordinatorError::CoordinatorUnreachable(status.message().to_owned());
     let mut coordinator_messages =

@@ -1,8 +1,6 @@
 //! Calculates how long after a fault the message delivery was back to normal, from the messages
 //! delivered in each second. The same input always gives the same result.
 
-use std::fmt;
-
 /// Normal delivery is the median of this many seconds before the fault. The median ignores bursts
 /// after an earlier fault.
 const BASELINE_S: f64 = 10.0;
@@ -16,51 +14,6 @@ const RECOVERED_SHARE: f64 = 0.8;
 const MIN_RECOVERED_S: f64 = 3.0;
 /// Tolerance, because measured intervals are never exactly one second long.
 const INTERVAL_TOLERANCE_S: f64 = 0.25;
-
-/// How long message delivery was disturbed.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub enum DeliveryRecovery {
-    /// Seconds from the fault; 0 when it had no visible effect.
-    AfterSeconds(f64),
-    /// Delivery was disturbed until the end of the run.
-    Never,
-    Unmeasured(UnmeasuredRecoveryReason),
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnmeasuredRecoveryReason {
-    /// Less than 3 s of the run came before the fault.
-    FaultTooEarly,
-    /// Fewer than 5 messages a second before the fault.
-    TooFewMessages,
-}
-
-impl DeliveryRecovery {
-    /// Seconds from the fault, if delivery recovered.
-    pub fn recovery_seconds(self) -> Option<f64> {
-        match self {
-            Self::AfterSeconds(seconds) => Some(seconds),
-            Self::Never | Self::Unmeasured(_) => None,
-        }
-    }
-}
-
-impl fmt::Display for DeliveryRecovery {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::AfterSeconds(seconds) => write!(f, "delivery recovered after {seconds:.1} s"),
-            Self::Never => f.write_str("delivery did not recover before the end"),
-            Self::Unmeasured(UnmeasuredRecoveryReason::FaultTooEarly) => write!(
-                f,
-                "recovery not measured: the run began less than {MIN_BASELINE_S} s before the fault"
-            ),
-            Self::Unmeasured(UnmeasuredRecoveryReason::TooFewMessages) => write!(
-                f,
-                "recovery not measured: fewer than {MIN_BASELINE_PER_S} messages/s before the fault"
-            ),
-        }
-    }
-}
 
 #[derive(Debug, Clone, Copy)]
 struct CountedInterval {
@@ -82,7 +35,10 @@ impl CountedInterval {
 /// Delivery has recovered at the start of the first 3 s in which every second had at least 80 % of
 /// the median of the 10 s before the fault. `delivered_by_second` contains the end of each interval
 /// and the number of messages delivered in it, in order. Intervals are about one second long.
-pub fn measure_recovery(delivered_by_second: &[(f64, u64)], fault_s: f64) -> DeliveryRecovery {
+///
+/// Returns the seconds from the fault, or 0 when it had no visible effect. Returns `None` when
+/// delivery did not recover, or when too little was delivered before the fault to tell.
+pub fn measure_recovery(delivered_by_second: &[(f64, u64)], fault_s: f64) -> Option<f64> {
     let intervals = counts_to_intervals(delivered_by_second);
     let intervals_before_fault = intervals.iter().filter(|i| {
         i.end_s <= fault_s + INTERVAL_TOLERANCE_S
@@ -94,12 +50,12 @@ pub fn measure_recovery(delivered_by_second: &[(f64, u64)], fault_s: f64) -> Del
         rates.push(interval.rate_per_s());
     }
     if length_s < MIN_BASELINE_S - INTERVAL_TOLERANCE_S {
-        return DeliveryRecovery::Unmeasured(UnmeasuredRecoveryReason::FaultTooEarly);
+        return None;
     }
     rates.sort_unstable_by(f64::total_cmp);
     let median = rates[rates.len() / 2];
     if median < MIN_BASELINE_PER_S {
-        return DeliveryRecovery::Unmeasured(UnmeasuredRecoveryReason::TooFewMessages);
+        return None;
     }
     // Start of the normal seconds that reach up to this interval.
     let mut normal_since: Option<f64> = None;
@@ -110,10 +66,10 @@ pub fn measure_recovery(delivered_by_second: &[(f64, u64)], fault_s: f64) -> Del
         }
         let recovered_since = *normal_since.get_or_insert(interval.begin_s);
         if interval.end_s - recovered_since >= MIN_RECOVERED_S - INTERVAL_TOLERANCE_S {
-            return DeliveryRecovery::AfterSeconds((recovered_since - fault_s).max(0.0));
+            return Some((recovered_since - fault_s).max(0.0));
         }
     }
-    DeliveryRecovery::Never
+    None
 }
 
 /// The highest rate in any interval between the fault and `until_s` (the next fault or the end),
@@ -152,36 +108,24 @@ mod tests {
     #[test]
     fn recovery_starts_with_three_normal_seconds() {
         let series = one_second_intervals(&[100, 100, 100, 100, 0, 0, 90, 20, 300, 80, 80, 80]);
-        assert_eq!(measure_recovery(&series, 4.0), DeliveryRecovery::AfterSeconds(4.0));
+        assert_eq!(measure_recovery(&series, 4.0), Some(4.0));
         // The fault is in the middle of a second that was already disturbed.
-        assert_eq!(measure_recovery(&series, 4.5), DeliveryRecovery::AfterSeconds(3.5));
+        assert_eq!(measure_recovery(&series, 4.5), Some(3.5));
     }
 
     #[test]
     fn fewer_than_three_normal_seconds_are_no_recovery() {
         let series = one_second_intervals(&[100, 100, 100, 0, 0, 100, 100]);
-        assert_eq!(measure_recovery(&series, 3.0), DeliveryRecovery::Never);
-        assert_eq!(
-            measure_recovery(&one_second_intervals(&[100, 100, 100]), 3.0),
-            DeliveryRecovery::Never
-        );
+        assert_eq!(measure_recovery(&series, 3.0), None);
+        assert_eq!(measure_recovery(&one_second_intervals(&[100, 100, 100]), 3.0), None);
     }
 
     #[test]
     fn early_faults_and_few_messages_are_not_measured() {
         let series = one_second_intervals(&[100; 10]);
-        assert_eq!(
-            measure_recovery(&series, 2.0),
-            DeliveryRecovery::Unmeasured(UnmeasuredRecoveryReason::FaultTooEarly)
-        );
-        assert_eq!(
-            measure_recovery(&[], 20.0),
-            DeliveryRecovery::Unmeasured(UnmeasuredRecoveryReason::FaultTooEarly)
-        );
-        let quiet = measure_recovery(&one_second_intervals(&[4; 20]), 10.0);
-        assert_eq!(quiet, DeliveryRecovery::Unmeasured(UnmeasuredRecoveryReason::TooFewMessages));
-        assert_eq!(quiet.recovery_seconds(), None);
-        assert!(quiet.to_string().contains("fewer than 5 messages/s"));
+        assert_eq!(measure_recovery(&series, 2.0), None);
+        assert_eq!(measure_recovery(&[], 20.0), None);
+        assert_eq!(measure_recovery(&one_second_intervals(&[4; 20]), 10.0), None);
     }
 
     #[test]
@@ -190,16 +134,13 @@ mod tests {
         let mut counts = vec![1; 50];
         counts.extend([100; 10]);
         counts.extend([70, 70, 70, 90, 90, 90]);
-        assert_eq!(
-            measure_recovery(&one_second_intervals(&counts), 60.0),
-            DeliveryRecovery::AfterSeconds(3.0)
-        );
+        assert_eq!(measure_recovery(&one_second_intervals(&counts), 60.0), Some(3.0));
     }
 
     #[test]
     fn burst_after_an_earlier_fault_is_ignored() {
         let series = one_second_intervals(&[80, 80, 80, 80, 0, 0, 300, 240, 80, 80, 0, 80, 80, 80]);
-        assert_eq!(measure_recovery(&series, 10.0), DeliveryRecovery::AfterSeconds(1.0));
+        assert_eq!(measure_recovery(&series, 10.0), Some(1.0));
     }
 
     #[test]
@@ -229,7 +170,7 @@ mod tests {
                 .zip(&delays)
                 .map(|((end, count), late)| (end + late, count))
                 .collect();
-            let found = measure_recovery(&series, seconds_before as f64).recovery_seconds();
+            let found = measure_recovery(&series, seconds_before as f64);
             prop_assert!(found.is_some_and(|s| (s - outage_seconds as f64).abs() < 0.11), "{found:?}");
         }
 
@@ -239,7 +180,7 @@ mod tests {
             fault in 0.0..100.0_f64,
         ) {
             let last = series.iter().map(|(end, _)| *end).fold(0.0, f64::max);
-            if let DeliveryRecovery::AfterSeconds(seconds) = measure_recovery(&series, fault) {
+            if let Some(seconds) = measure_recovery(&series, fault) {
                 prop_assert!(seconds >= 0.0 && fault + seconds <= last);
             }
         }

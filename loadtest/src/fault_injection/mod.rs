@@ -5,9 +5,7 @@
 mod command_output;
 mod delivery_recovery;
 
-pub use delivery_recovery::{
-    DeliveryRecovery, UnmeasuredRecoveryReason, measure_recovery, peak_rate_after_fault,
-};
+pub use delivery_recovery::{measure_recovery, peak_rate_after_fault};
 
 use crate::results::FaultResult;
 use command_output::CommandOutput;
@@ -135,7 +133,7 @@ impl PlannedFault {
     pub fn build_fault_result(
         &self,
         command_result: &FaultCommandResult,
-        recovery: DeliveryRecovery,
+        recovery_s: Option<f64>,
         reconnect_peak_per_s: u64,
     ) -> FaultResult {
         FaultResult {
@@ -147,7 +145,7 @@ impl PlannedFault {
                 FaultCommandEnd::Exited(status) => Some(status),
                 FaultCommandEnd::Signalled(_) | FaultCommandEnd::TimedOut => None,
             },
-            recovery_s: recovery.recovery_seconds(),
+            recovery_s,
             reconnect_peak_per_s,
         }
     }

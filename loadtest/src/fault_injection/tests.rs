@@ -79,7 +79,7 @@ async fn timeout_kills_command_and_its_children() {
     if !command_result.output.is_empty() {
         wait_for_process_end(&command_result.output).await;
     }
-    let result = slow.build_fault_result(&command_result, DeliveryRecovery::Never, 7);
+    let result = slow.build_fault_result(&command_result, None, 7);
     assert_eq!((result.exit_status, result.recovery_s, result.at_s), (None, None, 30.0));
 }
 

@@ -116,8 +116,8 @@ mod tests {
     use crate::scenario::ValueDistribution;
     use proptest::prelude::*;
 
-    fn conversation_settings() -> ConversationSettings {
-        ConversationSettings {
+    fn sample_script(seed: u64, number: u32) -> ConversationScript {
+        let settings = ConversationSettings {
             pace: MessagePace::Scripted {
                 messages: ValueDistribution::LogNormal { median: 6.0, sigma: 0.6, max: 40.0 },
                 think_seconds: ValueDistribution::LogNormal { median: 5.0, sigma: 0.8, max: 60.0 },
@@ -130,14 +130,16 @@ mod tests {
             transfer_share: 0.2,
             closed_by_visitor_share: 0.4,
             rating_share: 0.5,
-        }
+        };
+        let random = ReproducibleRandom::for_purpose(seed, "script", number);
+        ConversationScript::generate_script(&settings, random)
     }
 
     proptest! {
         #[test]
         fn messages_are_sorted_and_depend_only_on_the_seed(seed: u64, n: u32) {
-            let script = ConversationScript::generate_script(&conversation_settings(), ReproducibleRandom::for_purpose(seed, "script", n));
-            prop_assert_eq!(&script, &ConversationScript::generate_script(&conversation_settings(), ReproducibleRandom::for_purpose(seed, "script", n)));
+            let script = sample_script(seed, n);
+            prop_assert_eq!(&script, &sample_script(seed, n));
             prop_assert!(script.messages.is_sorted_by_key(|message| message.send_at));
             prop_assert!(script.messages.len() < 40);
             let ending = script.ending.unwrap();
@@ -149,14 +151,7 @@ mod tests {
 
     #[test]
     fn many_scripts_keep_the_configured_shares() {
-        let scripts: Vec<_> = (0..4_000)
-            .map(|n| {
-                ConversationScript::generate_script(
-                    &conversation_settings(),
-                    ReproducibleRandom::for_purpose(1, "script", n),
-                )
-            })
-            .collect();
+        let scripts: Vec<_> = (0..4_000).map(|n| sample_script(1, n)).collect();
         let share_of_scripts = |condition: &dyn Fn(&ConversationScript) -> bool| {
             scripts.iter().filter(|s| condition(s)).count() as f64 / scripts.len() as f64
         };

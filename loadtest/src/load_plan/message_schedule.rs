@@ -1,6 +1,6 @@
 //! Message times of one side of a conversation that sends at a rate.
 
-use super::{ReproducibleRandom, interval_to_next_message};
+use super::ReproducibleRandom;
 use crate::scenario::ArrivalPattern;
 use std::time::Duration;
 
@@ -37,8 +37,10 @@ impl Iterator for MessageSchedule {
 
     fn next(&mut self) -> Option<Duration> {
         let message_at = self.next_message_at;
-        self.next_message_at +=
-            interval_to_next_message(self.arrivals, self.mean_interval, &mut self.random);
+        self.next_message_at += match self.arrivals {
+            ArrivalPattern::Even => self.mean_interval,
+            ArrivalPattern::Poisson => self.mean_interval.mul_f64(self.random.draw_exponential()),
+        };
         Some(message_at)
     }
 }

@@ -11,7 +11,8 @@ pub use conversation_script::{ConversationScript, ScriptedEnding, ScriptedMessag
 pub use message_schedule::MessageSchedule;
 pub use random::ReproducibleRandom;
 
-use crate::scenario::{ArrivalPattern, LoadLevel, LoadPhase, MessagePace, Scenario};
+use crate::message_payload::ChatSide;
+use crate::scenario::{LoadLevel, LoadPhase, MessagePace, Scenario};
 use arrival_planning::{plan_arrival_times, plan_connection_periods};
 use std::time::Duration;
 
@@ -101,7 +102,7 @@ impl LoadPlan {
     pub fn message_schedule_of_side(
         scenario: &Scenario,
         conversation_number: u32,
-        side: crate::message_payload::ChatSide,
+        side: ChatSide,
     ) -> Option<MessageSchedule> {
         let MessagePace::Rate { per_second, pattern: arrivals } = scenario.load.conversation.pace
         else {
@@ -111,7 +112,7 @@ impl LoadPlan {
             ReproducibleRandom::for_purpose(scenario.seed, side.as_str(), conversation_number);
         // Each side sends half of the messages. With even intervals the sides alternate.
         let mean_interval = Duration::from_secs_f64(2.0 / per_second);
-        let offset = if side == crate::message_payload::ChatSide::Agent { 0.5 } else { 0.0 };
+        let offset = if side == ChatSide::Agent { 0.5 } else { 0.0 };
         Some(MessageSchedule::new(arrivals, mean_interval, offset, random))
     }
 
@@ -149,16 +150,4 @@ fn phase_connection_churn(phase_with_start: (u32, &LoadPhase)) -> Option<Connect
     let mean_connection_lifetime =
         Duration::from_secs_f64(phase_with_start.1.mean_connection_seconds?);
     Some(ConnectionChurn { period: phase_time_range(phase_with_start), mean_connection_lifetime })
-}
-
-/// The time to the next message: constant or random.
-fn interval_to_next_message(
-    arrivals: ArrivalPattern,
-    mean_interval: Duration,
-    random: &mut ReproducibleRandom,
-) -> Duration {
-    match arrivals {
-        ArrivalPattern::Even => mean_interval,
-        ArrivalPattern::Poisson => mean_interval.mul_f64(random.draw_exponential()),
-    }
 }

@@ -1,8 +1,7 @@
 //! Random numbers that depend only on the seed and their purpose.
 
 use rand::rngs::StdRng;
-use rand::{Rng, RngExt as _, SeedableRng as _};
-use std::convert::Infallible;
+use rand::{RngExt as _, SeedableRng as _};
 
 #[derive(Debug)]
 pub struct ReproducibleRandom(StdRng);
@@ -33,22 +32,5 @@ impl ReproducibleRandom {
     /// Evenly distributed in 0–1.
     pub fn draw_uniform(&mut self) -> f64 {
         self.0.random()
-    }
-}
-
-impl rand::TryRng for ReproducibleRandom {
-    type Error = Infallible;
-
-    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
-        Ok(self.0.next_u32())
-    }
-
-    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
-        Ok(self.0.next_u64())
-    }
-
-    fn try_fill_bytes(&mut self, to: &mut [u8]) -> Result<(), Infallible> {
-        self.0.fill_bytes(to);
-        Ok(())
     }
 }

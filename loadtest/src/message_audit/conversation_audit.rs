@@ -59,6 +59,7 @@ impl ConversationAudit {
     pub fn check_received_messages(&self, findings: &mut AuditFindings) {
         for (participant_role, covers_whole_conversation, received) in &self.received_by_participant
         {
+            let observation = format!("received by the {participant_role}");
             let own_side = match participant_role.as_str() {
                 "visitor" => Some(ChatSide::Visitor),
                 "agent" => Some(ChatSide::Agent),
@@ -71,7 +72,6 @@ impl ConversationAudit {
                 let nothing_received = ReceivedMessages::default();
                 let received = received.get(sender).unwrap_or(&nothing_received);
                 let report_missing = *covers_whole_conversation;
-                let observation = format!("received by the {participant_role}");
                 self.compare_sent_and_received(
                     *sender,
                     sent,
@@ -81,18 +81,7 @@ impl ConversationAudit {
                     findings,
                 );
             }
-            for (sender, received) in
-                received.iter().filter(|(s, _)| !self.sent_messages.contains_key(s))
-            {
-                let number = received.numbers.largest();
-                let detail = format!("never sent, but received by the {participant_role}");
-                findings.record_violation(self.build_violation_details(
-                    AuditViolation::UnknownMessage,
-                    *sender,
-                    number,
-                    detail,
-                ));
-            }
+            self.report_unknown_senders(received.iter(), &observation, findings);
         }
     }
 
@@ -113,21 +102,29 @@ impl ConversationAudit {
                 && *seq_checksum != sent.seq_checksum
             {
                 let detail = "stored with another seq than acknowledged".to_owned();
-                findings.record_violation(ViolationDetails {
-                    message_number: None,
-                    ..self.build_violation_details(AuditViolation::WrongSeq, *sender, 0, detail)
-                });
+                let details =
+                    self.details_of_sender(AuditViolation::WrongSeq, *sender, None, detail);
+                findings.record_violation(details);
             }
         }
-        for (sender, (received, _)) in
-            stored_messages.iter().filter(|(s, _)| !self.sent_messages.contains_key(s))
-        {
-            let detail = "never sent, but stored".to_owned();
-            let number = received.numbers.largest();
-            findings.record_violation(self.build_violation_details(
-                AuditViolation::UnknownMessage,
+        let stored = stored_messages.iter().map(|(sender, (received, _))| (sender, received));
+        self.report_unknown_senders(stored, "stored", findings);
+    }
+
+    fn report_unknown_senders<'a>(
+        &self,
+        received: impl Iterator<Item = (&'a MessageSender, &'a ReceivedMessages)>,
+        observation: &str,
+        findings: &mut AuditFindings,
+    ) {
+        for (sender, received) in received.filter(|(s, _)| !self.sent_messages.contains_key(s)) {
+            let (number, detail) =
+                (received.numbers.largest(), format!("never sent, but {observation}"));
+            let unknown = AuditViolation::UnknownMessage;
+            findings.record_violation(self.details_of_sender(
+                unknown,
                 *sender,
-                number,
+                Some(number),
                 detail,
             ));
         }
@@ -143,17 +140,15 @@ impl ConversationAudit {
         observation: &str,
         findings: &mut AuditFindings,
     ) {
+        let details = |violation, number, detail| {
+            self.details_of_sender(violation, sender, Some(number), detail)
+        };
         if report_missing {
             let (missing, unnumbered_missing) =
                 sent.acknowledged_numbers.numbers_missing_in(&received.numbers);
             for number in missing {
                 let detail = format!("acknowledged, but not {observation}");
-                findings.record_violation(self.build_violation_details(
-                    AuditViolation::Lost,
-                    sender,
-                    number,
-                    detail,
-                ));
+                findings.record_violation(details(AuditViolation::Lost, number, detail));
             }
             // The numbers of these messages are no longer known. Each is lost unless it was never
             // acknowledged.
@@ -163,41 +158,25 @@ impl ConversationAudit {
             received.late_numbers.iter().filter(|number| !sent.resent_numbers.contains(number))
         {
             let detail = format!("{observation} after a later message");
-            findings.record_violation(self.build_violation_details(
-                AuditViolation::Reordered,
-                sender,
-                *number,
-                detail,
-            ));
+            findings.record_violation(details(AuditViolation::Reordered, *number, detail));
         }
         findings.add_violation_count(AuditViolation::Reordered, received.unlisted_late_count);
         if received.numbers.largest() > sent.last_number {
             let number = received.numbers.largest();
             let detail = format!("never sent, but {observation}");
-            findings.record_violation(self.build_violation_details(
-                AuditViolation::UnknownMessage,
-                sender,
-                number,
-                detail,
-            ));
+            findings.record_violation(details(AuditViolation::UnknownMessage, number, detail));
         }
     }
 
-    fn build_violation_details(
+    fn details_of_sender(
         &self,
         violation: AuditViolation,
         sender: MessageSender,
-        number: u32,
+        message_number: Option<u32>,
         detail: String,
     ) -> ViolationDetails {
-        ViolationDetails {
-            violation,
-            conversation_or_agent_id: self.conversation_id.clone(),
-            sender: Some(sender.side.as_str().to_owned()),
-            message_number: Some(number),
-            seq: None,
-            detail,
-        }
+        let details = ViolationDetails::new(violation, &self.conversation_id, detail);
+        ViolationDetails { sender: Some(sender.side.to_string()), message_number, ..details }
     }
 }
 
@@ -248,82 +227,47 @@ mod tests {
         sent
     }
 
-    fn audit_received_messages(audit: &ConversationAudit) -> AuditFindings {
+    /// The kinds and message numbers of the violations when the agent receives these messages.
+    fn violations(
+        sent: SentMessages,
+        numbers: &[u32],
+        covers_whole_conversation: bool,
+    ) -> Vec<(AuditViolation, Option<u32>)> {
         let mut findings = AuditFindings::default();
-        audit.check_received_messages(&mut findings);
+        conversation_audit(sent, numbers, covers_whole_conversation)
+            .check_received_messages(&mut findings);
+        assert_eq!(findings.total_violations(), findings.first_violations.len() as u64);
         findings
+            .first_violations
+            .iter()
+            .map(|found| (found.violation, found.message_number))
+            .collect()
     }
 
     #[test]
     fn complete_receipt_has_no_violations() {
-        assert_eq!(
-            audit_received_messages(&conversation_audit(
-                three_acknowledged_messages(),
-                &[1, 2, 3],
-                true
-            ))
-            .total_violations(),
-            0
-        );
+        assert_eq!(violations(three_acknowledged_messages(), &[1, 2, 3], true), []);
     }
 
     #[test]
     fn missing_messages_are_reported_as_lost() {
         for lost in 1..=3 {
             let numbers: Vec<u32> = (1..=3).filter(|n| *n != lost).collect();
-            let findings = audit_received_messages(&conversation_audit(
-                three_acknowledged_messages(),
-                &numbers,
-                true,
-            ));
-            assert_eq!(
-                (findings.violation_count(AuditViolation::Lost), findings.total_violations()),
-                (1, 1)
-            );
-            assert_eq!(findings.first_violations[0].message_number, Some(lost));
-            let partial = audit_received_messages(&conversation_audit(
-                three_acknowledged_messages(),
-                &numbers,
-                false,
-            ));
-            assert_eq!(
-                partial.total_violations(),
-                0,
-                "nobody must receive messages before joining"
-            );
+            let found = violations(three_acknowledged_messages(), &numbers, true);
+            assert_eq!(found, [(AuditViolation::Lost, Some(lost))]);
+            let partial = violations(three_acknowledged_messages(), &numbers, false);
+            assert_eq!(partial, [], "nobody must receive messages before joining");
         }
     }
 
     #[test]
     fn reordered_and_unknown_messages_are_violations() {
-        let swapped = audit_received_messages(&conversation_audit(
-            three_acknowledged_messages(),
-            &[1, 3, 2],
-            true,
-        ));
-        assert_eq!(
-            (swapped.violation_count(AuditViolation::Reordered), swapped.total_violations()),
-            (1, 1)
-        );
-        assert_eq!(swapped.first_violations[0].message_number, Some(2));
+        let swapped = violations(three_acknowledged_messages(), &[1, 3, 2], true);
+        assert_eq!(swapped, [(AuditViolation::Reordered, Some(2))]);
         let resent = SentMessages { resent_numbers: [2].into(), ..three_acknowledged_messages() };
-        assert_eq!(
-            audit_received_messages(&conversation_audit(resent, &[1, 3, 2], true))
-                .total_violations(),
-            0
-        );
-        let with_unknown_message = audit_received_messages(&conversation_audit(
-            three_acknowledged_messages(),
-            &[1, 2, 3, 4],
-            true,
-        ));
-        assert_eq!(
-            (
-                with_unknown_message.violation_count(AuditViolation::UnknownMessage),
-                with_unknown_message.total_violations()
-            ),
-            (1, 1)
-        );
+        assert_eq!(violations(resent, &[1, 3, 2], true), []);
+        let unknown = violations(three_acknowledged_messages(), &[1, 2, 3, 4], true);
+        assert_eq!(unknown, [(AuditViolation::UnknownMessage, Some(4))]);
     }
 
     #[test]

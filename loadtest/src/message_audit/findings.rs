@@ -15,10 +15,8 @@ pub struct AuditFindings {
 
 impl AuditFindings {
     pub fn record_violation(&mut self, details: ViolationDetails) {
-        *self.violation_counts.entry(details.violation).or_default() += 1;
-        if self.first_violations.len() < MAX_DETAILED_VIOLATIONS {
-            self.first_violations.push(details);
-        }
+        self.add_violation_count(details.violation, 1);
+        self.keep_violation_details(details);
     }
 
     /// Counts violations whose details are not known.
@@ -67,13 +65,9 @@ impl AuditFindings {
             EventOrderViolation::Gap { seq, .. }
             | EventOrderViolation::InconsistentPrevious { seq, .. } => (AuditViolation::Gap, seq),
         };
-        self.record_violation(ViolationDetails {
-            violation,
-            conversation_or_agent_id: conversation_id.to_owned(),
-            sender: None,
-            message_number: None,
-            seq: Some(seq),
-            detail: format!("{order_violation} (received by the {participant_role})"),
-        });
+        let detail = format!("{order_violation} (received by the {participant_role})");
+        self.record_violation(
+            ViolationDetails::new(violation, conversation_id, detail).at_seq(seq),
+        );
     }
 }

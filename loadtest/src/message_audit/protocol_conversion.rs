@@ -6,10 +6,6 @@ use super::{
 use crate::message_payload::{ChatSide, MessageSender};
 use crate::worker_protocol;
 
-fn encode_message_sender(sender: MessageSender) -> u32 {
-    u32::from(sender.assignment_number) << 1 | u32::from(sender.side == ChatSide::Agent)
-}
-
 fn decode_message_sender(code: u32) -> MessageSender {
     let side = if code & 1 == 1 { ChatSide::Agent } else { ChatSide::Visitor };
     // The assignment number was encoded from 16 bits.
@@ -42,7 +38,7 @@ impl From<ParticipantRecord> for worker_protocol::ParticipantRecord {
     fn from(record: ParticipantRecord) -> Self {
         let sent_messages =
             record.sent_messages.iter().map(|(sender, sent)| worker_protocol::SentMessages {
-                sender: encode_message_sender(*sender),
+                sender: sender.to_code(),
                 last_number: sent.last_number,
                 acknowledged_numbers: Some((&sent.acknowledged_numbers).into()),
                 seq_checksum: sent.seq_checksum.0,
@@ -50,7 +46,7 @@ impl From<ParticipantRecord> for worker_protocol::ParticipantRecord {
             });
         let received = record.received_messages.iter().map(|(sender, received)| {
             worker_protocol::ReceivedMessages {
-                sender: encode_message_sender(*sender),
+                sender: sender.to_code(),
                 numbers: Some((&received.numbers).into()),
                 late_numbers: received.late_numbers.clone(),
                 unlisted_late_count: received.unlisted_late_count,
@@ -79,16 +75,12 @@ impl From<worker_protocol::ParticipantRecord> for ParticipantRecord {
             (decode_message_sender(sent_messages.sender), sent)
         });
         let received = record.received_messages.into_iter().map(|received| {
-            let numbers = received.numbers.unwrap_or_default().into();
-            let late_beyond = received.unlisted_late_count;
-            (
-                decode_message_sender(received.sender),
-                ReceivedMessages {
-                    numbers,
-                    late_numbers: received.late_numbers,
-                    unlisted_late_count: late_beyond,
-                },
-            )
+            let messages = ReceivedMessages {
+                numbers: received.numbers.unwrap_or_default().into(),
+                late_numbers: received.late_numbers,
+                unlisted_late_count: received.unlisted_late_count,
+            };
+            (decode_message_sender(received.sender), messages)
         });
         Self {
             conversation_number: record.conversation_number,

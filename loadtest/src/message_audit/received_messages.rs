@@ -59,23 +59,18 @@ impl ReceivedMessageAuditor {
     ) -> Option<MessagePayload> {
         let decoded =
             MessagePayload::decode_text(text).filter(|payload| payload.run_id == self.run_id);
+        let mut report = |violation, detail: &str| {
+            let detail = format!("{detail} (received by the {})", self.participant_role);
+            let details = ViolationDetails::new(violation, &self.conversation_id, detail);
+            findings.record_violation(details.of_message(decoded).at_seq(seq));
+        };
         let Some(payload) = decoded else {
-            findings.record_violation(self.build_violation_details(
-                AuditViolation::UnknownMessage,
-                None,
-                seq,
-                "damaged, or not sent in this run",
-            ));
+            report(AuditViolation::UnknownMessage, "damaged, or not sent in this run");
             return None;
         };
         if payload.conversation_number != self.conversation_number {
             let detail = format!("belongs to conversation number {}", payload.conversation_number);
-            findings.record_violation(self.build_violation_details(
-                AuditViolation::Misrouted,
-                Some(payload),
-                seq,
-                &detail,
-            ));
+            report(AuditViolation::Misrouted, &detail);
             return None;
         }
         if self.own_side == Some(payload.sender.side) {
@@ -84,12 +79,7 @@ impl ReceivedMessageAuditor {
         let received = self.received_messages.entry(payload.sender).or_default();
         let is_late = payload.message_number < received.numbers.largest();
         if !received.numbers.insert(payload.message_number) {
-            findings.record_violation(self.build_violation_details(
-                AuditViolation::Duplicated,
-                Some(payload),
-                seq,
-                "repeated",
-            ));
+            report(AuditViolation::Duplicated, "repeated");
             return None;
         }
         if is_late && received.late_numbers.len() < MAX_REMEMBERED_LATE_MESSAGES {
@@ -98,23 +88,6 @@ impl ReceivedMessageAuditor {
             received.unlisted_late_count += 1;
         }
         Some(payload)
-    }
-
-    fn build_violation_details(
-        &self,
-        violation: AuditViolation,
-        payload: Option<MessagePayload>,
-        seq: u32,
-        detail: &str,
-    ) -> ViolationDetails {
-        ViolationDetails {
-            violation,
-            conversation_or_agent_id: self.conversation_id.clone(),
-            sender: payload.map(|payload| payload.sender.side.as_str().to_owned()),
-            message_number: payload.map(|payload| payload.message_number),
-            seq: Some(seq),
-            detail: format!("{detail} (received by the {})", self.participant_role),
-        }
     }
 
     /// Messages received from all senders of one side.
@@ -129,18 +102,17 @@ impl ReceivedMessageAuditor {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
-    use std::time::Duration;
 
-    fn message_text(conversation: u32, number: u32) -> String {
+    pub(crate) fn message_text(conversation: u32, number: u32) -> String {
         let sender = MessageSender::VISITOR;
         MessagePayload {
             run_id: 1,
             conversation_number: conversation,
             sender,
             message_number: number,
-            planned_at: Duration::ZERO,
+            planned_at: std::time::Duration::ZERO,
         }
         .encode_text(80)
     }

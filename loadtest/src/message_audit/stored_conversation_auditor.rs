@@ -79,12 +79,8 @@ impl<'a> StoredConversationAuditor<'a> {
         let decoded =
             MessagePayload::decode_text(text).filter(|payload| payload.run_id == self.run_id);
         let Some(payload) = decoded else {
-            return self.record_violation(
-                AuditViolation::UnknownMessage,
-                None,
-                seq,
-                "stored, but damaged or not sent in this run".into(),
-            );
+            let detail = "stored, but damaged or not sent in this run".to_owned();
+            return self.record_violation(AuditViolation::UnknownMessage, None, seq, detail);
         };
         if payload.conversation_number != self.conversation_number {
             let detail = format!(
@@ -94,22 +90,14 @@ impl<'a> StoredConversationAuditor<'a> {
             return self.record_violation(AuditViolation::Misrouted, Some(payload), seq, detail);
         }
         if event.audience() != Audience::Public {
-            self.record_violation(
-                AuditViolation::Leaked,
-                Some(payload),
-                seq,
-                "stored as an internal message".into(),
-            );
+            let detail = "stored as an internal message".to_owned();
+            self.record_violation(AuditViolation::Leaked, Some(payload), seq, detail);
         }
         let (stored, seq_checksum) = self.stored_messages.entry(payload.sender).or_default();
         let is_late = payload.message_number < stored.numbers.largest();
         if !stored.numbers.insert(payload.message_number) {
-            return self.record_violation(
-                AuditViolation::Duplicated,
-                Some(payload),
-                seq,
-                "stored twice".into(),
-            );
+            let detail = "stored twice".to_owned();
+            return self.record_violation(AuditViolation::Duplicated, Some(payload), seq, detail);
         }
         if is_late {
             stored.late_numbers.push(payload.message_number);
@@ -131,14 +119,9 @@ impl<'a> StoredConversationAuditor<'a> {
         seq: u32,
         detail: String,
     ) {
-        self.findings.record_violation(ViolationDetails {
-            violation,
-            conversation_or_agent_id: self.conversation_audit.conversation_id().to_owned(),
-            sender: payload.map(|payload| payload.sender.side.as_str().to_owned()),
-            message_number: payload.map(|payload| payload.message_number),
-            seq: Some(seq),
-            detail,
-        });
+        let details =
+            ViolationDetails::new(violation, self.conversation_audit.conversation_id(), detail);
+        self.findings.record_violation(details.of_message(payload).at_seq(seq));
     }
 
     /// Returns the violations and the number of messages.
@@ -151,9 +134,9 @@ impl<'a> StoredConversationAuditor<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::message_audit::received_messages::tests::message_text;
     use crate::message_audit::{ParticipantRecord, SentMessages};
     use frontdesk_proto::v1::{Assigned, Message, Participant, Released};
-    use std::time::Duration;
 
     fn three_message_audit() -> ConversationAudit {
         let mut sent = SentMessages { last_number: 3, ..SentMessages::default() };
@@ -172,16 +155,10 @@ mod tests {
         audit
     }
 
-    fn message_body(number: u32) -> Body {
-        let sender = MessageSender::VISITOR;
-        let payload = MessagePayload {
-            run_id: 9,
-            conversation_number: 4,
-            sender,
-            message_number: number,
-            planned_at: Duration::ZERO,
-        };
-        Body::Message(Message { text: payload.encode_text(64), ..Message::default() })
+    /// The visitor's messages with these numbers, followed by other events.
+    fn messages_then(numbers: &[u32], others: &[Body]) -> Vec<Body> {
+        let message = |n: &u32| Message { text: message_text(4, *n), ..Message::default() };
+        numbers.iter().map(message).map(Body::Message).chain(others.iter().cloned()).collect()
     }
 
     fn assigned_body(id: &str) -> Body {
@@ -191,7 +168,7 @@ mod tests {
 
     fn audit_stored_events(bodies: Vec<Body>) -> AuditFindings {
         let audit = three_message_audit();
-        let mut auditor = StoredConversationAuditor::new(9, 4, &audit);
+        let mut auditor = StoredConversationAuditor::new(1, 4, &audit);
         for (n, body) in bodies.into_iter().enumerate() {
             let audience = Audience::Public.into();
             let seq = n as u32 + 1;
@@ -203,42 +180,23 @@ mod tests {
 
     #[test]
     fn correct_conversation_has_no_findings() {
-        let bodies = vec![message_body(1), message_body(2), message_body(3), assigned_body("a")];
+        let bodies = messages_then(&[1, 2, 3], &[assigned_body("a")]);
         assert_eq!(audit_stored_events(bodies), AuditFindings::default());
         let released = Body::Released(Released::default());
-        let bodies = vec![
-            message_body(1),
-            message_body(2),
-            message_body(3),
-            assigned_body("a"),
-            released,
-            assigned_body("b"),
-        ];
+        let bodies = messages_then(&[1, 2, 3], &[assigned_body("a"), released, assigned_body("b")]);
         assert_eq!(audit_stored_events(bodies), AuditFindings::default());
     }
 
     #[test]
     fn each_kind_of_violation_is_found() {
         for (bodies, violation) in [
-            (vec![message_body(1), message_body(2)], AuditViolation::Lost),
+            (messages_then(&[1, 2], &[]), AuditViolation::Lost),
+            (messages_then(&[1, 2, 3, 2], &[]), AuditViolation::Duplicated),
+            (messages_then(&[1, 3, 2], &[]), AuditViolation::Reordered),
+            (messages_then(&[2, 1, 3], &[]), AuditViolation::WrongSeq),
+            (messages_then(&[1, 2, 3, 4], &[]), AuditViolation::UnknownMessage),
             (
-                vec![message_body(1), message_body(2), message_body(3), message_body(2)],
-                AuditViolation::Duplicated,
-            ),
-            (vec![message_body(1), message_body(3), message_body(2)], AuditViolation::Reordered),
-            (vec![message_body(2), message_body(1), message_body(3)], AuditViolation::WrongSeq),
-            (
-                vec![message_body(1), message_body(2), message_body(3), message_body(4)],
-                AuditViolation::UnknownMessage,
-            ),
-            (
-                vec![
-                    message_body(1),
-                    message_body(2),
-                    message_body(3),
-                    assigned_body("a"),
-                    assigned_body("b"),
-                ],
+                messages_then(&[1, 2, 3], &[assigned_body("a"), assigned_body("b")]),
                 AuditViolation::TwoAgents,
             ),
         ] {

@@ -101,30 +101,16 @@ mod tests {
 
     #[test]
     fn too_few_or_unrelated_points_give_no_estimate() {
-        assert_eq!(fit_bytes_per_connection(&[]), None);
-        assert_eq!(
-            fit_bytes_per_connection(&[memory_point(0, 0), memory_point(100, 1_000)]),
-            None,
-            "two points"
-        );
-        let twice = [memory_point(0, 0), memory_point(100, 9), memory_point(100, 10)];
-        assert_eq!(
-            fit_bytes_per_connection(&twice),
-            None,
-            "only two different numbers of connections"
-        );
-        let flat = [memory_point(1_000, 0), memory_point(1_050, 9), memory_point(1_099, 10)];
-        assert_eq!(fit_bytes_per_connection(&flat), None, "less than a tenth apart");
-        let noise = [memory_point(0, 9), memory_point(500, 0), memory_point(1_000, 8)];
-        assert_eq!(fit_bytes_per_connection(&noise), None, "memory follows something else");
-        assert!(
-            fit_bytes_per_connection(&[
-                memory_point(900, 0),
-                memory_point(950, 9),
-                memory_point(1_000, 10)
-            ])
-            .is_some()
-        );
+        let fit = |points: &[(u64, u64)]| {
+            let points: Vec<_> = points.iter().map(|&(n, bytes)| memory_point(n, bytes)).collect();
+            fit_bytes_per_connection(&points)
+        };
+        assert_eq!(fit(&[]), None);
+        assert_eq!(fit(&[(0, 0), (100, 1_000)]), None, "two points");
+        assert_eq!(fit(&[(0, 0), (100, 9), (100, 10)]), None, "two numbers of connections");
+        assert_eq!(fit(&[(1_000, 0), (1_050, 9), (1_099, 10)]), None, "less than a tenth apart");
+        assert_eq!(fit(&[(0, 9), (500, 0), (1_000, 8)]), None, "memory follows something else");
+        assert!(fit(&[(900, 0), (950, 9), (1_000, 10)]).is_some());
     }
 
     proptest! {

@@ -8,7 +8,6 @@ use hyper::client::conn::http1;
 use hyper::header::{ACCEPT, CONNECTION, HOST};
 use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
-use std::fmt;
 use std::io;
 use std::str::FromStr;
 use std::time::Duration;
@@ -23,7 +22,8 @@ const MAX_METRICS_PAGE_BYTES: usize = 4 << 20;
 const CPU_SECONDS_METRIC: &str = "process_cpu_seconds_total";
 const RESIDENT_BYTES_METRIC: &str = "process_resident_memory_bytes";
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, derive_more::Display)]
+#[display("http://{host}:{port}{path}")]
 pub struct MetricsPage {
     host: String,
     port: u16,
@@ -62,12 +62,6 @@ impl FromStr for MetricsPage {
             port,
             path: if path == "/" { "/metrics".to_owned() } else { path.to_owned() },
         })
-    }
-}
-
-impl fmt::Display for MetricsPage {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "http://{}:{}{}", self.host, self.port, self.path)
     }
 }
 

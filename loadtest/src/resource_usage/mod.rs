@@ -12,13 +12,11 @@ pub use machine_info::read_machine_info;
 pub use memory_per_connection::{MemoryPerConnectionEstimator, fit_bytes_per_connection};
 pub use metrics_page::{MetricsPage, MetricsPageUrlError};
 pub use process_usage::{
-    process_tree_cpu_time, process_tree_resident_bytes, total_process_tree_cpu_time,
-    total_process_tree_resident_bytes,
+    process_tree_cpu_time, total_process_tree_cpu_time, total_process_tree_resident_bytes,
 };
 
 use futures::future::try_join_all;
 use std::io;
-use std::ops::Add;
 use std::time::Duration;
 
 /// Where the server's CPU time and memory are read.
@@ -38,17 +36,6 @@ pub struct ResourceUsage {
     /// CPU time since the processes started.
     pub cpu_time: Duration,
     pub resident_bytes: u64,
-}
-
-impl Add for ResourceUsage {
-    type Output = Self;
-
-    fn add(self, other: Self) -> Self {
-        Self {
-            cpu_time: self.cpu_time + other.cpu_time,
-            resident_bytes: self.resident_bytes + other.resident_bytes,
-        }
-    }
 }
 
 impl ResourceUsageSource {
@@ -73,7 +60,10 @@ impl ResourceUsageSource {
             Self::MetricsPages(pages) => {
                 let usages =
                     try_join_all(pages.iter().map(MetricsPage::read_resource_usage)).await?;
-                Ok(Some(usages.into_iter().fold(ResourceUsage::default(), Add::add)))
+                Ok(Some(ResourceUsage {
+                    cpu_time: usages.iter().map(|usage| usage.cpu_time).sum(),
+                    resident_bytes: usages.iter().map(|usage| usage.resident_bytes).sum(),
+                }))
             }
         }
     }
@@ -91,16 +81,11 @@ mod tests {
     #[tokio::test]
     async fn repeated_process_counts_once() {
         let own_pid = std::process::id();
-        let once = ResourceUsageSource::Processes(vec![own_pid])
-            .read_resource_usage()
-            .await
-            .unwrap()
-            .unwrap();
-        let twice = ResourceUsageSource::Processes(vec![own_pid, own_pid])
-            .read_resource_usage()
-            .await
-            .unwrap()
-            .unwrap();
+        let read = async |pids: Vec<u32>| {
+            ResourceUsageSource::Processes(pids).read_resource_usage().await.unwrap().unwrap()
+        };
+        let once = read(vec![own_pid]).await;
+        let twice = read(vec![own_pid, own_pid]).await;
         assert!(once.resident_bytes > 100_000);
         assert!(twice.resident_bytes < once.resident_bytes * 3 / 2);
         assert!(twice.cpu_time >= once.cpu_time);

@@ -17,35 +17,27 @@ pub fn process_tree_cpu_time(pid: u32) -> io::Result<Duration> {
 
 /// Total CPU time of several processes and their descendants. Each process counts once.
 pub fn total_process_tree_cpu_time(pids: &[u32]) -> io::Result<Duration> {
-    let mut ticks = 0;
-    for pid in process_tree_pids(pids)? {
-        match read_process_stat(pid) {
-            Ok(stat) => ticks += stat.cpu_ticks,
-            // The CPU time of a child that has just ended is already in its parent's sum.
-            Err(error) if pids.contains(&pid) => return Err(error),
-            Err(_) => {}
-        }
-    }
+    let ticks = sum_over_process_tree(pids, |pid| Ok(read_process_stat(pid)?.cpu_ticks))?;
     Ok(Duration::from_millis(ticks * 1_000 / TICKS_PER_SECOND))
-}
-
-/// Resident memory of a process and its descendants, in bytes.
-pub fn process_tree_resident_bytes(pid: u32) -> io::Result<u64> {
-    total_process_tree_resident_bytes(&[pid])
 }
 
 /// Resident memory of several processes and their descendants, in bytes. Each process counts once;
 /// shared memory counts for each process that uses it.
 pub fn total_process_tree_resident_bytes(pids: &[u32]) -> io::Result<u64> {
-    let mut bytes = 0;
+    sum_over_process_tree(pids, single_process_resident_bytes)
+}
+
+fn sum_over_process_tree(pids: &[u32], read: fn(u32) -> io::Result<u64>) -> io::Result<u64> {
+    let mut sum = 0;
     for pid in process_tree_pids(pids)? {
-        match single_process_resident_bytes(pid) {
-            Ok(process_bytes) => bytes += process_bytes,
+        match read(pid) {
+            Ok(value) => sum += value,
             Err(error) if pids.contains(&pid) => return Err(error),
+            // A child that has just ended has no memory, and its CPU time is in its parent's sum.
             Err(_) => {}
         }
     }
-    Ok(bytes)
+    Ok(sum)
 }
 
 fn single_process_resident_bytes(pid: u32) -> io::Result<u64> {
@@ -112,12 +104,6 @@ pub(super) fn parse_kib_value(text: &str, name: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn own_process_usage_is_readable() {
-        assert!(process_tree_resident_bytes(std::process::id()).unwrap() > 100_000);
-        process_tree_cpu_time(std::process::id()).unwrap();
-    }
 
     #[test]
     fn a_name_with_a_parenthesis_does_not_shift_the_fields() {

@@ -12,10 +12,10 @@ use crate::results::{MachineInfo, RESULT_SCHEMA, RunResult, RunVerdict, Scenario
 use serde::{Deserialize, Serialize};
 
 /// Identifies the JSON format.
-pub const BASELINE_SCHEMA: &str = "frontdesk-loadtest/baseline/v1";
+const BASELINE_SCHEMA: &str = "frontdesk-loadtest/baseline/v1";
 
 /// Fewer runs do not show how much results vary.
-pub const MIN_BASELINE_RUNS: usize = 3;
+const MIN_BASELINE_RUNS: usize = 3;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BaselineError {
@@ -103,22 +103,21 @@ impl Baseline {
             let mut differences = describe_scenario_differences(&first.scenario, &other.scenario);
             differences.extend(describe_machine_differences(&first.machine, &other.machine));
             if !differences.is_empty() {
-                let (first_run_id, other_run_id) = (first.run_id.clone(), other.run_id.clone());
-                let differences = differences.join(", ");
                 return Err(BaselineError::DifferentRuns {
-                    first_run_id,
-                    other_run_id,
-                    differences,
+                    first_run_id: first.run_id.clone(),
+                    other_run_id: other.run_id.clone(),
+                    differences: differences.join(", "),
                 });
             }
         }
+        let expected = |metric| compute_expected_metric(metric, runs);
         Ok(Self {
             schema: BASELINE_SCHEMA.to_owned(),
             version: first.version.clone(),
             scenario: first.scenario.clone(),
             machine: first.machine.clone(),
             run_ids: runs.iter().map(|run| run.run_id.clone()).collect(),
-            expected_metrics: compute_expected_metrics(runs),
+            expected_metrics: baseline_metrics().into_iter().filter_map(expected).collect(),
         })
     }
 
@@ -140,39 +139,26 @@ impl Baseline {
     }
 }
 
-fn compute_expected_metrics(runs: &[RunResult]) -> Vec<ExpectedMetric> {
-    let has_enough_values = |baseline_metric: &BaselineMetric| {
-        runs.iter().all(|run| baseline_metric.has_enough_values(run))
-    };
-    let expected_metrics =
-        baseline_metrics().into_iter().filter(has_enough_values).filter_map(|baseline_metric| {
-            let values: Option<Vec<f64>> = runs
-                .iter()
-                .map(|run| {
-                    baseline_metric.metric.value_in_result(run).filter(|value| value.is_finite())
-                })
-                .collect();
-            let values = values?;
-            let (median, standard_deviation) =
-                (median(&values), estimate_standard_deviation(&values));
-            let tolerance = (3.0 * standard_deviation)
-                .max(baseline_metric.min_relative_tolerance * median.abs())
-                .max(baseline_metric.min_absolute_tolerance);
-            let (metric, better_direction) =
-                (baseline_metric.metric, baseline_metric.better_direction);
-            Some(ExpectedMetric {
-                metric,
-                better_direction,
-                run_values: values,
-                median,
-                standard_deviation,
-                tolerance,
-            })
-        });
-    expected_metrics.collect()
+fn compute_expected_metric(metric: BaselineMetric, runs: &[RunResult]) -> Option<ExpectedMetric> {
+    let value_in = |run| metric.metric.finite_value(run).filter(|_| metric.has_enough_values(run));
+    let run_values: Vec<f64> = runs.iter().map(value_in).collect::<Option<_>>()?;
+    let median = median(&run_values);
+    let standard_deviation = estimate_standard_deviation(&run_values);
+    let tolerance = (3.0 * standard_deviation)
+        .max(metric.min_relative_tolerance * median.abs())
+        .max(metric.min_absolute_tolerance);
+    Some(ExpectedMetric {
+        metric: metric.metric,
+        better_direction: metric.better_direction,
+        run_values,
+        median,
+        standard_deviation,
+        tolerance,
+    })
 }
 
-fn median(values: &[f64]) -> f64 {
+/// For an even number of values, the mean of the two in the middle. `values` must not be empty.
+pub fn median(values: &[f64]) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     let middle = sorted.len() / 2;
@@ -284,15 +270,9 @@ mod tests {
     fn percentiles_need_enough_values_above_them() {
         let mut runs = runs_with_delivery_rates(&[1_000, 1_000, 1_000]);
         for run in &mut runs {
-            run.latencies.insert(
-                "ack".into(),
-                sample_results::latency_distribution_of_micros(&[1_000; 1_000]),
-            );
+            run.set_latency("ack", &[1_000; 1_000]);
         }
-        runs[0].latencies.insert(
-            "receipt".into(),
-            sample_results::latency_distribution_of_micros(&[1_000; 1_000]),
-        );
+        runs[0].set_latency("receipt", &[1_000; 1_000]);
         let baseline = Baseline::from_runs(&runs).unwrap();
         let names: Vec<_> =
             baseline.expected_metrics.iter().map(|e| e.metric.to_string()).collect();

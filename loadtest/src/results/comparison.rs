@@ -5,8 +5,9 @@ use crate::results::baseline::{
 };
 use crate::results::baseline_metrics::BetterDirection;
 use crate::results::metric::ResultMetric;
-use crate::results::text_table::{ColumnAlignment, format_text_table};
+use crate::results::text_table::format_text_table;
 use crate::results::{RunResult, RunVerdict, VerdictReason};
+use comfy_table::CellAlignment::{Left, Right};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -33,14 +34,16 @@ pub enum AllowedMachines {
     Any,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum MetricChange {
     /// Better by more than the tolerance.
     Better,
     /// Within the tolerance.
     Same,
     /// Worse by more than the tolerance, or no longer measured.
+    #[strum(to_string = "WORSE")]
     Worse,
 }
 
@@ -97,7 +100,7 @@ pub fn compare_with_baseline(
 }
 
 fn compare_metric(expected: &ExpectedMetric, run: &RunResult) -> MetricComparison {
-    let new_value = expected.metric.value_in_result(run).filter(|value| value.is_finite());
+    let new_value = expected.metric.finite_value(run);
     let change = match (new_value.map(|new| new - expected.median), expected.better_direction) {
         (None, _) => MetricChange::Worse,
         (Some(difference), _) if difference.abs() <= expected.tolerance => MetricChange::Same,
@@ -118,22 +121,12 @@ impl BaselineComparison {
 
     /// One reason for each metric that is worse, for [`crate::results::determine_verdict`].
     pub fn regression_reasons(&self) -> Vec<VerdictReason> {
-        let worse = self
-            .metric_comparisons
-            .iter()
-            .filter(|compared| compared.change == MetricChange::Worse);
-        worse
-            .map(|compared| VerdictReason {
-                verdict: RunVerdict::Regressed,
-                text: format!(
-                    "{}: {}, the baseline is {} ± {}",
-                    compared.metric,
-                    compared.format_new_value(),
-                    compared.format_value(compared.baseline_median),
-                    compared.format_value(compared.tolerance),
-                ),
-            })
-            .collect()
+        let reason = |compared: &MetricComparison| VerdictReason {
+            verdict: RunVerdict::Regressed,
+            text: format!("{}: {}", compared.metric, compared.describe_values()),
+        };
+        let is_worse = |compared: &&MetricComparison| compared.change == MetricChange::Worse;
+        self.metric_comparisons.iter().filter(is_worse).map(reason).collect()
     }
 }
 
@@ -142,6 +135,13 @@ impl MetricComparison {
     pub fn relative_change(&self) -> Option<f64> {
         let new = self.new_value?;
         (self.baseline_median != 0.0).then(|| (new - self.baseline_median) / self.baseline_median)
+    }
+
+    /// The new value beside the baseline, in words.
+    pub(crate) fn describe_values(&self) -> String {
+        let [median, tolerance] =
+            [self.baseline_median, self.tolerance].map(|v| self.format_value(v));
+        format!("{}, the baseline is {median} ± {tolerance}", self.format_new_value())
     }
 
     pub(crate) fn format_new_value(&self) -> String {
@@ -159,16 +159,6 @@ impl MetricComparison {
     }
 }
 
-impl fmt::Display for MetricChange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Better => "better",
-            Self::Same => "same",
-            Self::Worse => "WORSE",
-        })
-    }
-}
-
 /// A table and a line with the verdict. Each line ends with a line break.
 impl fmt::Display for BaselineComparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -182,12 +172,12 @@ impl fmt::Display for BaselineComparison {
             writeln!(f, "another machine, so the tolerances do not apply: {difference}")?;
         }
         let header = [
-            ("metric", ColumnAlignment::Left),
-            ("baseline", ColumnAlignment::Right),
-            ("tolerance ±", ColumnAlignment::Right),
-            ("new", ColumnAlignment::Right),
-            ("change", ColumnAlignment::Right),
-            ("", ColumnAlignment::Left),
+            ("metric", Left),
+            ("baseline", Right),
+            ("tolerance ±", Right),
+            ("new", Right),
+            ("change", Right),
+            ("", Left),
         ];
         let rows = self.metric_comparisons.iter().map(|compared| {
             [
@@ -213,24 +203,12 @@ mod tests {
     use crate::results::{determine_verdict, sample_results};
 
     fn sample_day_baseline() -> Baseline {
-        let runs: Vec<_> = (0..3_u64)
-            .map(|index| {
-                let mut run = sample_results::support_day_result();
-                run.run_id = format!("{index:08x}");
-                run.latencies.insert(
-                    "ack".into(),
-                    sample_results::latency_distribution_of_micros(&[10_000 + index * 50; 1_000]),
-                );
-                run
-            })
-            .collect();
-        Baseline::from_runs(&runs).unwrap()
+        sample_results::baseline_of([10_000, 10_050, 10_100].map(run_with_ack_latency))
     }
 
     fn run_with_ack_latency(micros: u64) -> RunResult {
         let mut run = sample_results::support_day_result();
-        run.latencies
-            .insert("ack".into(), sample_results::latency_distribution_of_micros(&[micros; 1_000]));
+        run.set_latency("ack", &[micros; 1_000]);
         run
     }
 

@@ -9,6 +9,7 @@ use crate::results::{
 use chrono::DateTime;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use std::time::Duration;
+use strum::VariantArray as _;
 
 /// `comparison` is the comparison with a baseline, if there is one.
 pub fn junit_report(result: &RunResult, comparison: Option<&BaselineComparison>) -> String {
@@ -19,18 +20,12 @@ pub fn junit_report(result: &RunResult, comparison: Option<&BaselineComparison>)
         }
     };
     add("thresholds", result.thresholds.iter().map(threshold_test_case).collect());
-    add(
-        "audit",
-        AuditViolation::ALL_VIOLATIONS
-            .map(|violation| violation_test_case(violation, result))
-            .into(),
-    );
-    let generator_case_name = "the load generator was fast enough";
+    let violations = AuditViolation::VARIANTS.iter();
+    add("audit", violations.map(|violation| violation_test_case(*violation, result)).collect());
+    let is_invalid = |verdict| verdict == RunVerdict::Invalid;
     add(
         "generator",
-        vec![verdict_test_case(generator_case_name, result, |verdict| {
-            verdict == RunVerdict::Invalid
-        })],
+        vec![verdict_test_case("the load generator was fast enough", result, is_invalid)],
     );
     if let Some(comparison) = comparison {
         add("comparison", comparison.metric_comparisons.iter().map(comparison_test_case).collect());
@@ -115,13 +110,8 @@ fn verdict_test_case(
 }
 
 fn comparison_test_case(metric_comparison: &MetricComparison) -> JunitTestCase {
-    let detail = format!(
-        "{}, the baseline is {} ± {} ({})",
-        metric_comparison.format_new_value(),
-        metric_comparison.format_value(metric_comparison.baseline_median),
-        metric_comparison.format_value(metric_comparison.tolerance),
-        metric_comparison.format_relative_change(),
-    );
+    let change = metric_comparison.format_relative_change();
+    let detail = format!("{} ({change})", metric_comparison.describe_values());
     JunitTestCase {
         name: format!("{} is not worse than the baseline", metric_comparison.metric),
         failure_message: (metric_comparison.change == MetricChange::Worse).then(|| detail.clone()),
@@ -133,15 +123,14 @@ fn comparison_test_case(metric_comparison: &MetricComparison) -> JunitTestCase {
 mod tests {
     use super::*;
     use crate::results::{
-        AllowedMachines, Baseline, ViolationDetails, compare_with_baseline, determine_verdict,
-        sample_results,
+        AllowedMachines, ViolationDetails, compare_with_baseline, determine_verdict, sample_results,
     };
 
     #[test]
     fn report_has_a_test_case_per_check() {
         let result = sample_results::support_day_result();
         let xml = junit_report(&result, None);
-        let cases = result.thresholds.len() + AuditViolation::ALL_VIOLATIONS.len() + 2;
+        let cases = result.thresholds.len() + AuditViolation::VARIANTS.len() + 2;
         assert_eq!(xml.matches("<testcase ").count(), cases);
         assert!(xml.contains(&format!("tests=\"{cases}\" skipped=\"0\" failures=\"0\"")), "{xml}");
         assert!(xml.contains("name=\"receipt.p99 &lt; 250ms\""));
@@ -153,14 +142,9 @@ mod tests {
     fn failures_contain_escaped_details() {
         let mut result = sample_results::support_day_result();
         result.audit.violations.insert(AuditViolation::Misrouted, 3);
-        result.audit.first_violations.push(ViolationDetails {
-            violation: AuditViolation::Misrouted,
-            conversation_or_agent_id: "0193".into(),
-            sender: None,
-            message_number: Some(4),
-            seq: None,
-            detail: "received by <another> & \"more\"\u{7}".into(),
-        });
+        let detail = "received by <another> & \"more\"\u{7}";
+        let details = ViolationDetails::new(AuditViolation::Misrouted, "0193", detail);
+        result.audit.first_violations.push(ViolationDetails { message_number: Some(4), ..details });
         result.generator.stolen_cpu_share = 0.4;
         determine_verdict(&mut result, Vec::new());
         let xml = junit_report(&result, None);
@@ -173,16 +157,10 @@ mod tests {
 
     #[test]
     fn each_compared_metric_has_a_test_case() {
-        let runs: Vec<_> = (0..3)
-            .map(|index| {
-                let mut run = sample_results::support_day_result();
-                run.run_id = format!("{index:08x}");
-                run
-            })
-            .collect();
         let mut slower = sample_results::support_day_result();
         slower.server.as_mut().unwrap().cpu_us_per_message = Some(60.0);
-        let baseline = Baseline::from_runs(&runs).unwrap();
+        let baseline =
+            sample_results::baseline_of([(); 3].map(|()| sample_results::support_day_result()));
         let comparison = compare_with_baseline(&baseline, &slower, AllowedMachines::Same).unwrap();
         determine_verdict(&mut slower, comparison.regression_reasons());
         let xml = junit_report(&slower, Some(&comparison));

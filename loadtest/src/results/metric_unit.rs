@@ -1,7 +1,5 @@
 //! Units for reading and showing the values of metrics.
 
-use std::fmt;
-
 /// The kind of a metric's value. It determines the base unit of its measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Quantity {
@@ -17,28 +15,30 @@ pub enum Quantity {
     Number,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, derive_more::Display)]
 pub enum MetricUnit {
-    /// `us`
+    #[display("us")]
     Microseconds,
-    /// `ms`
+    #[display("ms")]
     Milliseconds,
-    /// `s`
+    #[display("s")]
     Seconds,
-    /// `min`
+    #[display("min")]
     Minutes,
-    /// `/s`
+    #[display("/s")]
     PerSecond,
+    #[display("%")]
     Percent,
-    /// `B`
+    #[display("B")]
     Bytes,
-    /// `KiB`
+    #[display("KiB")]
     Kibibytes,
-    /// `MiB`
+    #[display("MiB")]
     Mebibytes,
-    /// `GiB`
+    #[display("GiB")]
     Gibibytes,
     /// No unit: a count, or a share from 0 to 1.
+    #[display("")]
     Unitless,
 }
 
@@ -90,23 +90,5 @@ impl MetricUnit {
                 _,
             ) => measured,
         }
-    }
-}
-
-impl fmt::Display for MetricUnit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Microseconds => "us",
-            Self::Milliseconds => "ms",
-            Self::Seconds => "s",
-            Self::Minutes => "min",
-            Self::PerSecond => "/s",
-            Self::Percent => "%",
-            Self::Bytes => "B",
-            Self::Kibibytes => "KiB",
-            Self::Mebibytes => "MiB",
-            Self::Gibibytes => "GiB",
-            Self::Unitless => "",
-        })
     }
 }

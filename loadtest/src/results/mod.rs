@@ -11,6 +11,7 @@ mod html;
 mod json;
 mod junit;
 pub mod latency;
+mod measured_values;
 mod metric;
 mod metric_unit;
 mod run_result;
@@ -21,24 +22,22 @@ mod text_report;
 mod text_table;
 mod thresholds;
 
-pub use baseline::{BASELINE_SCHEMA, Baseline, BaselineError, ExpectedMetric, MIN_BASELINE_RUNS};
+pub use baseline::{Baseline, BaselineError, ExpectedMetric, median};
 pub use baseline_metrics::BetterDirection;
 pub use comparison::{
     AllowedMachines, BaselineComparison, CompareError, MetricChange, MetricComparison,
     compare_with_baseline,
 };
 pub use csv::time_series_to_csv;
-pub use determine_verdict::{
-    MAX_SATURATED_SEND_DELAY_P99_US, MAX_SEND_DELAY_P99_US, MAX_STOLEN_CPU_SHARE,
-    MAX_TASK_LAG_P99_US, MIN_IDLE_CPU_SHARE, determine_verdict,
-};
+pub use determine_verdict::determine_verdict;
 pub use html::html_report;
 pub use json::RunResultError;
 pub use junit::junit_report;
 pub use latency::{HistogramError, LatencyDistribution};
+pub use measured_values::{CountedEvent, MeasuredLatency};
 pub use metric::{
-    COUNTER_NAMES, CounterStatistic, GeneratorMetric, LATENCY_NAMES, LatencyStatistic,
-    MetricNameError, Percentile, RECONNECT_COUNTER, ResultMetric, ServerMetric,
+    CounterStatistic, GeneratorMetric, LatencyStatistic, MetricNameError, Percentile, ResultMetric,
+    ServerMetric,
 };
 pub use metric_unit::{MetricUnit, Quantity};
 pub use run_result::{
@@ -48,4 +47,4 @@ pub use run_result::{
     ThresholdResult, VerdictReason, ViolationDetails,
 };
 pub use text_report::text_summary;
-pub use thresholds::{ComparisonOperator, Threshold, ThresholdError};
+pub use thresholds::{Threshold, ThresholdError};

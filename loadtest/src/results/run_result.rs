@@ -1,10 +1,11 @@
 //! The data model of a run's result, which is written as JSON and read again.
 
+use crate::message_payload::MessagePayload;
 use crate::results::LatencyDistribution;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fmt;
+use strum::{Display, VariantArray};
 
 /// Identifies the JSON format. It changes when older readers would misunderstand the new one.
 pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
@@ -125,9 +126,10 @@ pub struct MachineInfo {
 
 /// The outcome of a run, from the best to the worst.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, Display,
 )]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum RunVerdict {
     /// No problem was found.
     Passed,
@@ -151,18 +153,6 @@ impl RunVerdict {
             Self::Violated => 4,
             Self::Invalid => 5,
         }
-    }
-}
-
-impl fmt::Display for RunVerdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Passed => "passed",
-            Self::Regressed => "regressed",
-            Self::Failed => "failed",
-            Self::Invalid => "invalid",
-            Self::Violated => "violated",
-        })
     }
 }
 
@@ -245,9 +235,22 @@ pub struct FaultResult {
 
 /// The kinds of promises that the server can break.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    Display,
+    VariantArray,
 )]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum AuditViolation {
     /// An acknowledged message was not received or not stored.
     Lost,
@@ -286,6 +289,30 @@ pub struct ViolationDetails {
     pub seq: Option<u32>,
     /// Further details in words, such as who received the message.
     pub detail: String,
+}
+
+impl ViolationDetails {
+    /// A violation that concerns no particular message or event.
+    pub fn new(violation: AuditViolation, id: &str, detail: impl Into<String>) -> Self {
+        Self {
+            violation,
+            conversation_or_agent_id: id.to_owned(),
+            sender: None,
+            message_number: None,
+            seq: None,
+            detail: detail.into(),
+        }
+    }
+
+    pub fn at_seq(self, seq: u32) -> Self {
+        Self { seq: Some(seq), ..self }
+    }
+
+    /// Names the sender and the number of the message, if its text could be decoded.
+    pub fn of_message(self, payload: Option<MessagePayload>) -> Self {
+        let sender = payload.map(|payload| payload.sender.side.to_string());
+        Self { sender, message_number: payload.map(|payload| payload.message_number), ..self }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]

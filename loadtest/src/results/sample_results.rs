@@ -2,19 +2,37 @@
 //! without any measurements. Every call returns the same values.
 
 use crate::results::{
-    AuditResult, ConnectionMemoryPoint, FaultResult, GeneratorStatistics, LatencyDistribution,
-    LoadModel, MachineInfo, MeasuredPeriod, PhaseKind, PhaseResult, RESULT_SCHEMA,
-    ResultTimeSeries, RunResult, RunVerdict, ScenarioInfo, ServerResourceUsage, Threshold,
-    ThresholdResult,
+    AuditResult, Baseline, ConnectionMemoryPoint, FaultResult, GeneratorStatistics,
+    LatencyDistribution, LoadModel, MachineInfo, MeasuredPeriod, PhaseKind, PhaseResult,
+    RESULT_SCHEMA, ResultTimeSeries, RunResult, RunVerdict, ScenarioInfo, ServerResourceUsage,
+    Threshold, ThresholdResult,
 };
 use std::collections::BTreeMap;
 
-/// Time of the fault in [`support_day_result`].
-pub(crate) const SAMPLE_FAULT_TIME_S: f64 = 420.0;
-
 const SAMPLE_RUN_SECONDS: u32 = 600;
 const SAMPLE_MEASURED_PERIOD: MeasuredPeriod = MeasuredPeriod { from_s: 60.0, to_s: 590.0 };
-const LATENCY_VALUES_PER_SECOND: u32 = 12;
+const SAMPLE_MESSAGES_PER_SECOND: f64 = 600.0;
+
+/// Name, kind, start and end of each phase.
+const SAMPLE_PHASES: [(&str, PhaseKind, f64, f64); 3] = [
+    ("opening", PhaseKind::Ramp, 0.0, 60.0),
+    ("morning", PhaseKind::Steady, 60.0, 360.0),
+    ("afternoon", PhaseKind::Spike, 360.0, 590.0),
+];
+
+impl RunResult {
+    pub(crate) fn set_latency(&mut self, name: &str, micros: &[u64]) {
+        self.latencies.insert(name.into(), latency_distribution_of_micros(micros));
+    }
+}
+
+/// Gives the runs different ids and combines them.
+pub(crate) fn baseline_of(mut runs: [RunResult; 3]) -> Baseline {
+    for (index, run) in runs.iter_mut().enumerate() {
+        run.run_id = format!("{index:08x}");
+    }
+    Baseline::from_runs(&runs).unwrap()
+}
 
 /// The distribution of these values.
 pub(crate) fn latency_distribution_of_micros(micros: &[u64]) -> LatencyDistribution {
@@ -74,18 +92,24 @@ pub(crate) fn empty_result() -> RunResult {
 
 /// A successful run of ten minutes.
 pub(crate) fn support_day_result() -> RunResult {
-    let simulated_day = SimulatedSupportDay::new();
     let mut result = empty_result();
-    result.counters =
-        simulated_day.counters_between(SAMPLE_MEASURED_PERIOD.from_s, SAMPLE_MEASURED_PERIOD.to_s);
-    result.latencies =
-        simulated_day.latencies_between(SAMPLE_MEASURED_PERIOD.from_s, SAMPLE_MEASURED_PERIOD.to_s);
-    result.phases = simulated_day.phase_results();
-    result.series = simulated_day.time_series();
+    result.counters = sample_counters(result.measured_period_seconds());
+    result.latencies = sample_latencies();
+    let phase = |(name, kind, from_s, to_s): (&str, PhaseKind, f64, f64)| PhaseResult {
+        name: name.into(),
+        kind,
+        warm_up: from_s == 0.0,
+        from_s,
+        to_s,
+        counters: sample_counters(to_s - from_s),
+        latencies: sample_latencies(),
+    };
+    result.phases = SAMPLE_PHASES.map(phase).into();
+    result.series = sample_time_series();
     result.faults = vec![FaultResult {
         name: "kill owner-1".into(),
         command: "kill -9 $(cat owner-1.pid) && ./start owner-1".into(),
-        at_s: SAMPLE_FAULT_TIME_S,
+        at_s: 420.0,
         command_duration_s: 0.82,
         exit_status: Some(0),
         recovery_s: Some(3.4),
@@ -98,9 +122,8 @@ pub(crate) fn support_day_result() -> RunResult {
         messages_acknowledged: delivered,
         ..AuditResult::default()
     };
-    let lag: Vec<_> = (0..5_000).map(|n| 60 + deterministic_noise(n, 9) % 900).collect();
     result.generator = GeneratorStatistics {
-        timer_lag: latency_distribution_of_micros(&lag),
+        timer_lag: latency_distribution_of_micros(&[60, 400, 950]),
         cores: 0.41,
         idle_cpu_share: 0.38,
         stolen_cpu_share: 0.004,
@@ -131,231 +154,57 @@ fn server_resource_usage(delivered: u64) -> ServerResourceUsage {
     }
 }
 
-/// A number that looks random but is always the same for the same step and column.
-fn deterministic_noise(step: u64, column: u64) -> u64 {
-    let mut x =
-        step.wrapping_mul(0x9E37_79B9_7F4A_7C15) ^ column.wrapping_mul(0xD1B5_4A32_D192_ED03);
-    x ^= x >> 29;
-    x = x.wrapping_mul(0xBF58_476D_1CE4_E5B9);
-    x ^ (x >> 32)
+fn sample_counters(seconds: f64) -> BTreeMap<String, u64> {
+    let sent = (seconds * SAMPLE_MESSAGES_PER_SECOND) as u64;
+    let counts = [
+        ("sent", sent),
+        ("acknowledged", sent),
+        ("delivered", sent),
+        ("started", sent / 60),
+        ("retried", 1_204),
+        ("refused", 0),
+        ("reconnects", 611),
+    ];
+    counts.map(|(name, count)| (name.to_owned(), count)).into()
 }
 
-/// The same between 0 and 1.
-fn noise_fraction(step: u64, column: u64) -> f64 {
-    (deterministic_noise(step, column) % 10_000) as f64 / 10_000.0
+/// Each has 5,000 evenly spaced values.
+fn sample_latencies() -> BTreeMap<String, LatencyDistribution> {
+    let up_to = |max_us: u64| {
+        let micros: Vec<u64> = (1..=5_000).map(|n| 40 + n * max_us / 5_000).collect();
+        latency_distribution_of_micros(&micros)
+    };
+    let latencies = [
+        ("ack", 14_000),
+        ("receipt", 20_000),
+        ("service", 12_000),
+        ("send_delay", 700),
+        ("conversation_start", 38_000),
+    ];
+    latencies.map(|(name, max_us)| (name.to_owned(), up_to(max_us))).into()
 }
 
-struct SimulatedSupportDay {
-    /// Messages due, acknowledged and delivered in each second.
-    message_counts: Vec<[u64; 3]>,
-    /// Receipt latencies of the messages that arrived in each second.
-    receipt_latencies_us: Vec<Vec<u64>>,
-}
-
-/// Name, kind, end time, and load at the end of each phase.
-const SAMPLE_PHASES: [(&str, PhaseKind, f64, f64); 6] = [
-    ("opening", PhaseKind::Ramp, 60.0, 620.0),
-    ("morning", PhaseKind::Steady, 210.0, 620.0),
-    ("lunch", PhaseKind::Ramp, 270.0, 410.0),
-    ("campaign", PhaseKind::Spike, 360.0, 700.0),
-    ("afternoon", PhaseKind::Steady, 510.0, 700.0),
-    ("evening", PhaseKind::Ramp, 590.0, 120.0),
-];
-
-/// Messages per second at time `t`.
-fn planned_messages_per_second(t: f64) -> f64 {
-    let mut previous_phase_end = (0.0, 40.0);
-    for (_, kind, to_s, level) in SAMPLE_PHASES {
-        if t <= to_s {
-            let phase_progress = (t - previous_phase_end.0) / (to_s - previous_phase_end.0);
-            let spike_load = if kind == PhaseKind::Spike {
-                520.0 * (phase_progress * std::f64::consts::PI).sin()
-            } else {
-                0.0
-            };
-            let steady = kind == PhaseKind::Steady;
-            let base = if steady {
-                level
-            } else {
-                previous_phase_end.1 + (level - previous_phase_end.1) * phase_progress
-            };
-            return base + spike_load;
-        }
-        previous_phase_end = (to_s, level);
-    }
-    0.0
-}
-
-impl SimulatedSupportDay {
-    fn new() -> Self {
-        let mut message_counts = Vec::new();
-        let mut receipt_latencies_us = Vec::new();
-        let mut backlog = 0;
-        for second in 1..=SAMPLE_RUN_SECONDS {
-            let (t, step) = (f64::from(second), u64::from(second));
-            let sent = (planned_messages_per_second(t) * (0.94 + 0.12 * noise_fraction(step, 1)))
-                .round() as u64;
-            let is_outage = (SAMPLE_FAULT_TIME_S..SAMPLE_FAULT_TIME_S + 3.0).contains(&t);
-            let delivered = if is_outage { sent * 2 / 5 } else { sent + backlog };
-            backlog = if is_outage { backlog + sent - delivered } else { 0 };
-            message_counts.push([sent, delivered, delivered]);
-            let slowdown = 1.0 + (planned_messages_per_second(t) / 600.0).powi(3);
-            receipt_latencies_us.push(
-                (0..u64::from(LATENCY_VALUES_PER_SECOND))
-                    .map(|n| {
-                        let tail = -(1.0 - noise_fraction(step * 50 + n, 2)).ln();
-                        let outage_delay = if is_outage || t == SAMPLE_FAULT_TIME_S + 3.0 {
-                            2.4e6 * noise_fraction(step + n, 3)
-                        } else {
-                            0.0
-                        };
-                        (3_200.0 * slowdown + 2_600.0 * slowdown * tail.powf(1.6) + outage_delay)
-                            as u64
-                    })
-                    .collect(),
-            );
-        }
-        Self { message_counts, receipt_latencies_us }
-    }
-
-    fn second_indices(from_s: f64, to_s: f64) -> std::ops::Range<usize> {
-        from_s as usize..to_s as usize
-    }
-
-    fn counters_between(&self, from_s: f64, to_s: f64) -> BTreeMap<String, u64> {
-        let part = &self.message_counts[Self::second_indices(from_s, to_s)];
-        let sum = |column: usize| part.iter().map(|counts| counts[column]).sum::<u64>();
-        let (sent, delivered) = (sum(0), sum(2));
-        let includes_fault = (from_s..to_s).contains(&SAMPLE_FAULT_TIME_S);
-        [
-            ("sent", sent),
-            ("acknowledged", sum(1)),
-            ("delivered", delivered),
-            ("started", sent / 60),
-            ("assigned", sent / 60),
-            ("closed", sent / 62),
-            ("rated", sent / 150),
-            ("typing", sent / 4),
-            ("read_receipts", sent / 5),
-            ("retried", if includes_fault { 1_204 } else { 0 }),
-            ("refused", 0),
-            ("unsent", 0),
-            ("connected", sent / 55),
-            ("reconnects", if includes_fault { 611 } else { 0 }),
-        ]
-        .map(|(name, count)| (name.to_owned(), count))
-        .into()
-    }
-
-    fn latencies_between(&self, from_s: f64, to_s: f64) -> BTreeMap<String, LatencyDistribution> {
-        let receipts = self.receipt_latencies_us[Self::second_indices(from_s, to_s)].concat();
-        let scaled = |factor: f64| {
-            let micros: Vec<_> = receipts.iter().map(|us| (*us as f64 * factor) as u64).collect();
-            latency_distribution_of_micros(&micros)
-        };
-        let send_delays: Vec<_> =
-            (0..receipts.len() as u64).map(|n| 40 + deterministic_noise(n, 4) % 700).collect();
-        [
-            ("ack", scaled(0.7)),
-            ("receipt", scaled(1.0)),
-            ("service", scaled(0.6)),
-            ("send_delay", latency_distribution_of_micros(&send_delays)),
-            ("conversation_start", scaled(1.9)),
-            ("assignment", scaled(3.1)),
-            ("connect", scaled(1.2)),
-        ]
-        .map(|(name, latency)| (name.to_owned(), latency))
-        .into()
-    }
-
-    fn phase_results(&self) -> Vec<PhaseResult> {
-        let mut from_s = 0.0;
-        SAMPLE_PHASES
-            .map(|(name, kind, to_s, _)| {
-                let begin = std::mem::replace(&mut from_s, to_s);
-                PhaseResult {
-                    name: name.into(),
-                    kind,
-                    warm_up: begin == 0.0,
-                    from_s: begin,
-                    to_s,
-                    counters: self.counters_between(begin, to_s),
-                    latencies: self.latencies_between(begin, to_s),
-                }
-            })
-            .into()
-    }
-
-    fn time_series(&self) -> ResultTimeSeries {
-        let mut columns = BTreeMap::<String, Vec<Option<f64>>>::new();
-        for second in 1..=SAMPLE_RUN_SECONDS {
-            for (name, value) in self.columns_of_second(second) {
-                columns.entry(name.to_owned()).or_default().push(value);
-            }
-        }
-        ResultTimeSeries { at_s: (1..=SAMPLE_RUN_SECONDS).map(f64::from).collect(), columns }
-    }
-
-    fn columns_of_second(&self, second_number: u32) -> Vec<(&'static str, Option<f64>)> {
-        let (t, step, index) =
-            (f64::from(second_number), u64::from(second_number), second_number as usize - 1);
-        let [sent, acknowledged, delivered] = self.message_counts[index].map(|count| count as f64);
-        let mut receipts = self.receipt_latencies_us[index].clone();
-        receipts.sort_unstable();
-        let [p50, p99, max] =
-            [0.5, 0.95, 1.0].map(|part| receipts[((receipts.len() - 1) as f64 * part) as usize]);
-        let ms = |us: u64, factor: f64| Some(us as f64 / 1e3 * factor).filter(|_| sent > 0.0);
-        let seconds_since_fault = t - SAMPLE_FAULT_TIME_S;
-        let peak_after_fault = |peak: f64| {
-            if (0.0..6.0).contains(&seconds_since_fault) {
-                peak / (1.0 + seconds_since_fault)
-            } else {
-                0.0
-            }
-        };
-        let is_outage = (0.0..3.0).contains(&seconds_since_fault);
-        let planned_load = planned_messages_per_second(t);
-        vec![
-            ("sent_per_s", Some(sent)),
-            ("acknowledged_per_s", Some(acknowledged)),
-            ("delivered_per_s", Some(delivered)),
-            ("started_per_s", Some((sent / 60.0).round())),
-            ("retried_per_s", Some(peak_after_fault(500.0).round())),
-            ("refused_per_s", Some(0.0)),
-            ("unsent_per_s", Some(0.0)),
-            ("reconnects_per_s", Some(peak_after_fault(412.0).round())),
-            ("receipt_p50_ms", ms(p50, 1.0)),
-            ("receipt_p99_ms", ms(p99, 1.0)),
-            ("receipt_max_ms", ms(max, 1.3)),
-            ("ack_p50_ms", ms(p50, 0.7)),
-            ("ack_p99_ms", ms(p99, 0.7)),
-            ("ack_max_ms", ms(max, 0.9)),
-            ("connections", Some((planned_load * 4.6 - peak_after_fault(412.0)).max(0.0).round())),
-            ("conversations", Some((planned_load * 3.8).round())),
-            (
-                "waiting",
-                Some(
-                    (planned_load / 90.0 + peak_after_fault(300.0) + 4.0 * noise_fraction(step, 5))
-                        .floor(),
-                ),
-            ),
-            (
-                "server_cores_used",
-                Some(
-                    planned_load * 31.4e-6 * 30.0 * if is_outage { 0.4 } else { 1.0 }
-                        + 0.02 * noise_fraction(step, 6),
-                ),
-            ),
-            ("server_mib", Some(118.0 + t / 30.0 + planned_load / 40.0)),
-            ("generator_cores_used", Some(planned_load / 1_700.0 + 0.03 * noise_fraction(step, 7))),
-            (
-                "stolen_cpu_share",
-                Some(if deterministic_noise(step, 8).is_multiple_of(40) {
-                    0.04
-                } else {
-                    0.002 * noise_fraction(step, 9)
-                }),
-            ),
-        ]
-    }
+/// Each column varies around its level. Nothing is measured after the measured period.
+fn sample_time_series() -> ResultTimeSeries {
+    let at_s: Vec<f64> = (1..=SAMPLE_RUN_SECONDS).map(f64::from).collect();
+    let column = |(name, level): (&str, f64)| {
+        let value =
+            |t: &f64| (*t <= SAMPLE_MEASURED_PERIOD.to_s).then(|| level * (1.0 + t.sin() / 10.0));
+        (name.to_owned(), at_s.iter().map(value).collect::<Vec<_>>())
+    };
+    let levels = [
+        ("sent_per_s", SAMPLE_MESSAGES_PER_SECOND),
+        ("delivered_per_s", SAMPLE_MESSAGES_PER_SECOND),
+        ("refused_per_s", 0.0),
+        ("reconnects_per_s", 1.0),
+        ("receipt_p99_ms", 20.0),
+        ("ack_p50_ms", 7.0),
+        ("ack_max_ms", 14.0),
+        ("connections", 2_800.0),
+        ("waiting", 8.0),
+        ("server_cores_used", 0.6),
+        ("server_mib", 140.0),
+        ("stolen_cpu_share", 0.002),
+    ];
+    ResultTimeSeries { columns: levels.map(column).into(), at_s }
 }

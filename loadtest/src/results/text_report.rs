@@ -1,12 +1,18 @@
 //! The plain text summary at the end of a run. The verdict comes last, so that it is visible on a
 //! terminal.
 
-use crate::number_format;
-use crate::results::text_table::{ColumnAlignment, format_text_table};
-use crate::results::{
-    LatencyDistribution, LoadModel, RunPurpose, RunResult, ScenarioInfo, ViolationDetails,
+use crate::number_format::{
+    format_bytes, format_count_with_noun, format_duration, format_micros, format_number,
+    format_percent, group_thousands,
 };
-use std::fmt::Write as _;
+use crate::results::text_table::format_text_table;
+use crate::results::{
+    CountedEvent, LatencyDistribution, LoadModel, MeasuredLatency, RunPurpose, RunResult,
+    ScenarioInfo, ViolationDetails,
+};
+use comfy_table::CellAlignment::{Left, Right};
+use std::fmt::{self, Write as _};
+use strum::VariantNames as _;
 
 /// Explains what the latencies of a run mean.
 pub(crate) fn describe_load_model(scenario: &ScenarioInfo) -> &'static str {
@@ -26,65 +32,55 @@ pub(crate) fn describe_load_model(scenario: &ScenarioInfo) -> &'static str {
 /// Several lines, each with a line break at the end.
 pub fn text_summary(result: &RunResult) -> String {
     let mut out = String::new();
-    write_header(&mut out, result);
-    write_counters(&mut out, result);
-    write_latencies(&mut out, result);
-    write_faults(&mut out, result);
-    write_audit(&mut out, result);
-    write_resource_usage(&mut out, result);
-    write_thresholds(&mut out, result);
-    write_verdict(&mut out, result);
+    let sections = [
+        write_header,
+        write_counters,
+        write_latencies,
+        write_faults,
+        write_audit,
+        write_resource_usage,
+        write_thresholds,
+        write_verdict,
+    ];
+    for write_section in sections {
+        write_section(&mut out, result).expect("writing to a string cannot fail");
+    }
     out
 }
 
-/// Writing to a string cannot fail.
-fn write_line(out: &mut String, text: std::fmt::Arguments<'_>) {
-    let _ = out.write_fmt(text);
-    out.push('\n');
-}
-
-fn write_header(out: &mut String, result: &RunResult) {
+fn write_header(out: &mut String, result: &RunResult) -> fmt::Result {
     let scenario = &result.scenario;
-    write_line(
-        out,
-        format_args!("{} · run {} · {}", scenario.name, result.run_id, result.started_at),
-    );
-    write_line(out, format_args!("{}", describe_load_model(scenario)));
+    writeln!(out, "{} · run {} · {}", scenario.name, result.run_id, result.started_at)?;
+    writeln!(out, "{}", describe_load_model(scenario))?;
     let measured_period = result.measured_period;
-    write_line(
+    writeln!(
         out,
-        format_args!(
-            "measured {} (from {} to {}) · seed {} · scenario {} · {}",
-            number_format::format_duration(measured_period.to_s - measured_period.from_s),
-            number_format::format_duration(measured_period.from_s),
-            number_format::format_duration(measured_period.to_s),
-            scenario.seed,
-            &scenario.digest.chars().take(12).collect::<String>(),
-            number_format::format_count_with_noun(u64::from(result.worker_count), "worker"),
-        ),
-    );
+        "measured {} (from {} to {}) · seed {} · scenario {} · {}",
+        format_duration(measured_period.to_s - measured_period.from_s),
+        format_duration(measured_period.from_s),
+        format_duration(measured_period.to_s),
+        scenario.seed,
+        &scenario.digest.chars().take(12).collect::<String>(),
+        format_count_with_noun(u64::from(result.worker_count), "worker"),
+    )
 }
 
-fn write_counters(out: &mut String, result: &RunResult) {
+fn write_counters(out: &mut String, result: &RunResult) -> fmt::Result {
     if result.counters.is_empty() {
-        return write_line(out, format_args!("\nnothing was counted"));
+        return writeln!(out, "\nnothing was counted");
     }
-    let measured_seconds = result.measured_period_seconds();
     let rows = visible_counter_names(result).into_iter().map(|name| {
         let count = result.counters[name];
-        let rate = if measured_seconds > 0.0 {
-            number_format::format_number(count as f64 / measured_seconds)
-        } else {
-            "–".into()
-        };
-        [name.to_owned(), number_format::group_thousands(count), rate]
+        [name.to_owned(), group_thousands(count), format_rate(count, result)]
     });
-    let header = [
-        ("", ColumnAlignment::Left),
-        ("total", ColumnAlignment::Right),
-        ("per s", ColumnAlignment::Right),
-    ];
-    write_line(out, format_args!("\n{}", format_text_table(header, rows)));
+    let header = [("", Left), ("total", Right), ("per s", Right)];
+    writeln!(out, "\n{}", format_text_table(header, rows))
+}
+
+/// Per second of the measured period.
+pub(crate) fn format_rate(count: u64, result: &RunResult) -> String {
+    let seconds = result.measured_period_seconds();
+    if seconds > 0.0 { format_number(count as f64 / seconds) } else { "–".to_owned() }
 }
 
 /// The known counters in the order of [`RunResult`], then any others. Most counters are left out
@@ -92,9 +88,7 @@ fn write_counters(out: &mut String, result: &RunResult) {
 pub(crate) fn visible_counter_names(result: &RunResult) -> Vec<&str> {
     const ALWAYS_VISIBLE: [&str; 6] =
         ["sent", "acknowledged", "delivered", "retried", "refused", "unsent"];
-    let known_names = || {
-        crate::results::COUNTER_NAMES.into_iter().chain([crate::results::metric::RECONNECT_COUNTER])
-    };
+    let known_names = || CountedEvent::VARIANTS.iter().copied();
     let counters = &result.counters;
     let is_visible = |name: &&str| {
         counters.get(*name).is_some_and(|count| *count > 0 || ALWAYS_VISIBLE.contains(name))
@@ -106,88 +100,81 @@ pub(crate) fn visible_counter_names(result: &RunResult) -> Vec<&str> {
 
 /// The latencies that have values, in the same order.
 pub(crate) fn measured_latencies(result: &RunResult) -> Vec<(&str, &LatencyDistribution)> {
-    let standard_names = crate::results::LATENCY_NAMES;
+    let standard_names = MeasuredLatency::VARIANTS;
     let others =
         result.latencies.keys().map(String::as_str).filter(|name| !standard_names.contains(name));
-    let names = standard_names.into_iter().chain(others);
+    let names = standard_names.iter().copied().chain(others);
     let found = names.filter_map(|name| Some((name, result.latencies.get(name)?)));
     found.filter(|(_, latency)| latency.count > 0).collect()
 }
 
-fn write_latencies(out: &mut String, result: &RunResult) {
+/// Count, mean, p50, p90, p99, p99.9 and maximum.
+pub(crate) fn format_latency_columns(latency: &LatencyDistribution) -> [String; 7] {
+    let LatencyDistribution { count, mean_us, p50_us, p90_us, p99_us, p999_us, max_us, .. } =
+        *latency;
+    let [p50, p90, p99, p999, max] =
+        [p50_us, p90_us, p99_us, p999_us, max_us].map(|us| format_micros(us as f64));
+    [group_thousands(count), format_micros(mean_us), p50, p90, p99, p999, max]
+}
+
+fn write_latencies(out: &mut String, result: &RunResult) -> fmt::Result {
     let latencies = measured_latencies(result);
     if latencies.is_empty() {
-        return;
+        return Ok(());
     }
     let rows = latencies.into_iter().map(|(name, latency)| {
-        let format_us = |value: u64| number_format::format_micros(value as f64);
-        [
-            name.to_owned(),
-            number_format::group_thousands(latency.count),
-            number_format::format_micros(latency.mean_us),
-            format_us(latency.p50_us),
-            format_us(latency.p90_us),
-            format_us(latency.p99_us),
-            format_us(latency.p999_us),
-            format_us(latency.max_us),
-        ]
+        let [count, mean, p50, p90, p99, p999, max] = format_latency_columns(latency);
+        [name.to_owned(), count, mean, p50, p90, p99, p999, max]
     });
     let titles = ["", "count", "mean", "p50", "p90", "p99", "p99.9", "max"];
-    let header = titles.map(|title| match title {
-        "" => (title, ColumnAlignment::Left),
-        _ => (title, ColumnAlignment::Right),
-    });
-    write_line(out, format_args!("{}", format_text_table(header, rows)));
+    let header = titles.map(|title| (title, if title.is_empty() { Left } else { Right }));
+    writeln!(out, "{}", format_text_table(header, rows))
 }
 
-fn write_faults(out: &mut String, result: &RunResult) {
+fn write_faults(out: &mut String, result: &RunResult) -> fmt::Result {
     for fault in &result.faults {
         let recovery = match fault.recovery_s {
-            Some(seconds) => format!("recovered in {}", number_format::format_duration(seconds)),
+            Some(seconds) => format!("recovered in {}", format_duration(seconds)),
             None => "not recovered before the end".to_owned(),
         };
-        write_line(
+        writeln!(
             out,
-            format_args!(
-                "fault {} at {}: {recovery}, at most {} in a second{}",
-                fault.name,
-                number_format::format_duration(fault.at_s),
-                number_format::format_count_with_noun(fault.reconnect_peak_per_s, "reconnect"),
-                if fault.exit_status == Some(0) { "" } else { " (its command failed)" },
-            ),
-        );
+            "fault {} at {}: {recovery}, at most {} in a second{}",
+            fault.name,
+            format_duration(fault.at_s),
+            format_count_with_noun(fault.reconnect_peak_per_s, "reconnect"),
+            if fault.exit_status == Some(0) { "" } else { " (its command failed)" },
+        )?;
     }
+    Ok(())
 }
 
-fn write_audit(out: &mut String, result: &RunResult) {
+fn write_audit(out: &mut String, result: &RunResult) -> fmt::Result {
     let audit = &result.audit;
     if audit.conversations_read == 0 {
-        write_line(out, format_args!("audit: no conversation was read back after the run"));
+        writeln!(out, "audit: no conversation was read back after the run")?;
     } else {
-        write_line(
+        writeln!(
             out,
-            format_args!(
-                "audit: {} with {} read back and compared with {} acknowledged ones",
-                number_format::format_count_with_noun(audit.conversations_read, "conversation"),
-                number_format::format_count_with_noun(audit.messages_read, "message"),
-                number_format::group_thousands(audit.messages_acknowledged),
-            ),
-        );
+            "audit: {} with {} read back and compared with {} acknowledged ones",
+            format_count_with_noun(audit.conversations_read, "conversation"),
+            format_count_with_noun(audit.messages_read, "message"),
+            group_thousands(audit.messages_acknowledged),
+        )?;
     }
     /// More would push the verdict off the screen. JSON and HTML contain all of them.
     const MAX_LISTED_VIOLATIONS: usize = 10;
     for details in audit.first_violations.iter().take(MAX_LISTED_VIOLATIONS) {
-        write_line(out, format_args!("  {}", format_violation(details)));
+        writeln!(out, "  {}", format_violation(details))?;
     }
     if audit.first_violations.len() > MAX_LISTED_VIOLATIONS {
-        write_line(
+        writeln!(
             out,
-            format_args!(
-                "  … {} more in the report",
-                audit.first_violations.len() - MAX_LISTED_VIOLATIONS
-            ),
-        );
+            "  … {} more in the report",
+            audit.first_violations.len() - MAX_LISTED_VIOLATIONS
+        )?;
     }
+    Ok(())
 }
 
 /// One line with all ids.
@@ -202,57 +189,47 @@ pub(crate) fn format_violation(details: &ViolationDetails) -> String {
     )
 }
 
-fn write_resource_usage(out: &mut String, result: &RunResult) {
+fn write_resource_usage(out: &mut String, result: &RunResult) -> fmt::Result {
     if let Some(server) = &result.server {
-        let mut text = format!(
-            "server ({}): CPU {}",
-            server.source,
-            number_format::format_duration(server.cpu_s)
-        );
+        write!(out, "server ({}): CPU {}", server.source, format_duration(server.cpu_s))?;
         if let Some(us) = server.cpu_us_per_message {
-            let _ = write!(text, ", {} per delivered message", number_format::format_micros(us));
+            write!(out, ", {} per delivered message", format_micros(us))?;
         }
-        let _ = write!(text, "; memory {} MiB", number_format::format_number(server.resident_mib));
+        write!(out, "; memory {} MiB", format_number(server.resident_mib))?;
         if let Some(bytes) = server.bytes_per_connection {
-            let _ = write!(text, ", {} per connection", number_format::format_bytes(bytes));
+            write!(out, ", {} per connection", format_bytes(bytes))?;
         }
-        write_line(out, format_args!("{text}"));
+        writeln!(out)?;
     }
     let generator = &result.generator;
-    write_line(
+    writeln!(
         out,
-        format_args!(
-            "load generator: {} CPUs, {} of the CPU time idle, {} stolen, timers late by {} (p99)",
-            number_format::format_number(generator.cores),
-            number_format::format_percent(generator.idle_cpu_share),
-            number_format::format_percent(generator.stolen_cpu_share),
-            number_format::format_micros(generator.timer_lag.p99_us as f64),
-        ),
-    );
+        "load generator: {} CPUs, {} of the CPU time idle, {} stolen, timers late by {} (p99)",
+        format_number(generator.cores),
+        format_percent(generator.idle_cpu_share),
+        format_percent(generator.stolen_cpu_share),
+        format_micros(generator.timer_lag.p99_us as f64),
+    )
 }
 
-fn write_thresholds(out: &mut String, result: &RunResult) {
+fn write_thresholds(out: &mut String, result: &RunResult) -> fmt::Result {
     if result.thresholds.is_empty() {
-        return;
+        return Ok(());
     }
     let rows = result.thresholds.iter().map(|threshold| {
         let met = if threshold.met { "met" } else { "MISSED" };
         [threshold.threshold.clone(), threshold.format_measured_value(), met.to_owned()]
     });
-    let header = [
-        ("threshold", ColumnAlignment::Left),
-        ("measured", ColumnAlignment::Right),
-        ("", ColumnAlignment::Left),
-    ];
-    write_line(out, format_args!("\n{}", format_text_table(header, rows)));
+    let header = [("threshold", Left), ("measured", Right), ("", Left)];
+    writeln!(out, "\n{}", format_text_table(header, rows))
 }
 
-fn write_verdict(out: &mut String, result: &RunResult) {
+fn write_verdict(out: &mut String, result: &RunResult) -> fmt::Result {
     for reason in &result.reasons {
-        write_line(out, format_args!("- {}: {}", reason.verdict, reason.text));
+        writeln!(out, "- {}: {}", reason.verdict, reason.text)?;
     }
     let verdict = result.verdict.to_string().to_uppercase();
-    write_line(out, format_args!("{verdict} (exit status {})", result.exit_status));
+    writeln!(out, "{verdict} (exit status {})", result.exit_status)
 }
 
 #[cfg(test)]

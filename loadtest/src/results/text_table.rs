@@ -2,19 +2,10 @@
 
 use comfy_table::CellAlignment;
 
-/// The alignment of a column.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ColumnAlignment {
-    /// For text.
-    Left,
-    /// For numbers.
-    Right,
-}
-
 /// Writes a header and rows. Columns are separated by two spaces, and each line ends with a line
 /// break.
 pub(crate) fn format_text_table<const N: usize>(
-    header: [(&str, ColumnAlignment); N],
+    header: [(&str, CellAlignment); N],
     rows: impl IntoIterator<Item = [String; N]>,
 ) -> String {
     let mut table = comfy_table::Table::new();
@@ -22,10 +13,7 @@ pub(crate) fn format_text_table<const N: usize>(
     table.set_header(header.map(|(title, _)| title));
     table.add_rows(rows);
     for (column, (_, align)) in table.column_iter_mut().zip(header) {
-        column.set_padding((0, 2)).set_cell_alignment(match align {
-            ColumnAlignment::Left => CellAlignment::Left,
-            ColumnAlignment::Right => CellAlignment::Right,
-        });
+        column.set_padding((0, 2)).set_cell_alignment(align);
     }
     table.trim_fmt() + "\n"
 }
@@ -36,7 +24,7 @@ mod tests {
 
     #[test]
     fn text_columns_are_aligned() {
-        let header = [("name", ColumnAlignment::Left), ("µs", ColumnAlignment::Right)];
+        let header = [("name", CellAlignment::Left), ("µs", CellAlignment::Right)];
         let rows = [["a".into(), "1,200".into()], ["longer".into(), "7".into()]];
         assert_eq!(
             format_text_table(header, rows),

@@ -6,8 +6,8 @@ use crate::number_format;
 use crate::results::metric::{MetricNameError, ResultMetric};
 use crate::results::metric_unit::MetricUnit;
 use crate::results::{RunResult, ThresholdResult};
-use std::fmt;
 use std::str::FromStr;
+use strum::VariantArray;
 
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ThresholdError {
@@ -30,14 +30,21 @@ pub enum ThresholdError {
     },
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ComparisonOperator {
-    Less,
+/// Longer operators come first, because `<=` also begins with `<`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display, VariantArray)]
+enum ComparisonOperator {
+    #[strum(to_string = "<=")]
     AtMost,
-    Greater,
+    #[strum(to_string = ">=")]
     AtLeast,
+    #[strum(to_string = "==")]
     Equal,
+    #[strum(to_string = "!=")]
     NotEqual,
+    #[strum(to_string = "<")]
+    Less,
+    #[strum(to_string = ">")]
+    Greater,
 }
 
 /// A condition that a run must meet to pass.
@@ -47,7 +54,8 @@ pub enum ComparisonOperator {
 /// and `.share` (of the messages sent or the conversations started); `recovery` (of the slowest
 /// fault) or `recovery.NAME`; `reconnects.peak`; `server.cpu_per_message`, `.bytes_per_connection`,
 /// `.resident_mib`, `.cores`; `generator.stolen_cpu_share`, `.idle_cpu_share`, `.cores`.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, derive_more::Display)]
+#[display("{metric} {operator} {limit}{unit}")]
 pub struct Threshold {
     metric: ResultMetric,
     operator: ComparisonOperator,
@@ -56,10 +64,6 @@ pub struct Threshold {
 }
 
 impl Threshold {
-    pub fn metric(&self) -> &ResultMetric {
-        &self.metric
-    }
-
     /// The fault in the metric's name. The scenario must contain it.
     pub fn fault_name(&self) -> Option<&str> {
         match &self.metric {
@@ -71,7 +75,7 @@ impl Threshold {
     /// Checks whether `result` meets the threshold.
     pub fn evaluate(&self, result: &RunResult) -> ThresholdResult {
         let quantity = self.metric.quantity();
-        let measured = self.metric.value_in_result(result).filter(|value| value.is_finite());
+        let measured = self.metric.finite_value(result);
         let measured = measured.map(|value| self.unit.convert_from_base_unit(value, quantity));
         let met = measured.is_some_and(|value| self.operator.is_satisfied(value, self.limit));
         ThresholdResult { threshold: self.to_string(), measured, met }
@@ -79,16 +83,6 @@ impl Threshold {
 }
 
 impl ComparisonOperator {
-    /// Longer operators come first, because `<=` also begins with `<`.
-    const SYMBOLS: [(&str, Self); 6] = [
-        ("<=", Self::AtMost),
-        (">=", Self::AtLeast),
-        ("==", Self::Equal),
-        ("!=", Self::NotEqual),
-        ("<", Self::Less),
-        (">", Self::Greater),
-    ];
-
     fn is_satisfied(self, measured: f64, limit: f64) -> bool {
         match self {
             Self::Less => measured < limit,
@@ -108,20 +102,18 @@ impl FromStr for Threshold {
         let missing_operator = || ThresholdError::MissingOperator(text.to_owned());
         let operator_start = text.find(['<', '>', '=', '!']).ok_or_else(missing_operator)?;
         let (metric, rest) = text.split_at(operator_start);
-        let (operator, value) = ComparisonOperator::SYMBOLS
-            .into_iter()
-            .find_map(|(symbol, operator)| Some((operator, rest.strip_prefix(symbol)?)))
+        let (operator, value) = ComparisonOperator::VARIANTS
+            .iter()
+            .find_map(|operator| Some((*operator, rest.strip_prefix(&operator.to_string())?)))
             .ok_or_else(missing_operator)?;
         let metric: ResultMetric = metric.trim().parse()?;
         let (limit, unit) = parse_number_and_unit(value.trim())?;
-        let unit =
-            MetricUnit::parse_for_quantity(unit, metric.quantity()).map_err(|valid_units| {
-                ThresholdError::InvalidUnit {
-                    metric: metric.clone(),
-                    unit: unit.to_owned(),
-                    valid_units,
-                }
-            })?;
+        let invalid_unit = |valid_units| ThresholdError::InvalidUnit {
+            metric: metric.clone(),
+            unit: unit.to_owned(),
+            valid_units,
+        };
+        let unit = MetricUnit::parse_for_quantity(unit, metric.quantity()).map_err(invalid_unit)?;
         Ok(Self { metric, operator, limit, unit })
     }
 }
@@ -135,25 +127,6 @@ fn parse_number_and_unit(text: &str) -> Result<(f64, &str), ThresholdError> {
     match value {
         Ok(value) if value.is_finite() => Ok((value, unit.trim_start())),
         _ => Err(ThresholdError::InvalidValue(text.to_owned())),
-    }
-}
-
-impl fmt::Display for Threshold {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {} {}{}", self.metric, self.operator, self.limit, self.unit)
-    }
-}
-
-impl fmt::Display for ComparisonOperator {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Less => "<",
-            Self::AtMost => "<=",
-            Self::Greater => ">",
-            Self::AtLeast => ">=",
-            Self::Equal => "==",
-            Self::NotEqual => "!=",
-        })
     }
 }
 
@@ -231,9 +204,7 @@ mod tests {
     #[test]
     fn threshold_is_evaluated_in_its_own_unit() {
         let mut result = sample_results::support_day_result();
-        result
-            .latencies
-            .insert("ack".into(), sample_results::latency_distribution_of_micros(&[10_000; 100]));
+        result.set_latency("ack", &[10_000; 100]);
         result.counters.insert("sent".into(), 1_000);
         result.counters.insert("retried".into(), 1);
         let server = result.server.as_mut().unwrap();
@@ -272,9 +243,7 @@ mod tests {
     #[test]
     fn formatted_value_includes_unit() {
         let mut result = sample_results::empty_result();
-        result
-            .latencies
-            .insert("ack".into(), sample_results::latency_distribution_of_micros(&[48_127]));
+        result.set_latency("ack", &[48_127]);
         let formatted = parse_threshold("ack.p50 < 50ms").evaluate(&result).format_measured_value();
         assert_eq!(formatted, "48.1 ms");
     }

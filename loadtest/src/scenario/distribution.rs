@@ -1,7 +1,7 @@
 //! Random distributions: fixed, uniform, log-normal or measured. Values are drawn with the plan's
 //! random numbers, so that the same seed gives the same run.
 
-use rand::{Rng, RngExt as _};
+use crate::load_plan::ReproducibleRandom;
 use serde::Serialize;
 
 /// Lengths of 19,871 chat lines in 20 languages, in bytes of UTF-8. The quantiles 0, 0.05 … 0.95
@@ -42,14 +42,14 @@ pub enum ValueDistribution {
 }
 
 impl ValueDistribution {
-    pub fn draw_value(&self, random: &mut impl Rng) -> f64 {
+    pub fn draw_value(&self, random: &mut ReproducibleRandom) -> f64 {
         match *self {
             Self::Fixed(value) => value,
-            Self::Uniform(least, most) => least + (most - least) * random.random::<f64>(),
+            Self::Uniform(least, most) => least + (most - least) * random.draw_uniform(),
             Self::LogNormal { median, sigma, max } => {
                 (median * (sigma * draw_standard_normal(random)).exp()).min(max)
             }
-            Self::RealMessageBytes => message_length_at_quantile(random.random()),
+            Self::RealMessageBytes => message_length_at_quantile(random.draw_uniform()),
         }
     }
 
@@ -70,10 +70,9 @@ impl ValueDistribution {
 }
 
 /// A standard normal value (Box and Muller, 1958).
-fn draw_standard_normal(random: &mut impl Rng) -> f64 {
-    // The argument is in (0, 1], so the logarithm is finite.
-    let radius = (-2.0 * (1.0 - random.random::<f64>()).ln()).sqrt();
-    radius * (std::f64::consts::TAU * random.random::<f64>()).cos()
+fn draw_standard_normal(random: &mut ReproducibleRandom) -> f64 {
+    let radius = (2.0 * random.draw_exponential()).sqrt();
+    radius * (std::f64::consts::TAU * random.draw_uniform()).cos()
 }
 
 /// The length at a quantile, interpolated linearly.
@@ -101,11 +100,9 @@ fn message_length_at_quantile(quantile: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::SeedableRng as _;
-    use rand::rngs::StdRng;
 
     fn draw_sorted_values(distribution: ValueDistribution) -> Vec<f64> {
-        let mut random = StdRng::seed_from_u64(3);
+        let mut random = ReproducibleRandom::for_purpose(3, "test", 0);
         let mut values: Vec<f64> =
             (0..20_000).map(|_| distribution.draw_value(&mut random)).collect();
         values.sort_by(f64::total_cmp);
@@ -122,17 +119,11 @@ mod tests {
             (ValueDistribution::RealMessageBytes, 31.0),
         ] {
             let values = draw_sorted_values(distribution);
-            assert!(
-                (values[10_000] / median - 1.0).abs() < 0.05,
-                "{distribution:?}: {}",
-                values[10_000]
-            );
-            let mean = values.iter().sum::<f64>() / 20_000.0;
-            assert!(
-                (mean / distribution.mean_value() - 1.0).abs() < 0.05,
-                "{distribution:?}: {mean}, {}",
-                distribution.mean_value()
-            );
+            let assert_close = |found: f64, wanted: f64| {
+                assert!((found / wanted - 1.0).abs() < 0.05, "{distribution:?}: {found}, {wanted}")
+            };
+            assert_close(values[10_000], median);
+            assert_close(values.iter().sum::<f64>() / 20_000.0, distribution.mean_value());
         }
     }
 

@@ -2,7 +2,6 @@
 //! others.
 
 use super::action_schedule::UserAction;
-use super::measurements::CountedEvent;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::virtual_user::{UnansweredRequest, VirtualUser};
 use super::visitor::RUN_ATTRIBUTE;
@@ -10,7 +9,7 @@ use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
 use super::{WorkerError, sleep_until_if_set};
 use crate::load_plan::ReproducibleRandom;
 use crate::message_payload::{ChatSide, MessagePayload};
-use crate::results::{AuditViolation, ViolationDetails};
+use crate::results::{AuditViolation, CountedEvent, ViolationDetails};
 use crate::test_accounts::StaffLogin;
 use frontdesk_client::SessionUpdate;
 use frontdesk_proto::v1::client_frame::Request;
@@ -187,14 +186,8 @@ impl VirtualAgent {
                 .user
                 .submit_request(Request::DeclineOffer(decline), UnansweredRequest::AnswerOffer);
         }
-        let delay_seconds = self
-            .user
-            .context
-            .scenario
-            .load
-            .agents
-            .accept_delay_seconds
-            .draw_value(&mut self.random);
+        let agents = self.user.context.scenario.load.agents;
+        let delay_seconds = agents.accept_delay_seconds.draw_value(&mut self.random);
         if delay_seconds > 0.0 {
             let at = self.user.context.time_since_start() + Duration::from_secs_f64(delay_seconds);
             self.user.schedule.add_action(at, UserAction::AcceptOffer(conversation_id, offer_id));
@@ -294,17 +287,13 @@ impl VirtualAgent {
             .filter(|key| self.is_assigned_to_this_agent(**key))
             .count();
         if self.capacity > 0 && own_conversations > self.capacity as usize {
-            self.user.findings.record_violation(ViolationDetails {
-                violation: AuditViolation::OverCapacity,
-                conversation_or_agent_id: self.user.user_id.clone(),
-                sender: None,
-                message_number: None,
-                seq: None,
-                detail: format!(
-                    "{own_conversations} chats, capacity {}, when {conversation_id} was assigned",
-                    self.capacity
-                ),
-            });
+            let capacity = self.capacity;
+            let detail = format!(
+                "{own_conversations} chats, capacity {capacity}, when {conversation_id} was assigned"
+            );
+            let details =
+                ViolationDetails::new(AuditViolation::OverCapacity, &self.user.user_id, detail);
+            self.user.findings.record_violation(details);
         }
     }
 
@@ -327,15 +316,9 @@ impl VirtualAgent {
 
 /// Planned arrival of the visitor; zero when the plan does not contain one.
 fn planned_arrival_time(context: &WorkerContext, conversation_number: u32) -> Duration {
-    let slot_start =
-        context.plan.population_slots.get(conversation_number as usize).map(|slot| slot.start);
-    context
-        .plan
-        .arrival_times
-        .get(conversation_number as usize)
-        .copied()
-        .or(slot_start)
-        .unwrap_or_default()
+    let (plan, index) = (&context.plan, conversation_number as usize);
+    let slot_start = plan.population_slots.get(index).map(|slot| slot.start);
+    plan.arrival_times.get(index).copied().or(slot_start).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
 //! A visitor who stays connected without a conversation.
 
+use super::WorkerError;
 use super::action_schedule::{ActionSchedule, UserAction};
-use super::measurements::{CountedEvent, MeasuredLatency};
+use super::disconnect_times::schedule_leaving_and_disconnects;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
-use super::{WorkerError, disconnect_times};
 use crate::load_plan::RunTimeRange;
 use frontdesk_client::SessionUpdate;
 use std::sync::Arc;
@@ -21,19 +21,10 @@ pub(super) async fn keep_idle_visitor_connected(
 ) -> Result<(), WorkerError> {
     let mut disconnected_since = Some(Instant::now());
     let mut connection_gauge = None;
-    let mut session =
-        session_factory.open_visitor_session(&context, VirtualUserId::Idle(visitor_number)).await?;
+    let user_id = VirtualUserId::Idle(visitor_number);
+    let mut session = session_factory.open_visitor_session(&context, user_id).await?;
     let mut schedule = ActionSchedule::default();
-    if period.end < context.plan.duration {
-        schedule.add_action(period.end, UserAction::Leave);
-    }
-    for at in disconnect_times::planned_disconnect_times(
-        &context,
-        VirtualUserId::Idle(visitor_number),
-        period.start,
-    ) {
-        schedule.add_action(at, UserAction::Disconnect);
-    }
+    schedule_leaving_and_disconnects(&mut schedule, &context, user_id, period);
     while *stage.borrow_and_update() != RunStage::Ending {
         tokio::select! {
             biased;
@@ -49,15 +40,7 @@ pub(super) async fn keep_idle_visitor_connected(
             incoming = session.next_update() => match incoming? {
                 SessionUpdate::Connected(_) => {
                     connection_gauge = Some(GaugeGuard::new(&context.gauges.open_connections));
-                    context.count_event(visitor_number, CountedEvent::ConnectionOpened);
-                    if session.welcome_count() > 1 {
-                        context.count_event(visitor_number, CountedEvent::ConnectionReopened);
-                    }
-                    if let Some(disconnected_since) = disconnected_since.take() {
-                        let duration = disconnected_since.elapsed();
-                        let started_at = context.time_since_start().saturating_sub(duration);
-                        context.measurements.record_latency(visitor_number, MeasuredLatency::ConnectingToWelcome, started_at, duration);
-                    }
+                    context.record_welcome(visitor_number, &session, disconnected_since.take());
                 }
                 SessionUpdate::Disconnected(reason) => {
                     context.report_lost_connection(&reason);

@@ -2,76 +2,16 @@
 //! happened; a latency counts in the second in which the action was planned, so that a stall
 //! appears where it began.
 
-use crate::results::{LatencyDistribution, latency};
+use crate::results::{CountedEvent, LatencyDistribution, MeasuredLatency, latency};
 use crate::worker_protocol;
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::time::Duration;
+use strum::VariantArray as _;
 
 /// Separately locked parts, which reduce waiting.
 const RECORDER_SHARDS: usize = 4;
-
-macro_rules! define_named_enum {
-    ($(#[$doc:meta])* $name:ident { $($(#[$item_doc:meta])* $item:ident = $text:literal,)* }) => {
-        $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum $name { $($(#[$item_doc])* $item,)* }
-
-        impl $name {
-            /// All values, in the order of the protocol.
-            pub const ALL: &'static [Self] = &[$(Self::$item,)*];
-
-            /// The name in results.
-            pub fn name(self) -> &'static str {
-                match self { $(Self::$item => $text,)* }
-            }
-        }
-    };
-}
-
-define_named_enum! {
-    /// Events that a worker counts. [`crate::results::RunResult`] explains their names.
-    CountedEvent {
-        MessageSent = "sent",
-        MessageAcknowledged = "acknowledged",
-        /// The message arrived at the other person.
-        MessageDelivered = "delivered",
-        /// The server acknowledged the start of the conversation.
-        ConversationStarted = "started",
-        ConversationAssigned = "assigned",
-        ConversationClosed = "closed",
-        ConversationRated = "rated",
-        /// The agent returned the conversation to its queue.
-        ConversationTransferred = "transferred",
-        AttachmentUploaded = "attachments",
-        TypingShown = "typing",
-        ReadReceiptSent = "read_receipts",
-        /// The client sent the request again after a temporary error.
-        RequestRetried = "retried",
-        /// The server refused the request permanently.
-        RequestRefused = "refused",
-        /// The message was due, but too many others were unanswered.
-        MessageNotSent = "unsent",
-        ConnectionOpened = "connected",
-        /// The connection replaced a lost one.
-        ConnectionReopened = "reconnects",
-    }
-}
-
-define_named_enum! {
-    /// Latencies that a worker measures. [`crate::results::RunResult`] explains their names.
-    MeasuredLatency {
-        PlannedToAcknowledged = "ack",
-        PlannedToDelivered = "receipt",
-        SentToAcknowledged = "service",
-        PlannedToSent = "send_delay",
-        ArrivalToStarted = "conversation_start",
-        ArrivalToAssigned = "assignment",
-        ConnectingToWelcome = "connect",
-        PlannedToSupervisor = "supervisor_receipt",
-    }
-}
 
 /// The counters and latencies of one second.
 #[derive(Debug, Clone)]
@@ -83,8 +23,8 @@ pub struct MeasurementBucket {
 impl Default for MeasurementBucket {
     fn default() -> Self {
         Self {
-            event_counts: vec![0; CountedEvent::ALL.len()],
-            latency_histograms: vec![None; MeasuredLatency::ALL.len()],
+            event_counts: vec![0; CountedEvent::VARIANTS.len()],
+            latency_histograms: vec![None; MeasuredLatency::VARIANTS.len()],
         }
     }
 }

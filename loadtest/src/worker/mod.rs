@@ -20,11 +20,11 @@ mod virtual_user;
 mod visitor;
 mod worker_context;
 
-pub use measurements::{CountedEvent, MeasuredLatency, MeasurementBucket};
+pub use measurements::MeasurementBucket;
 
 use crate::load_plan::LoadPlan;
 use crate::scenario::{Scenario, ScenarioError};
-use crate::test_accounts::{TestAccounts, TestAccountsError};
+use crate::test_accounts::{TargetSystem, TestAccounts, TestAccountsError};
 use crate::worker_protocol::{
     CoordinatorMessage, StaffOnline, TargetGateway, WorkerAssignment, WorkerFinished,
     WorkerMessage, coordinator_message::Message, worker_message,
@@ -38,7 +38,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use user_group::VirtualUserGroup;
-use worker_context::{RunStage, TargetSystem, WorkerContext, WorkerGauges, WorkerShare};
+use worker_context::{RunStage, WorkerContext, WorkerGauges, WorkerShare};
 
 /// Conversations that wait for a supervisor. More are not watched.
 const MAX_QUEUED_FOR_WATCHING: usize = 1_024;

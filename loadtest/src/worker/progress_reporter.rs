@@ -1,13 +1,11 @@
 //! Sends the worker's counters to the coordinator once a second.
 
-use super::WorkerError;
 use super::lag_probe::LagProbe;
 use super::worker_context::WorkerContext;
+use super::{WorkerError, send_to_coordinator};
 use crate::resource_usage;
 use crate::results::latency;
-use crate::worker_protocol::{
-    ProgressReport, ViolationCount, WorkerMessage, worker_message::Message,
-};
+use crate::worker_protocol::{ProgressReport, ViolationCount, worker_message::Message};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -45,8 +43,7 @@ pub(super) fn start_progress_reporter(context: Arc<WorkerContext>) -> ProgressRe
                 _ = &mut stopped => is_last = true,
             }
             let report = Message::ProgressReport(build_progress_report(&context, &probe)?);
-            // Fails only when the coordinator has ended; the worker's main loop handles that.
-            let _ = context.report_sender.send(WorkerMessage { message: Some(report) }).await;
+            send_to_coordinator(&context.report_sender, report).await;
         }
         Ok(())
     });
@@ -61,19 +58,12 @@ fn build_progress_report(
     let gauges = &context.gauges;
     let findings = std::mem::take(&mut *context.findings.lock());
     let notes = std::mem::take(&mut *context.notes.lock());
-    let details_to_json = |details: &crate::results::ViolationDetails| {
-        serde_json::to_string(details).expect("plain values are JSON")
-    };
-    let violation_to_json = |violation: &crate::results::AuditViolation| {
-        serde_json::to_string(violation).expect("plain values are JSON")
-    };
+    let buckets = context.measurements.take_all_buckets();
     let counts = findings.violation_counts.iter();
     Ok(ProgressReport {
-        seconds: context
-            .measurements
-            .take_all_buckets()
+        seconds: buckets
             .iter()
-            .map(|(s, bucket)| bucket.to_protocol_second(*s))
+            .map(|(second, bucket)| bucket.to_protocol_second(*second))
             .collect(),
         open_connections: read_gauge(&gauges.open_connections),
         open_conversations: read_gauge(&gauges.open_conversations),
@@ -84,12 +74,13 @@ fn build_progress_report(
         cpu_seconds: resource_usage::process_tree_cpu_time(std::process::id())?.as_secs_f64(),
         timer_lag_histogram: latency::encode_histogram(&probe.take_lag_histogram()).into(),
         violation_counts: counts
-            .map(|(kind, count)| ViolationCount {
-                violation: violation_to_json(kind),
-                count: *count,
-            })
+            .map(|(kind, count)| ViolationCount { violation: to_json(kind), count: *count })
             .collect(),
-        first_violations: findings.first_violations.iter().map(details_to_json).collect(),
+        first_violations: findings.first_violations.iter().map(to_json).collect(),
         notes,
     })
+}
+
+fn to_json(value: &impl serde::Serialize) -> String {
+    serde_json::to_string(value).expect("plain values are JSON")
 }

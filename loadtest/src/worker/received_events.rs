@@ -1,10 +1,9 @@
 //! Checks and counts the events that a simulated user receives.
 
-use super::measurements::{CountedEvent, MeasuredLatency};
 use super::virtual_user::VirtualUser;
 use super::worker_context::RunStage;
 use crate::message_payload::{ChatSide, MessagePayload};
-use crate::results::{AuditViolation, ViolationDetails};
+use crate::results::{AuditViolation, CountedEvent, MeasuredLatency, ViolationDetails};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{Audience, Event, EventPush, MarkRead};
@@ -15,15 +14,13 @@ impl VirtualUser {
         let Some(event) = &push.event else { return };
         let Some(conversation) = self.conversations.get_mut(&key) else { return };
         if self.side == ChatSide::Visitor && event.audience() == Audience::Internal {
-            let detail = "the visitor received an internal event".to_owned();
-            self.findings.record_violation(ViolationDetails {
-                violation: AuditViolation::Leaked,
-                conversation_or_agent_id: conversation.conversation_id.clone(),
-                sender: None,
-                message_number: None,
-                seq: Some(event.seq),
+            let detail = "the visitor received an internal event";
+            let details = ViolationDetails::new(
+                AuditViolation::Leaked,
+                &conversation.conversation_id,
                 detail,
-            });
+            );
+            self.findings.record_violation(details.at_seq(event.seq));
         }
         match &event.body {
             Some(Body::Message(message)) => {
@@ -39,16 +36,12 @@ impl VirtualUser {
                 conversation.assignment_number += 1;
                 if let Some(previous_agent) = conversation.assigned_agent_id.replace(agent.clone())
                 {
-                    self.findings.record_violation(ViolationDetails {
-                        violation: AuditViolation::TwoAgents,
-                        conversation_or_agent_id: conversation.conversation_id.clone(),
-                        sender: None,
-                        message_number: None,
-                        seq: Some(event.seq),
-                        detail: format!(
-                            "assigned to agent {agent}, but agent {previous_agent} still had it"
-                        ),
-                    });
+                    let detail = format!(
+                        "assigned to agent {agent}, but agent {previous_agent} still had it"
+                    );
+                    let id = &conversation.conversation_id;
+                    let details = ViolationDetails::new(AuditViolation::TwoAgents, id, detail);
+                    self.findings.record_violation(details.at_seq(event.seq));
                 }
             }
             Some(Body::Queued(queued)) => conversation.queue_name.clone_from(&queued.queue),
@@ -92,11 +85,7 @@ impl VirtualUser {
         let conversation_id = conversation.conversation_id.clone();
         self.count_event(CountedEvent::MessageDelivered);
         if !is_first_message {
-            self.context.record_latency_until_now(
-                self.user_number,
-                MeasuredLatency::PlannedToDelivered,
-                payload.planned_at,
-            );
+            self.record_latency(MeasuredLatency::PlannedToDelivered, payload.planned_at);
         }
         if sends_read_receipt && self.stage < RunStage::Draining {
             let seq = event.seq;

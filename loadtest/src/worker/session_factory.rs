@@ -1,9 +1,9 @@
 //! Connects simulated users: gets their tokens and opens their sessions.
 
 use super::WorkerError;
-use super::worker_context::{TargetSystem, WorkerContext};
+use super::worker_context::WorkerContext;
 use crate::scenario::TransportMix;
-use crate::test_accounts::StaffLogin;
+use crate::test_accounts::{StaffLogin, TargetSystem};
 use frontdesk_client::{
     ClientSession, ClientSessionSettings, Login, RequestError, SessionUpdate, TokenClient,
 };

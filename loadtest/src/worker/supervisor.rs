@@ -1,10 +1,10 @@
 //! A supervisor who watches some of the conversations and sends nothing.
 
 use super::WorkerError;
-use super::measurements::{CountedEvent, MeasuredLatency};
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
 use crate::message_audit::{AuditFindings, ParticipantRecord, ReceivedMessageAuditor};
+use crate::results::{CountedEvent, MeasuredLatency};
 use crate::test_accounts::StaffLogin;
 use frontdesk_client::{ClientSession, SessionUpdate};
 use frontdesk_proto::v1::client_frame::Request;
@@ -90,11 +90,7 @@ impl VirtualSupervisor {
                 self.findings.record_order_violation(&conversation, violation, "supervisor");
             }
             SessionUpdate::Connected(_) => {
-                self.context.count_event(self.supervisor_number, CountedEvent::ConnectionOpened);
-                if self.session.welcome_count() > 1 {
-                    self.context
-                        .count_event(self.supervisor_number, CountedEvent::ConnectionReopened);
-                }
+                self.context.record_welcome(self.supervisor_number, &self.session, None)
             }
             SessionUpdate::SubscriptionRefused { conversation, error } => {
                 self.context.add_note(format!(

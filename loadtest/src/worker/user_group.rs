@@ -2,16 +2,17 @@
 //! as planned.
 
 use super::agent::VirtualAgent;
+use super::idle_visitor::keep_idle_visitor_connected;
 use super::session_factory::SessionFactory;
 use super::supervisor::VirtualSupervisor;
-use super::visitor::{PlannedVisit, run_visit};
+use super::visitor::run_visit;
 use super::worker_context::{RunStage, WorkerContext};
-use super::{WorkerError, idle_visitor, sleep_until_if_set};
-use crate::load_plan::{LoadPlan, RunTimeRange};
+use super::{WorkerError, sleep_until_if_set};
+use crate::load_plan::RunTimeRange;
+use crate::results::CountedEvent;
 use crate::scenario::MessagePace;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinSet;
 
@@ -28,11 +29,15 @@ pub(super) struct VirtualUserGroup {
     failed_users: usize,
 }
 
-enum PlannedVisitor {
-    WithConversation(u32),
-    InPopulationSlot(u32, RunTimeRange),
-    Idle(u32, RunTimeRange),
+#[derive(Clone, Copy)]
+enum VisitorKind {
+    WithConversation,
+    InPopulationSlot,
+    Idle,
 }
+
+/// The kind of a visitor, the number among those of that kind, and the time of the visit.
+type PlannedVisitor = (VisitorKind, u32, RunTimeRange);
 
 impl VirtualUserGroup {
     /// Signs in agents and supervisors.
@@ -48,19 +53,11 @@ impl VirtualUserGroup {
         };
         let load = &context.scenario.load;
         let system_count = context.target_systems.len();
-        let logins_by_system = |role: StaffAccountKind,
-                                count: u32|
-         -> Result<Vec<_>, WorkerError> {
-            let logins_per_system = (count as usize).div_ceil(system_count);
-            let login_lists = context.target_systems.iter().map(|target_system| match role {
-                StaffAccountKind::Agent => target_system.accounts.agent_logins(logins_per_system),
-                StaffAccountKind::Supervisor => {
-                    target_system.accounts.supervisor_logins(logins_per_system)
-                }
-            });
-            Ok(login_lists.collect::<Result<_, _>>()?)
-        };
-        let supervisors = logins_by_system(StaffAccountKind::Supervisor, load.supervisors.count)?;
+        let accounts = || context.target_systems.iter().map(|system| &system.accounts);
+        let per_system = |count: u32| (count as usize).div_ceil(system_count);
+        let supervisors =
+            accounts().map(|a| a.supervisor_logins(per_system(load.supervisors.count)));
+        let supervisors: Vec<_> = supervisors.collect::<Result<_, _>>()?;
         let watch_queue = Arc::new(Mutex::new(watch_receiver));
         for n in own_numbers(load.supervisors.count) {
             let login = &supervisors[n as usize % system_count][n as usize / system_count];
@@ -68,7 +65,8 @@ impl VirtualUserGroup {
                 VirtualSupervisor::sign_in(context.clone(), &session_factory, n, login).await?;
             tasks.spawn(supervisor.watch_conversations(stage.clone(), watch_queue.clone()));
         }
-        let agents = logins_by_system(StaffAccountKind::Agent, load.agents.count)?;
+        let agents = accounts().map(|a| a.agent_logins(per_system(load.agents.count)));
+        let agents: Vec<_> = agents.collect::<Result<_, _>>()?;
         let signing_in = stream::iter(own_numbers(load.agents.count)).map(|n| {
             let login = &agents[n as usize % system_count][n as usize / system_count];
             VirtualAgent::sign_in(context.clone(), &session_factory, n, login)
@@ -89,14 +87,16 @@ impl VirtualUserGroup {
         let mut planned_visitors = planned_visitors_of_worker(&self.context).into_iter().peekable();
         tokio::pin!(end_of_run);
         loop {
-            let next_arrival = planned_visitors.peek().map(|(at, _)| self.context.instant_at(*at));
+            let next_arrival =
+                planned_visitors.peek().map(|(.., period)| self.context.instant_at(period.start));
             tokio::select! {
                 biased;
                 ended = &mut end_of_run => return ended,
                 () = sleep_until_if_set(next_arrival) => {
                     let is_draining = *self.stage.borrow() >= RunStage::Draining;
                     let now = self.context.time_since_start();
-                    while let Some((_, visitor)) = planned_visitors.next_if(|(at, _)| *at <= now) {
+                    let is_due = |(.., period): &PlannedVisitor| period.start <= now;
+                    while let Some(visitor) = planned_visitors.next_if(is_due) {
                         if !is_draining {
                             self.start_visitor(visitor);
                         }
@@ -107,43 +107,20 @@ impl VirtualUserGroup {
         }
     }
 
-    fn start_visitor(&mut self, visitor: PlannedVisitor) {
-        let (context, session_factory, stage) =
+    fn start_visitor(&mut self, (kind, number, period): PlannedVisitor) {
+        let (context, sessions, stage) =
             (self.context.clone(), self.session_factory.clone(), self.stage.clone());
-        match visitor {
-            PlannedVisitor::WithConversation(number) => {
-                let arrival = context.plan.arrival_times[number as usize];
-                let leave = context.plan.duration;
-                self.tasks.spawn(run_visit(
-                    context,
-                    session_factory,
-                    stage,
-                    PlannedVisit {
-                        conversation_number: number,
-                        arrive_at: arrival,
-                        leave_at: leave,
-                    },
-                ));
+        match kind {
+            VisitorKind::WithConversation => {
+                self.tasks.spawn(run_visit(context, sessions, stage, number, period))
             }
-            PlannedVisitor::InPopulationSlot(slot, period) => {
-                self.tasks.spawn(fill_population_slot(
-                    context,
-                    session_factory,
-                    stage,
-                    slot,
-                    period,
-                ));
+            VisitorKind::InPopulationSlot => {
+                self.tasks.spawn(fill_population_slot(context, sessions, stage, number, period))
             }
-            PlannedVisitor::Idle(n, period) => {
-                self.tasks.spawn(idle_visitor::keep_idle_visitor_connected(
-                    context,
-                    session_factory,
-                    stage,
-                    n,
-                    period,
-                ));
-            }
-        }
+            VisitorKind::Idle => self
+                .tasks
+                .spawn(keep_idle_visitor_connected(context, sessions, stage, number, period)),
+        };
     }
 
     /// Counts and reports a user who failed. Returns the error when too many have failed.
@@ -153,7 +130,7 @@ impl VirtualUserGroup {
     ) -> Result<(), WorkerError> {
         if let Err(error) = result {
             self.failed_users += 1;
-            self.context.count_event(0, super::CountedEvent::RequestRefused);
+            self.context.count_event(0, CountedEvent::RequestRefused);
             self.context.add_note(format!("a simulated user failed: {error}"));
             if self.failed_users > MAX_FAILED_USERS {
                 return Err(error);
@@ -171,30 +148,21 @@ impl VirtualUserGroup {
     }
 }
 
-enum StaffAccountKind {
-    Agent,
-    Supervisor,
-}
-
 /// This worker's part of the plan, ordered by time.
-fn planned_visitors_of_worker(context: &WorkerContext) -> Vec<(Duration, PlannedVisitor)> {
-    let share = context.worker_share;
-    let own_number = |n: usize| u32::try_from(n).ok().filter(|n| share.includes_user(*n));
-    let LoadPlan {
-        arrival_times: arrivals, population_slots: places, idle_connections: idle, ..
-    } = &context.plan;
-    let arrivals = arrivals
-        .iter()
-        .enumerate()
-        .filter_map(|(n, at)| own_number(n).map(|n| (*at, PlannedVisitor::WithConversation(n))));
-    let places = places.iter().enumerate().filter_map(|(n, period)| {
-        own_number(n).map(|n| (period.start, PlannedVisitor::InPopulationSlot(n, *period)))
-    });
-    let idle = idle.iter().enumerate().filter_map(|(n, period)| {
-        own_number(n).map(|n| (period.start, PlannedVisitor::Idle(n, *period)))
-    });
-    let mut planned_visitors: Vec<_> = arrivals.chain(places).chain(idle).collect();
-    planned_visitors.sort_by_key(|(at, _)| *at);
+fn planned_visitors_of_worker(context: &WorkerContext) -> Vec<PlannedVisitor> {
+    let plan = &context.plan;
+    let until_end = |at: &_| RunTimeRange { start: *at, end: plan.duration };
+    let arrivals: Vec<_> = plan.arrival_times.iter().map(until_end).collect();
+    let mut planned_visitors: Vec<PlannedVisitor> = Vec::new();
+    for (kind, periods) in [
+        (VisitorKind::WithConversation, &arrivals),
+        (VisitorKind::InPopulationSlot, &plan.population_slots),
+        (VisitorKind::Idle, &plan.idle_connections),
+    ] {
+        let own = (0_u32..).zip(periods).filter(|(n, _)| context.worker_share.includes_user(*n));
+        planned_visitors.extend(own.map(|(n, period)| (kind, n, *period)));
+    }
+    planned_visitors.sort_by_key(|(.., period)| period.start);
     planned_visitors
 }
 
@@ -205,23 +173,19 @@ async fn fill_population_slot(
     session_factory: Arc<SessionFactory>,
     stage: watch::Receiver<RunStage>,
     slot: u32,
-    period: RunTimeRange,
+    mut period: RunTimeRange,
 ) -> Result<(), WorkerError> {
     let slot_count = u32::try_from(context.plan.population_slots.len()).unwrap_or(u32::MAX);
     let is_scripted =
         matches!(context.scenario.load.conversation.pace, MessagePace::Scripted { .. });
-    let mut next_visit =
-        PlannedVisit { conversation_number: slot, arrive_at: period.start, leave_at: period.end };
+    let mut number = slot;
     loop {
-        run_visit(context.clone(), session_factory.clone(), stage.clone(), next_visit).await?;
+        run_visit(context.clone(), session_factory.clone(), stage.clone(), number, period).await?;
         let now = context.time_since_start();
         if !is_scripted || now >= period.end || *stage.borrow() >= RunStage::Draining {
             return Ok(());
         }
-        let Some(number) = next_visit.conversation_number.checked_add(slot_count) else {
-            return Ok(());
-        };
-        next_visit =
-            PlannedVisit { conversation_number: number, arrive_at: now, leave_at: period.end };
+        let Some(next_number) = number.checked_add(slot_count) else { return Ok(()) };
+        (number, period.start) = (next_number, now);
     }
 }

@@ -3,11 +3,11 @@
 
 use super::WorkerError;
 use super::action_schedule::{ActionSchedule, UserAction};
-use super::measurements::{CountedEvent, MeasuredLatency};
 use super::user_conversation::{NextMessage, UserConversation};
 use super::worker_context::{RunStage, WorkerContext};
 use crate::message_audit::AuditFindings;
 use crate::message_payload::ChatSide;
+use crate::results::{CountedEvent, MeasuredLatency};
 use frontdesk_client::{ClientSession, SessionUpdate, UploadError, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -170,11 +170,7 @@ impl VirtualUser {
             return;
         };
         let Some(message) = conversation.take_next_message() else { return };
-        self.context.record_latency_until_now(
-            self.user_number,
-            MeasuredLatency::PlannedToSent,
-            message.planned_at,
-        );
+        self.record_latency(MeasuredLatency::PlannedToSent, message.planned_at);
         if message.has_attachment {
             self.upload_attachment(key, message);
         } else {
@@ -200,12 +196,9 @@ impl VirtualUser {
             (target_system.gateway_addresses[0].clone(), self.session.token().to_owned());
         let conversation_id = conversation.conversation_id.clone();
         self.pending_uploads.push(Box::pin(async move {
-            (
-                key,
-                message,
-                upload_attachment(&address, &token, &conversation_id, "picture.bin", UPLOADED_FILE)
-                    .await,
-            )
+            let upload =
+                upload_attachment(&address, &token, &conversation_id, "picture.bin", UPLOADED_FILE);
+            (key, message, upload.await)
         }));
     }
 
@@ -244,8 +237,7 @@ impl VirtualUser {
             client_msg_id: conversation.client_msg_id(&self.context, number),
             text,
             attachment_ids,
-            previous_client_msg_id: String::new(),
-            answer: None,
+            ..SendMessage::default()
         };
         self.submit_request(Request::Send(request), UnansweredRequest::SendMessage(key, number));
         self.count_event(CountedEvent::MessageSent);
@@ -256,11 +248,8 @@ impl VirtualUser {
             self.conversations.get(&key).filter(|conversation| conversation.is_sending)
         {
             let conversation_id = conversation.conversation_id.clone();
-            self.session.queue_best_effort_request(Request::Typing(Typing {
-                conversation_id,
-                typing: true,
-                text: String::new(),
-            }));
+            let typing = Typing { conversation_id, typing: true, text: String::new() };
+            self.session.queue_best_effort_request(Request::Typing(typing));
             self.count_event(CountedEvent::TypingShown);
         }
     }
@@ -287,6 +276,11 @@ impl VirtualUser {
 
     pub(super) fn count_event(&self, event: CountedEvent) {
         self.context.count_event(self.user_number, event);
+    }
+
+    /// Records the time from `planned_at` until now.
+    pub(super) fn record_latency(&self, latency: MeasuredLatency, planned_at: Duration) {
+        self.context.record_latency_until_now(self.user_number, latency, planned_at);
     }
 
     /// Handles events that are the same for all users and returns the others.
@@ -328,19 +322,12 @@ impl VirtualUser {
     }
 
     fn record_new_connection(&mut self) {
-        self.count_event(CountedEvent::ConnectionOpened);
-        if let Some(disconnected_since) = self.disconnected_since.take() {
-            let duration = disconnected_since.elapsed();
-            let started_at = self.context.time_since_start().saturating_sub(duration);
-            self.context.measurements.record_latency(
-                self.user_number,
-                MeasuredLatency::ConnectingToWelcome,
-                started_at,
-                duration,
-            );
-        }
+        self.context.record_welcome(
+            self.user_number,
+            &self.session,
+            self.disconnected_since.take(),
+        );
         if self.session.welcome_count() > 1 {
-            self.count_event(CountedEvent::ConnectionReopened);
             self.conversations.values_mut().for_each(UserConversation::mark_unanswered_as_repeated);
         }
     }
@@ -391,11 +378,7 @@ impl VirtualUser {
             conversation.record_acknowledgement(number, Some(sent.seq))
         {
             self.count_event(CountedEvent::MessageAcknowledged);
-            self.context.record_latency_until_now(
-                self.user_number,
-                MeasuredLatency::PlannedToAcknowledged,
-                planned_at,
-            );
+            self.record_latency(MeasuredLatency::PlannedToAcknowledged, planned_at);
             let service_time = self.context.time_since_start().saturating_sub(sent_at);
             self.context.measurements.record_latency(
                 self.user_number,

@@ -1,12 +1,14 @@
 //! One simulated visitor with one conversation, from arrival to end.
 
 use super::action_schedule::UserAction;
-use super::measurements::{CountedEvent, MeasuredLatency};
+use super::disconnect_times::schedule_leaving_and_disconnects;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::virtual_user::{UnansweredRequest, VirtualUser};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
-use super::{WorkerError, disconnect_times, sleep_until_if_set};
+use super::{WorkerError, sleep_until_if_set};
+use crate::load_plan::RunTimeRange;
 use crate::message_payload::{ChatSide, MAX_HEADER_BYTES};
+use crate::results::{CountedEvent, MeasuredLatency};
 use frontdesk_client::SessionUpdate;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -24,36 +26,26 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The attribute that tells an agent which conversation this is: `RUN-NUMBER`, both in hexadecimal.
 pub(super) const RUN_ATTRIBUTE: &str = "loadtest";
 
-#[derive(Debug, Clone, Copy)]
-pub(super) struct PlannedVisit {
-    /// The conversation's number within the run.
-    pub(super) conversation_number: u32,
-    /// Planned arrival, since the start of the run.
-    pub(super) arrive_at: Duration,
-    /// The visitor leaves at this time at the latest.
-    pub(super) leave_at: Duration,
-}
-
 /// Runs the whole visit. Refused requests are counted, not returned as errors.
 pub(super) async fn run_visit(
     context: Arc<WorkerContext>,
     session_factory: Arc<SessionFactory>,
     stage: watch::Receiver<RunStage>,
-    visit: PlannedVisit,
+    conversation_number: u32,
+    period: RunTimeRange,
 ) -> Result<(), WorkerError> {
-    let session = session_factory
-        .open_visitor_session(&context, VirtualUserId::Visitor(visit.conversation_number))
-        .await?;
-    let user =
-        VirtualUser::new(context.clone(), session, ChatSide::Visitor, visit.conversation_number);
-    let visitor =
-        VirtualVisitor { user, planned_visit: visit, conversation_key: 0, is_assigned: false };
+    let user_id = VirtualUserId::Visitor(conversation_number);
+    let session = session_factory.open_visitor_session(&context, user_id).await?;
+    let user = VirtualUser::new(context, session, ChatSide::Visitor, conversation_number);
+    let visitor = VirtualVisitor { user, period, conversation_key: 0, is_assigned: false };
     visitor.run_until_conversation_ends(stage).await
 }
 
 struct VirtualVisitor {
+    /// The user's number is also the number of the conversation.
     user: VirtualUser,
-    planned_visit: PlannedVisit,
+    /// From the planned arrival to the latest time of leaving.
+    period: RunTimeRange,
     conversation_key: u32,
     is_assigned: bool,
 }
@@ -66,25 +58,12 @@ impl VirtualVisitor {
         let context = self.user.context.clone();
         let _connection_gauge = GaugeGuard::new(&context.gauges.open_connections);
         self.start_conversation();
-        self.schedule_leaving_and_disconnects(&context);
+        let user_id = VirtualUserId::Visitor(self.user.user_number);
+        schedule_leaving_and_disconnects(&mut self.user.schedule, &context, user_id, self.period);
         let result = self.handle_updates_until_end(&context, stage).await;
         // Audit the conversation even when the visitor failed.
         self.user.finish_conversation(self.conversation_key, result.is_ok()).await;
         result
-    }
-
-    fn schedule_leaving_and_disconnects(&mut self, context: &WorkerContext) {
-        // At the end of the run visitors stay until the last messages have arrived.
-        if self.planned_visit.leave_at < context.plan.duration {
-            self.user.schedule.add_action(self.planned_visit.leave_at, UserAction::Leave);
-        }
-        for at in disconnect_times::planned_disconnect_times(
-            context,
-            VirtualUserId::Visitor(self.planned_visit.conversation_number),
-            self.planned_visit.arrive_at,
-        ) {
-            self.user.schedule.add_action(at, UserAction::Disconnect);
-        }
     }
 
     /// Runs until the conversation is closed and every request is answered.
@@ -127,8 +106,7 @@ impl VirtualVisitor {
     fn start_conversation(&mut self) {
         let context = self.user.context.clone();
         let conversation_id = Uuid::now_v7().to_string();
-        let PlannedVisit { conversation_number: number, arrive_at: arrival, .. } =
-            self.planned_visit;
+        let (number, arrival) = (self.user.user_number, self.period.start);
         self.conversation_key = self.user.add_conversation(conversation_id.clone(), number);
         let Some(conversation) = self.user.conversations.get_mut(&self.conversation_key) else {
             return;
@@ -206,7 +184,7 @@ impl VirtualVisitor {
     }
 
     fn handle_start_acknowledgement(&mut self) {
-        let arrive_at = self.planned_visit.arrive_at;
+        let arrive_at = self.period.start;
         let Some(conversation) = self.user.conversations.get_mut(&self.conversation_key) else {
             return;
         };
@@ -218,19 +196,12 @@ impl VirtualVisitor {
         if conversation.random.draw_bool(watched_share) {
             // Fails when all supervisors of this worker are busy; then nobody watches this
             // conversation.
-            let _ = self
-                .user
-                .context
-                .watch_sender
-                .try_send((conversation_id, self.planned_visit.conversation_number));
+            let _ =
+                self.user.context.watch_sender.try_send((conversation_id, self.user.user_number));
         }
         self.user.count_event(CountedEvent::MessageAcknowledged);
         self.user.count_event(CountedEvent::ConversationStarted);
-        self.user.context.record_latency_until_now(
-            self.user.user_number,
-            MeasuredLatency::ArrivalToStarted,
-            arrive_at,
-        );
+        self.user.record_latency(MeasuredLatency::ArrivalToStarted, arrive_at);
     }
 
     fn handle_event(&mut self, push: &EventPush) {
@@ -247,12 +218,8 @@ impl VirtualVisitor {
         if std::mem::replace(&mut self.is_assigned, true) {
             return;
         }
-        let arrive_at = self.planned_visit.arrive_at;
-        self.user.context.record_latency_until_now(
-            self.user.user_number,
-            MeasuredLatency::ArrivalToAssigned,
-            arrive_at,
-        );
+        let arrive_at = self.period.start;
+        self.user.record_latency(MeasuredLatency::ArrivalToAssigned, arrive_at);
         if self.user.stage < RunStage::Draining {
             let first_reply_after = self.user.context.scenario.load.conversation.first_reply_after;
             let start = (arrive_at + first_reply_after).max(self.user.context.time_since_start());

@@ -1,13 +1,15 @@
 //! State shared by all simulated users of one worker.
 
-use super::measurements::{CountedEvent, MeasuredLatency, MeasurementRecorder};
+use super::measurements::MeasurementRecorder;
 use super::precise_timer::PreciseTimer;
+use super::send_to_coordinator;
 use crate::load_plan::LoadPlan;
 use crate::message_audit::{AuditFindings, ParticipantRecord};
+use crate::results::{CountedEvent, MeasuredLatency};
 use crate::scenario::Scenario;
-use crate::test_accounts::TestAccounts;
-use crate::worker_protocol::{self, WorkerMessage, worker_message::Message};
-use frontdesk_client::GatewayAddress;
+use crate::test_accounts::TargetSystem;
+use crate::worker_protocol::{WorkerMessage, worker_message::Message};
+use frontdesk_client::ClientSession;
 use parking_lot::Mutex;
 use std::net::IpAddr;
 use std::sync::OnceLock;
@@ -29,12 +31,6 @@ pub(super) enum RunStage {
     Draining,
     /// Conversations are closed and all users disconnect.
     Ending,
-}
-
-#[derive(Debug, Clone)]
-pub(super) struct TargetSystem {
-    pub(super) gateway_addresses: Vec<GatewayAddress>,
-    pub(super) accounts: TestAccounts,
 }
 
 /// The part of the run that this worker simulates.
@@ -115,6 +111,24 @@ impl WorkerContext {
         self.measurements.record_latency(shard, latency, planned_at, duration);
     }
 
+    /// Counts a welcome, and records how long the connection was down if that is known.
+    pub(super) fn record_welcome(
+        &self,
+        shard: u32,
+        session: &ClientSession,
+        disconnected_since: Option<Instant>,
+    ) {
+        self.count_event(shard, CountedEvent::ConnectionOpened);
+        if session.welcome_count() > 1 {
+            self.count_event(shard, CountedEvent::ConnectionReopened);
+        }
+        if let Some(duration) = disconnected_since.map(|since| since.elapsed()) {
+            let started_at = self.time_since_start().saturating_sub(duration);
+            let latency = MeasuredLatency::ConnectingToWelcome;
+            self.measurements.record_latency(shard, latency, started_at, duration);
+        }
+    }
+
     /// Adds violations found by the audit.
     pub(super) fn add_findings(&self, findings: AuditFindings) {
         if findings.total_violations() > 0 {
@@ -142,9 +156,7 @@ impl WorkerContext {
 
     /// Sends one participant's record of a conversation to the audit.
     pub(super) async fn send_audit_record(&self, record: ParticipantRecord) {
-        let message = Message::ParticipantRecord(worker_protocol::ParticipantRecord::from(record));
-        // Fails only when the coordinator has ended.
-        let _ = self.report_sender.send(WorkerMessage { message: Some(message) }).await;
+        send_to_coordinator(&self.report_sender, Message::ParticipantRecord(record.into())).await;
     }
 }
 

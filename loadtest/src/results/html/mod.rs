@@ -4,7 +4,10 @@
 mod plots;
 mod tables;
 
-use crate::number_format;
+use crate::number_format::{
+    format_count_with_noun, format_duration, format_micros, format_number, format_percent,
+    group_thousands,
+};
 use crate::results::text_report::describe_load_model;
 use crate::results::{BaselineComparison, ResultMetric, RunResult, RunVerdict};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
@@ -78,7 +81,7 @@ fn render_header(result: &RunResult) -> Markup {
                 }
             }
             p.quiet {
-                (result.started_at) " · measured " (number_format::format_duration(result.measured_period_seconds()))
+                (result.started_at) " · measured " (format_duration(result.measured_period_seconds()))
                 " · exit status " (result.exit_status)
                 br;
                 (describe_load_model(scenario))
@@ -115,7 +118,7 @@ fn render_key_metrics(result: &RunResult) -> Markup {
     ];
     let measured = KEY_METRICS.into_iter().filter_map(|(name, label)| {
         let metric: ResultMetric = name.parse().ok()?;
-        let value = metric.value_in_result(result).filter(|value| value.is_finite())?;
+        let value = metric.finite_value(result)?;
         Some((label, metric.format_value(value)))
     });
     html! {
@@ -125,11 +128,11 @@ fn render_key_metrics(result: &RunResult) -> Markup {
 
 fn render_test_conditions(result: &RunResult) -> Markup {
     let (scenario, machine) = (&result.scenario, &result.machine);
-    let generator = &result.generator;
+    let (generator, period) = (&result.generator, result.measured_period);
     let server = result.server.as_ref().map_or_else(
         || "not measured".to_owned(),
         |server| {
-            let cpu = number_format::format_duration(server.cpu_s);
+            let cpu = format_duration(server.cpu_s);
             match server.source.as_str() {
                 "process" => {
                     format!("{cpu} of CPU time in all its processes, read from the kernel")
@@ -148,19 +151,15 @@ fn render_test_conditions(result: &RunResult) -> Markup {
         ("Worker processes", result.worker_count.to_string()),
         (
             "Measured period",
-            format!(
-                "{} to {}",
-                number_format::format_duration(result.measured_period.from_s),
-                number_format::format_duration(result.measured_period.to_s)
-            ),
+            format!("{} to {}", format_duration(period.from_s), format_duration(period.to_s)),
         ),
         (
             "Machine",
             format!(
                 "{}, {}, {} MiB, kernel {}",
                 machine.cpu,
-                number_format::format_count_with_noun(u64::from(machine.cores), "CPU"),
-                number_format::group_thousands(machine.memory_mib),
+                format_count_with_noun(u64::from(machine.cores), "CPU"),
+                group_thousands(machine.memory_mib),
                 machine.kernel
             ),
         ),
@@ -175,18 +174,18 @@ fn render_test_conditions(result: &RunResult) -> Markup {
             "Generator",
             format!(
                 "{} CPUs; timers late by {} (median), {} (p99), {} (max)",
-                number_format::format_number(generator.cores),
-                number_format::format_micros(generator.timer_lag.p50_us as f64),
-                number_format::format_micros(generator.timer_lag.p99_us as f64),
-                number_format::format_micros(generator.timer_lag.max_us as f64)
+                format_number(generator.cores),
+                format_micros(generator.timer_lag.p50_us as f64),
+                format_micros(generator.timer_lag.p99_us as f64),
+                format_micros(generator.timer_lag.max_us as f64)
             ),
         ),
         (
             "CPU time of the machine",
             format!(
                 "{} idle, {} given to other machines by the host",
-                number_format::format_percent(generator.idle_cpu_share),
-                number_format::format_percent(generator.stolen_cpu_share)
+                format_percent(generator.idle_cpu_share),
+                format_percent(generator.stolen_cpu_share)
             ),
         ),
     ];
@@ -197,8 +196,7 @@ fn render_test_conditions(result: &RunResult) -> Markup {
 mod tests {
     use super::*;
     use crate::results::{
-        AuditResult, AuditViolation, LoadModel, ThresholdResult, VerdictReason, ViolationDetails,
-        sample_results,
+        AuditViolation, LoadModel, ThresholdResult, VerdictReason, ViolationDetails, sample_results,
     };
 
     #[test]
@@ -249,17 +247,8 @@ mod tests {
         result.thresholds =
             vec![ThresholdResult { threshold: hostile.clone(), measured: None, met: false }];
         result.counters.insert(hostile.clone(), 1);
-        result.audit = AuditResult {
-            first_violations: vec![ViolationDetails {
-                violation: AuditViolation::Lost,
-                conversation_or_agent_id: hostile.clone(),
-                sender: Some(hostile.clone()),
-                message_number: None,
-                seq: None,
-                detail: hostile,
-            }],
-            ..AuditResult::default()
-        };
+        let details = ViolationDetails::new(AuditViolation::Lost, &hostile, &hostile);
+        result.audit.first_violations = vec![ViolationDetails { sender: Some(hostile), ..details }];
         let page = html_report(&result, None);
         assert_eq!(page.matches("<script").count(), 1);
         for outside in ["src=\"", "href=\"", "url(", "@import", "fetch(", "import("] {

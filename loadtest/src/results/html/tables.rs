@@ -1,13 +1,19 @@
 //! The tables of the report.
 
 use crate::number_format::{
-    self, format_count_with_noun, format_elapsed_time, format_micros, group_thousands,
+    format_count_with_noun, format_duration, format_elapsed_time, format_micros, format_number,
+    group_thousands,
 };
-use crate::results::text_report::{measured_latencies, visible_counter_names};
+use crate::results::text_report::{
+    format_latency_columns, format_rate, measured_latencies, visible_counter_names,
+};
 use crate::results::{
-    AuditViolation, BaselineComparison, LatencyDistribution, MetricChange, PhaseResult, RunResult,
+    AuditViolation, BaselineComparison, CountedEvent, LatencyDistribution, MeasuredLatency,
+    MetricChange, PhaseResult, RunResult,
 };
 use maud::{Markup, html};
+use std::str::FromStr;
+use strum::{EnumMessage, VariantArray as _};
 
 /// Text columns first, then numbers, then more text columns.
 fn render_table(
@@ -51,45 +57,22 @@ pub(super) fn render_counters(result: &RunResult) -> Markup {
     if names.is_empty() {
         return html! { p.quiet { "Nothing was counted." } };
     }
-    let measured_seconds = result.measured_period_seconds();
-    let rate = |count: u64| match measured_seconds > 0.0 {
-        true => number_format::format_number(count as f64 / measured_seconds),
-        false => "–".to_owned(),
-    };
     let rows = html! {
         @for name in names {
             tr {
                 th scope="row" { (name) }
-                td { (counter_meaning(name)) }
+                td { (meaning_of::<CountedEvent>(name)) }
                 td.number { (group_thousands(result.counters[name])) }
-                td.number { (rate(result.counters[name])) }
+                td.number { (format_rate(result.counters[name], result)) }
             }
         }
     };
     render_table(&["Counter", "Meaning"], &["Total", "Per second"], &[], rows)
 }
 
-/// The same meanings as in the documentation of `RunResult`.
-fn counter_meaning(name: &str) -> &'static str {
-    match name {
-        "sent" => "messages sent for the first time",
-        "acknowledged" => "messages that the server acknowledged",
-        "delivered" => "messages that arrived at the other person",
-        "started" => "conversations that were started",
-        "assigned" => "conversations that an agent accepted",
-        "closed" => "conversations that were closed",
-        "rated" => "conversations that the visitor rated",
-        "transferred" => "conversations that were returned to the queue",
-        "attachments" => "messages with a file",
-        "typing" => "typing signals",
-        "read_receipts" => "read receipts",
-        "retried" => "requests that were sent again after a temporary error",
-        "refused" => "requests that the server refused permanently",
-        "unsent" => "messages that were due but not sent, because too many were unanswered",
-        "connected" => "connections that were opened",
-        "reconnects" => "connections that replaced a lost one",
-        _ => "",
-    }
+/// Empty for a name that this version does not know.
+fn meaning_of<T: FromStr + EnumMessage>(name: &str) -> &'static str {
+    name.parse::<T>().ok().and_then(|value| value.get_message()).unwrap_or_default()
 }
 
 pub(super) fn render_latencies(result: &RunResult) -> Markup {
@@ -101,33 +84,13 @@ pub(super) fn render_latencies(result: &RunResult) -> Markup {
         @for (name, latency) in latencies {
             tr {
                 th scope="row" { (name) }
-                td { (latency_meaning(name)) }
-                td.number { (group_thousands(latency.count)) }
-                td.number { (format_micros(latency.mean_us)) }
-                @let LatencyDistribution { p50_us, p90_us, p99_us, p999_us, max_us, .. } = latency;
-                @for us in [p50_us, p90_us, p99_us, p999_us, max_us] {
-                    td.number { (format_micros(*us as f64)) }
-                }
+                td { (meaning_of::<MeasuredLatency>(name)) }
+                @for text in format_latency_columns(latency) { td.number { (text) } }
             }
         }
     };
     let numbers = ["Count", "Mean", "p50", "p90", "p99", "p99.9", "Max"];
     render_table(&["Latency", "From → to"], &numbers, &[], rows)
-}
-
-/// The same meanings as in the documentation of `RunResult`.
-fn latency_meaning(name: &str) -> &'static str {
-    match name {
-        "ack" => "planned time of a message → its acknowledgement",
-        "receipt" => "planned time of a message → its arrival at the other person",
-        "service" => "actual sending of a message → its acknowledgement",
-        "send_delay" => "planned time of a message → actual sending",
-        "conversation_start" => "planned arrival of a visitor → the conversation is stored",
-        "assignment" => "planned arrival of a visitor → an agent has the conversation",
-        "connect" => "start of the connection → the server's welcome",
-        "supervisor_receipt" => "planned time of a message → its arrival at a watching supervisor",
-        _ => "",
-    }
 }
 
 pub(super) fn render_phases(result: &RunResult) -> Markup {
@@ -157,7 +120,7 @@ fn render_phase_row(phase: &PhaseResult) -> Markup {
     let numbers = [
         format!("{}–{}", format_elapsed_time(phase.from_s), format_elapsed_time(phase.to_s)),
         group_thousands(count("sent")),
-        number_format::format_number(rate),
+        format_number(rate),
         latency("ack", |latency| latency.p99_us),
         latency("receipt", |latency| latency.p50_us),
         latency("receipt", |latency| latency.p99_us),
@@ -184,13 +147,13 @@ pub(super) fn render_faults(result: &RunResult) -> Markup {
                 th scope="row" { (fault.name) }
                 td { code { (fault.command) } }
                 td.number { (format_elapsed_time(fault.at_s)) }
-                td.number { (number_format::format_duration(fault.command_duration_s)) }
+                td.number { (format_duration(fault.command_duration_s)) }
                 td.number {
                     @if let Some(status) = fault.exit_status { (status) }
                     @else { "killed" }
                 }
                 td.number {
-                    @if let Some(seconds) = fault.recovery_s { (number_format::format_duration(seconds)) }
+                    @if let Some(seconds) = fault.recovery_s { (format_duration(seconds)) }
                     @else { "not before the end" }
                 }
                 td.number { (group_thousands(fault.reconnect_peak_per_s)) " /s" }
@@ -204,8 +167,8 @@ pub(super) fn render_faults(result: &RunResult) -> Markup {
 pub(super) fn render_audit(result: &RunResult) -> Markup {
     let audit = &result.audit;
     let rows = html! {
-        @for violation in AuditViolation::ALL_VIOLATIONS {
-            @let count = audit.violations.get(&violation).copied().unwrap_or(0);
+        @for violation in AuditViolation::VARIANTS {
+            @let count = audit.violations.get(violation).copied().unwrap_or(0);
             tr {
                 th scope="row" { (violation) }
                 td { (violation.violation_meaning()) }

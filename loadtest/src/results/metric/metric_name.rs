@@ -1,22 +1,22 @@
 //! Parses and writes the names of metrics.
 
 use super::{
-    COUNTER_NAMES, COUNTERS_RELATIVE_TO_SENT, COUNTERS_RELATIVE_TO_STARTED, CounterStatistic,
-    GeneratorMetric, LATENCY_NAMES, LatencyStatistic, Percentile, RECONNECT_COUNTER, ResultMetric,
-    ServerMetric,
+    COUNTERS_RELATIVE_TO_SENT, COUNTERS_RELATIVE_TO_STARTED, CounterStatistic, LatencyStatistic,
+    Percentile, RECONNECT_COUNTER, ResultMetric,
 };
+use crate::results::{CountedEvent, MeasuredLatency};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::fmt;
 use std::str::FromStr;
+use strum::VariantNames as _;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MetricNameError {
     #[error(
         "unknown metric \"{0}\"; latencies are {latencies} and timer_lag, counters are {counters} \
          and {RECONNECT_COUNTER}, others are recovery, server and generator",
-        latencies = LATENCY_NAMES.join(", "),
-        counters = COUNTER_NAMES.join(", ")
+        latencies = MeasuredLatency::VARIANTS.join(", "),
+        counters = CountedEvent::VARIANTS[..CountedEvent::ConnectionReopened as usize].join(", ")
     )]
     UnknownMetric(String),
     #[error("{metric} has no statistic \"{statistic_name}\"; valid are {valid_names}")]
@@ -38,16 +38,14 @@ impl FromStr for ResultMetric {
             statistic_name: statistic_name.to_owned(),
             valid_names,
         };
-        let latency = LATENCY_NAMES.into_iter().chain(["timer_lag"]).find(|known| *known == name);
-        if let Some(latency) = latency {
+        let mut latencies = MeasuredLatency::VARIANTS.iter().copied().chain(["timer_lag"]);
+        if let Some(latency) = latencies.find(|known| *known == name) {
             let statistic = LatencyStatistic::parse_latency_statistic(statistic_name);
             let statistic = statistic
                 .ok_or_else(|| unknown_statistic("pNN (such as p50 or p99.9), mean, max, min"))?;
             return Ok(Self::Latency(latency, statistic));
         }
-        let counter =
-            COUNTER_NAMES.into_iter().chain([RECONNECT_COUNTER]).find(|known| *known == name);
-        if let Some(counter) = counter {
+        if let Some(&counter) = CountedEvent::VARIANTS.iter().find(|known| **known == name) {
             return parse_counter_metric(counter, statistic_name).map_err(unknown_statistic);
         }
         match (name, statistic_name) {
@@ -56,21 +54,13 @@ impl FromStr for ResultMetric {
                 Err(unknown_statistic("the name of a fault, or recovery without a dot"))
             }
             ("recovery", fault) => Ok(Self::Recovery(Some(fault.to_owned()))),
-            ("server", "cpu_per_message") => Ok(Self::Server(ServerMetric::CpuPerMessage)),
-            ("server", "bytes_per_connection") => {
-                Ok(Self::Server(ServerMetric::BytesPerConnection))
-            }
-            ("server", "resident_mib") => Ok(Self::Server(ServerMetric::ResidentMemory)),
-            ("server", "cores") => Ok(Self::Server(ServerMetric::UsedCpus)),
-            ("server", _) => {
-                Err(unknown_statistic("cpu_per_message, bytes_per_connection, resident_mib, cores"))
-            }
-            ("generator", "stolen_cpu_share") => {
-                Ok(Self::Generator(GeneratorMetric::StolenCpuShare))
-            }
-            ("generator", "idle_cpu_share") => Ok(Self::Generator(GeneratorMetric::IdleCpuShare)),
-            ("generator", "cores") => Ok(Self::Generator(GeneratorMetric::UsedCpus)),
-            ("generator", _) => Err(unknown_statistic("stolen_cpu_share, idle_cpu_share, cores")),
+            ("server", _) => statistic_name.parse().map(Self::Server).map_err(|_| {
+                unknown_statistic("cpu_per_message, bytes_per_connection, resident_mib, cores")
+            }),
+            ("generator", _) => statistic_name
+                .parse()
+                .map(Self::Generator)
+                .map_err(|_| unknown_statistic("stolen_cpu_share, idle_cpu_share, cores")),
             _ => Err(MetricNameError::UnknownMetric(name.to_owned())),
         }
     }
@@ -131,44 +121,6 @@ impl Serialize for ResultMetric {
 impl<'de> Deserialize<'de> for ResultMetric {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
-    }
-}
-
-impl fmt::Display for ResultMetric {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Latency(name, statistic) => write!(f, "{name}.{statistic}"),
-            Self::Counter(name, CounterStatistic::Count) => write!(f, "{name}.count"),
-            Self::Counter(name, CounterStatistic::Rate) => write!(f, "{name}.rate"),
-            Self::Counter(name, CounterStatistic::Share) => write!(f, "{name}.share"),
-            Self::Recovery(None) => f.write_str("recovery"),
-            Self::Recovery(Some(fault)) => write!(f, "recovery.{fault}"),
-            Self::ReconnectPeak => f.write_str("reconnects.peak"),
-            Self::Server(server_metric) => f.write_str(match server_metric {
-                ServerMetric::CpuPerMessage => "server.cpu_per_message",
-                ServerMetric::BytesPerConnection => "server.bytes_per_connection",
-                ServerMetric::ResidentMemory => "server.resident_mib",
-                ServerMetric::UsedCpus => "server.cores",
-            }),
-            Self::Generator(generator_metric) => f.write_str(match generator_metric {
-                GeneratorMetric::StolenCpuShare => "generator.stolen_cpu_share",
-                GeneratorMetric::IdleCpuShare => "generator.idle_cpu_share",
-                GeneratorMetric::UsedCpus => "generator.cores",
-            }),
-        }
-    }
-}
-
-impl fmt::Display for LatencyStatistic {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Min => f.write_str("min"),
-            Self::Mean => f.write_str("mean"),
-            Self::Max => f.write_str("max"),
-            Self::Percentile(Percentile(thousandths)) => {
-                write!(f, "p{}", f64::from(*thousandths) / 1_000.0)
-            }
-        }
     }
 }
 

@@ -7,42 +7,12 @@ mod metric_name;
 use crate::number_format;
 use crate::results::metric_unit::Quantity;
 use crate::results::{LatencyDistribution, RunResult};
+use strum::{Display, EnumString};
 
 pub use metric_name::MetricNameError;
 
-/// [`RunResult`] explains them.
-pub const LATENCY_NAMES: [&str; 8] = [
-    "ack",
-    "receipt",
-    "service",
-    "send_delay",
-    "conversation_start",
-    "assignment",
-    "connect",
-    "supervisor_receipt",
-];
-
-/// [`RunResult`] explains them.
-pub const COUNTER_NAMES: [&str; 15] = [
-    "sent",
-    "acknowledged",
-    "delivered",
-    "started",
-    "assigned",
-    "closed",
-    "rated",
-    "transferred",
-    "attachments",
-    "typing",
-    "read_receipts",
-    "retried",
-    "refused",
-    "unsent",
-    "connected",
-];
-
 /// The only counter that also has a peak.
-pub const RECONNECT_COUNTER: &str = "reconnects";
+const RECONNECT_COUNTER: &str = "reconnects";
 
 /// Counters whose share is relative to the messages sent.
 const COUNTERS_RELATIVE_TO_SENT: [&str; 5] =
@@ -52,25 +22,35 @@ const COUNTERS_RELATIVE_TO_SENT: [&str; 5] =
 const COUNTERS_RELATIVE_TO_STARTED: [&str; 4] = ["assigned", "closed", "rated", "transferred"];
 
 /// One number in a [`RunResult`]. In JSON it is written as its name.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]
 pub enum ResultMetric {
-    /// `NAME.STATISTIC`, where NAME is one of [`LATENCY_NAMES`] or `timer_lag`.
+    /// `NAME.STATISTIC`, where NAME is a [`super::MeasuredLatency`] or `timer_lag`.
+    #[display("{_0}.{_1}")]
     Latency(&'static str, LatencyStatistic),
     /// `NAME.count`, `NAME.rate` or `NAME.share` of a counter.
+    #[display("{_0}.{_1}")]
     Counter(&'static str, CounterStatistic),
     /// `recovery` (of the slowest fault) or `recovery.NAME`.
+    #[display("recovery{}", _0.as_ref().map(|fault| format!(".{fault}")).unwrap_or_default())]
     Recovery(Option<String>),
     /// `reconnects.peak`: the most reconnects in one second of the whole run.
+    #[display("reconnects.peak")]
     ReconnectPeak,
+    #[display("server.{_0}")]
     Server(ServerMetric),
+    #[display("generator.{_0}")]
     Generator(GeneratorMetric),
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]
 pub enum LatencyStatistic {
+    #[display("min")]
     Min,
+    #[display("mean")]
     Mean,
+    #[display("max")]
     Max,
+    #[display("p{}", f64::from(_0.0) / 1_000.0)]
     Percentile(Percentile),
 }
 
@@ -79,7 +59,8 @@ pub enum LatencyStatistic {
 pub struct Percentile(u32);
 
 /// How a counter is expressed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Display)]
+#[strum(serialize_all = "snake_case")]
 pub enum CounterStatistic {
     /// The total of the measured period.
     Count,
@@ -89,24 +70,29 @@ pub enum CounterStatistic {
     Share,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Display, EnumString)]
+#[strum(serialize_all = "snake_case")]
 pub enum ServerMetric {
     /// CPU time per delivered message.
     CpuPerMessage,
     /// Resident memory for one more connection, in bytes.
     BytesPerConnection,
     /// Resident memory at the end.
+    #[strum(to_string = "resident_mib")]
     ResidentMemory,
     /// CPUs used in the measured period.
+    #[strum(to_string = "cores")]
     UsedCpus,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Display, EnumString)]
+#[strum(serialize_all = "snake_case")]
 pub enum GeneratorMetric {
     /// Share of CPU time that the host gave to other machines.
     StolenCpuShare,
     /// Share of CPU time that was not used.
     IdleCpuShare,
+    #[strum(to_string = "cores")]
     UsedCpus,
 }
 
@@ -141,6 +127,11 @@ impl ResultMetric {
         }
     }
 
+    /// As [`Self::value_in_result`], but an infinite or undefined value counts as not measured.
+    pub fn finite_value(&self, result: &RunResult) -> Option<f64> {
+        self.value_in_result(result).filter(|value| value.is_finite())
+    }
+
     /// The measured value in the base unit of its [`Quantity`]; `None` when it was not measured. A
     /// counter that is missing among others is zero. A fault without recovery has no recovery time.
     pub fn value_in_result(&self, result: &RunResult) -> Option<f64> {
@@ -160,9 +151,7 @@ impl ResultMetric {
             Self::Generator(GeneratorMetric::UsedCpus) => Some(result.generator.cores),
         }
     }
-}
 
-impl ResultMetric {
     /// Formats a value that is given in the base unit.
     pub(crate) fn format_value(&self, value: f64) -> String {
         match self.quantity() {
@@ -282,10 +271,7 @@ mod tests {
     #[test]
     fn latencies_without_values_are_not_measured() {
         let mut result = sample_results::empty_result();
-        result.latencies.insert(
-            "ack".into(),
-            LatencyDistribution::from_histogram(&LatencyDistribution::new_histogram()),
-        );
+        result.set_latency("ack", &[]);
         assert_eq!(measured_value("ack.p99", &result), None);
         assert_eq!(measured_value("ack.max", &result), None);
     }

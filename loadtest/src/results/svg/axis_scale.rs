@@ -40,13 +40,7 @@ impl AxisScale {
     pub(crate) fn logarithmic(least: f64, most: f64) -> Self {
         let (from, to) = (round_down_to_tick(least), round_up_to_tick(most));
         let to = if to > from { to } else { from * 10.0 };
-        Self {
-            kind: AxisScaleKind::Logarithmic,
-            min_value: from,
-            max_value: to,
-            start_position: 0.0,
-            end_position: 1.0,
-        }
+        Self { kind: AxisScaleKind::Logarithmic, ..Self::linear(from, to) }
     }
 
     /// The same scale between these positions.

@@ -1,8 +1,6 @@
 //! Converts a scenario's settings for conversations.
 
-use super::value_checks::{
-    RawDistribution, convert_distribution, validate_number_or_default, validate_share_or_default,
-};
+use super::value_checks::{RawDistribution, convert_distribution, validate_number, validate_share};
 use super::{ErrorAtPosition, ParseResult};
 use crate::scenario::{ArrivalPattern, ConversationSettings, MAX_MESSAGE_BYTES, MessagePace};
 use serde::Deserialize;
@@ -41,17 +39,13 @@ pub(super) fn convert_conversation_settings(
         let reason = "use only one of messages, messages_per_second and unacknowledged_messages";
         return Err(ErrorAtPosition(second, reason.into()));
     }
-    let pace = if let Some(rate) = raw.messages_per_second {
-        let per_second =
-            validate_number_or_default(Some(rate), "messages_per_second", 1e-6..=1e6, 0.0)?;
+    let rate = validate_number(raw.messages_per_second, "messages_per_second", 1e-6..=1e6)?;
+    let window =
+        validate_number(raw.unacknowledged_messages, "unacknowledged_messages", 1.0..=1e3)?;
+    let pace = if let Some(per_second) = rate {
         MessagePace::Rate { per_second, pattern: arrivals }
-    } else if let Some(window) = raw.unacknowledged_messages {
-        MessagePace::UnacknowledgedWindow(validate_number_or_default(
-            Some(window),
-            "unacknowledged_messages",
-            1.0..=1_000.0,
-            0.0,
-        )? as u32)
+    } else if let Some(window) = window {
+        MessagePace::UnacknowledgedWindow(window as u32)
     } else if raw.messages.is_some() {
         MessagePace::Scripted {
             messages: convert_distribution(raw.messages, "messages", 1.0..=10_000.0, 0.0)?,
@@ -67,7 +61,9 @@ pub(super) fn convert_conversation_settings(
     };
     let name = "first_reply_after_seconds";
     let first_reply_after =
-        validate_number_or_default(raw.first_reply_after_seconds, name, 0.0..=600.0, 1.0)?;
+        validate_number(raw.first_reply_after_seconds, name, 0.0..=600.0)?.unwrap_or(1.0);
+    let share =
+        |raw, name, default: f64| validate_share(raw, name).map(|share| share.unwrap_or(default));
     Ok(ConversationSettings {
         pace,
         message_bytes: convert_distribution(
@@ -77,19 +73,15 @@ pub(super) fn convert_conversation_settings(
             128.0,
         )?,
         first_reply_after: Duration::from_secs_f64(first_reply_after),
-        typing_share: validate_share_or_default(raw.typing_share, "typing_share", 0.0)?,
-        read_receipt_share: validate_share_or_default(
-            raw.read_receipt_share,
-            "read_receipt_share",
-            0.0,
-        )?,
-        attachment_share: validate_share_or_default(raw.attachment_share, "attachment_share", 0.0)?,
-        transfer_share: validate_share_or_default(raw.transfer_share, "transfer_share", 0.0)?,
-        closed_by_visitor_share: validate_share_or_default(
+        typing_share: share(raw.typing_share, "typing_share", 0.0)?,
+        read_receipt_share: share(raw.read_receipt_share, "read_receipt_share", 0.0)?,
+        attachment_share: share(raw.attachment_share, "attachment_share", 0.0)?,
+        transfer_share: share(raw.transfer_share, "transfer_share", 0.0)?,
+        closed_by_visitor_share: share(
             raw.closed_by_visitor_share,
             "closed_by_visitor_share",
             0.5,
         )?,
-        rating_share: validate_share_or_default(raw.rating_share, "rating_share", 0.0)?,
+        rating_share: share(raw.rating_share, "rating_share", 0.0)?,
     })
 }

@@ -1,6 +1,6 @@
 //! Converts the phases of a scenario and their load levels.
 
-use super::value_checks::{validate_number_or_default, validate_share_or_default};
+use super::value_checks::{validate_number, validate_share};
 use super::{ErrorAtPosition, MAX_RUN_SECONDS, ParseResult};
 use crate::results::PhaseKind;
 use crate::scenario::{LoadLevel, LoadPhase};
@@ -35,10 +35,8 @@ enum RawLevel {
 pub(super) fn convert_phase(index: usize, raw: RawPhase) -> ParseResult<LoadPhase> {
     let seconds = *raw.seconds.get_ref();
     if !(1..=MAX_RUN_SECONDS).contains(&seconds) {
-        return Err(ErrorAtPosition(
-            raw.seconds.span(),
-            format!("seconds must be from 1 to {MAX_RUN_SECONDS} (a week)"),
-        ));
+        let reason = format!("seconds must be from 1 to {MAX_RUN_SECONDS} (a week)");
+        return Err(ErrorAtPosition(raw.seconds.span(), reason));
     }
     let kind = raw.kind;
     let check_field_of_kind =
@@ -54,27 +52,20 @@ pub(super) fn convert_phase(index: usize, raw: RawPhase) -> ParseResult<LoadPhas
         };
     check_field_of_kind(&raw.disconnected_share, "disconnected_share", PhaseKind::Storm)?;
     check_field_of_kind(&raw.connection_seconds, "connection_seconds", PhaseKind::Churn)?;
-    let connection_seconds = raw.connection_seconds.map(|seconds| {
-        validate_number_or_default(Some(seconds), "connection_seconds", 0.1..=1e6, 0.0)
-    });
+    let mean_connection_seconds =
+        validate_number(raw.connection_seconds, "connection_seconds", 0.1..=1e6);
+    let level = |raw, name| convert_load_level(raw, name, kind);
     Ok(LoadPhase {
         name: raw.name.unwrap_or_else(|| format!("phase {}", index + 1)),
         kind,
         seconds,
         warm_up: raw.warm_up,
-        conversations_per_second: convert_load_level(
-            raw.conversations_per_second,
-            "conversations_per_second",
-            kind,
-        )?,
-        concurrent_conversations: convert_load_level(raw.conversations, "conversations", kind)?,
-        idle_connections: convert_load_level(raw.idle_connections, "idle_connections", kind)?,
-        disconnected_share: validate_share_or_default(
-            raw.disconnected_share,
-            "disconnected_share",
-            0.0,
-        )?,
-        mean_connection_seconds: connection_seconds.transpose()?,
+        conversations_per_second: level(raw.conversations_per_second, "conversations_per_second")?,
+        concurrent_conversations: level(raw.conversations, "conversations")?,
+        idle_connections: level(raw.idle_connections, "idle_connections")?,
+        disconnected_share: validate_share(raw.disconnected_share, "disconnected_share")?
+            .unwrap_or(0.0),
+        mean_connection_seconds: mean_connection_seconds?,
     })
 }
 
@@ -90,10 +81,8 @@ fn convert_load_level(
     };
     let is_valid = |value: f64| (0.0..=MAX_LOAD_LEVEL).contains(&value);
     if !is_valid(level.start) || !is_valid(level.end) {
-        return Err(ErrorAtPosition(
-            raw.span(),
-            format!("{name} must be from 0 to {MAX_LOAD_LEVEL}"),
-        ));
+        let reason = format!("{name} must be from 0 to {MAX_LOAD_LEVEL}");
+        return Err(ErrorAtPosition(raw.span(), reason));
     }
     let varies = matches!(kind, PhaseKind::Ramp | PhaseKind::Spike);
     if varies != matches!(raw.get_ref(), RawLevel::Between(_)) {

@@ -21,9 +21,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 use toml::Spanned;
-use value_checks::{
-    RawDistribution, convert_distribution, validate_number_or_default, validate_share_or_default,
-};
+use value_checks::{RawDistribution, convert_distribution, validate_number, validate_share};
 
 /// A run may last up to a week.
 const MAX_RUN_SECONDS: u32 = 7 * 24 * 3_600;
@@ -51,7 +49,6 @@ struct RawScenario {
     seed: u64,
     #[serde(default)]
     arrivals: ArrivalPattern,
-    #[serde(default)]
     new_connections_per_second: Option<Spanned<f64>>,
     #[serde(default)]
     agents: RawAgents,
@@ -71,7 +68,6 @@ struct RawScenario {
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 struct RawAgents {
-    #[serde(default)]
     count: Option<Spanned<f64>>,
     accept_seconds: Option<Spanned<RawDistribution>>,
 }
@@ -129,7 +125,7 @@ fn convert_scenario(raw: RawScenario, text: &str) -> ParseResult<Scenario> {
     }
     let name = "new_connections_per_second";
     let new_connections =
-        validate_number_or_default(raw.new_connections_per_second, name, 0.01..=1e5, 200.0)?;
+        validate_number(raw.new_connections_per_second, name, 0.01..=1e5)?.unwrap_or(200.0);
     let load = LoadSettings {
         arrival_pattern: raw.arrivals,
         new_connections_per_second: new_connections,
@@ -198,42 +194,30 @@ fn convert_agent_settings(raw: RawAgents) -> ParseResult<AgentSettings> {
     let accept_delay =
         convert_distribution(raw.accept_seconds, "accept_seconds", 0.0..=600.0, 0.0)?;
     Ok(AgentSettings {
-        count: validate_number_or_default(raw.count, "count", 0.0..=10_000.0, 0.0)? as u32,
+        count: validate_number(raw.count, "count", 0.0..=10_000.0)?.unwrap_or(0.0) as u32,
         accept_delay_seconds: accept_delay,
     })
 }
 
 fn convert_supervisor_settings(raw: RawSupervisors) -> ParseResult<SupervisorSettings> {
     Ok(SupervisorSettings {
-        count: validate_number_or_default(raw.count, "count", 0.0..=1_000.0, 0.0)? as u32,
-        watched_share: validate_share_or_default(raw.watched_share, "watched_share", 0.0)?,
+        count: validate_number(raw.count, "count", 0.0..=1_000.0)?.unwrap_or(0.0) as u32,
+        watched_share: validate_share(raw.watched_share, "watched_share")?.unwrap_or(0.0),
     })
 }
 
 fn convert_transport_mix(raw: TransportShares) -> ParseResult<TransportMix> {
     let Some(shares) = raw else { return Ok(TransportMix::default()) };
     let position = shares.span();
-    TransportMix::new(shares.into_inner()).ok_or_else(|| {
-        ErrorAtPosition(
-            position,
-            "the proportions must be 0 or more, and at least one above 0".into(),
-        )
-    })
+    let reason = "the proportions must be 0 or more, and at least one above 0";
+    TransportMix::new(shares.into_inner()).ok_or_else(|| ErrorAtPosition(position, reason.into()))
 }
 
 fn convert_fault(raw: RawFault, total_seconds: u32) -> ParseResult<PlannedFault> {
-    let at_seconds = validate_number_or_default(
-        Some(raw.at_seconds),
-        "at_seconds",
-        0.0..=f64::from(total_seconds),
-        0.0,
-    )?;
-    let timeout_seconds = validate_number_or_default(
-        raw.timeout_seconds,
-        "timeout_seconds",
-        0.1..=600.0,
-        DEFAULT_FAULT_TIME_LIMIT_SECONDS,
-    )?;
+    let whole_run = 0.0..=f64::from(total_seconds);
+    let at_seconds = validate_number(Some(raw.at_seconds), "at_seconds", whole_run)?.unwrap_or(0.0);
+    let timeout_seconds = validate_number(raw.timeout_seconds, "timeout_seconds", 0.1..=600.0)?
+        .unwrap_or(DEFAULT_FAULT_TIME_LIMIT_SECONDS);
     Ok(PlannedFault {
         name: raw.name,
         planned_at: Duration::from_secs_f64(at_seconds),

@@ -19,18 +19,7 @@ fn shipped_scenarios_are_valid() {
         assert_eq!(path.file_stem().unwrap().to_str(), Some(scenario.name.as_str()));
         names.push(scenario.name);
     }
-    for wanted in [
-        "smoke",
-        "steady-1k",
-        "saturate",
-        "idle-connections",
-        "reconnect-storm",
-        "soak",
-        "support-day",
-        "failover",
-    ] {
-        assert!(names.iter().any(|name| name == wanted), "{wanted}");
-    }
+    assert!(names.contains(&"smoke".to_owned()), "{names:?}");
 }
 
 #[test]

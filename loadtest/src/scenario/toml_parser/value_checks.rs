@@ -39,24 +39,19 @@ pub(super) struct RawLogNormalDistribution {
     max: f64,
 }
 
-pub(super) fn validate_share_or_default(
-    raw: Option<Spanned<f64>>,
-    name: &str,
-    default: f64,
-) -> ParseResult<f64> {
-    validate_number_or_default(raw, name, 0.0..=1.0, default)
+pub(super) fn validate_share(raw: Option<Spanned<f64>>, name: &str) -> ParseResult<Option<f64>> {
+    validate_number(raw, name, 0.0..=1.0)
 }
 
-pub(super) fn validate_number_or_default(
+pub(super) fn validate_number(
     raw: Option<Spanned<f64>>,
     name: &str,
     range: RangeInclusive<f64>,
-    default: f64,
-) -> ParseResult<f64> {
-    let Some(raw) = raw else { return Ok(default) };
+) -> ParseResult<Option<f64>> {
+    let Some(raw) = raw else { return Ok(None) };
     let value = *raw.get_ref();
     if range.contains(&value) {
-        return Ok(value);
+        return Ok(Some(value));
     }
     let (least, most) = (range.start(), range.end());
     Err(ErrorAtPosition(raw.span(), format!("{name} must be from {least} to {most}, not {value}")))

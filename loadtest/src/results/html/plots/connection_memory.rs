@@ -1,7 +1,7 @@
 //! Plots server memory against connections, with the fitted line.
 
 use super::{labelled_ticks, number_axis_from_zero, render_plot_figure};
-use crate::number_format;
+use crate::number_format::format_bytes;
 use crate::results::RunResult;
 use crate::results::svg::{PlotAxis, PlotLine, PlotLineStyle, PlotPoint, SvgPlot, value_range};
 use maud::Markup;
@@ -21,7 +21,7 @@ pub(super) fn render_connection_memory_plot(result: &RunResult) -> Option<Markup
     let max_connections = points.iter().map(|point| point.0).fold(0.0, f64::max);
     let lines = [
         PlotLine {
-            label: format!("fit: {} per connection", number_format::format_bytes(bytes)),
+            label: format!("fit: {} per connection", format_bytes(bytes)),
             css_class: "s2",
             points: fitted_line(&points, bytes / BYTES_PER_MIB, max_connections),
             style: PlotLineStyle::Line,
@@ -32,10 +32,7 @@ pub(super) fn render_connection_memory_plot(result: &RunResult) -> Option<Markup
     let chart = SvgPlot {
         id: "slope",
         title: "Resident memory of the server, MiB, by open connections",
-        description: format!(
-            "{} for each additional connection",
-            number_format::format_bytes(bytes)
-        ),
+        description: format!("{} for each additional connection", format_bytes(bytes)),
         height: 190.0,
         x_axis: PlotAxis { ticks: labelled_ticks(&scale, 10), scale },
         y_axis: number_axis_from_zero(max_mib),

@@ -6,7 +6,7 @@ mod time_plots;
 
 use time_plots::TimePlotRenderer;
 
-use crate::number_format;
+use crate::number_format::{format_micros, format_number};
 use crate::results::RunResult;
 use crate::results::svg::axis_scale::AxisScale;
 use crate::results::svg::{PlotAxis, PlotLine, SvgPlot, value_range};
@@ -33,22 +33,14 @@ fn number_axis_from_zero(max_value: f64) -> PlotAxis {
 }
 
 fn labelled_ticks(scale: &AxisScale, count: u32) -> Vec<(f64, String)> {
-    scale
-        .tick_values(count)
-        .into_iter()
-        .map(|tick| (tick, number_format::format_number(tick)))
-        .collect()
+    scale.tick_values(count).into_iter().map(|tick| (tick, format_number(tick))).collect()
 }
 
 /// Logarithmic, in milliseconds. Zero cannot be shown, so the axis starts at a microsecond or
 /// above.
 fn latency_axis(min_ms: f64, max_ms: f64) -> PlotAxis {
     let scale = AxisScale::logarithmic(min_ms.max(0.001), max_ms.max(0.001));
-    let ticks = scale
-        .tick_values(0)
-        .into_iter()
-        .map(|ms| (ms, number_format::format_micros(ms * 1e3)))
-        .collect();
+    let ticks = scale.tick_values(0).into_iter().map(|ms| (ms, format_micros(ms * 1e3))).collect();
     PlotAxis { scale, ticks }
 }
 
@@ -56,12 +48,7 @@ fn latency_axis(min_ms: f64, max_ms: f64) -> PlotAxis {
 fn describe_line_ranges(lines: &[PlotLine]) -> String {
     let line_ranges = lines.iter().rev().filter_map(|line| {
         let (least, most) = value_range(&line.points)?;
-        Some(format!(
-            "{}: {} to {}",
-            line.label,
-            number_format::format_number(least),
-            number_format::format_number(most)
-        ))
+        Some(format!("{}: {} to {}", line.label, format_number(least), format_number(most)))
     });
     line_ranges.collect::<Vec<_>>().join("; ")
 }

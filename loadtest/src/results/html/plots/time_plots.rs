@@ -121,7 +121,6 @@ const TIME_PLOTS: [TimePlot; 8] = [
 /// The shared part of all plots over time.
 pub(super) struct TimePlotRenderer<'a> {
     result: &'a RunResult,
-    from_s: f64,
     to_s: f64,
     phase_ranges: Vec<ShadedRange>,
     fault_markers: Vec<FaultMarker>,
@@ -144,7 +143,6 @@ impl<'a> TimePlotRenderer<'a> {
         };
         Self {
             result,
-            from_s: 0.0,
             to_s,
             phase_ranges: result.phases.iter().map(phase_range).collect(),
             fault_markers: result.faults.iter().map(fault_marker).collect(),
@@ -157,7 +155,7 @@ impl<'a> TimePlotRenderer<'a> {
         let (left, right) = svg::HORIZONTAL_AXIS_SPAN;
         let at_s: Vec<_> = self.result.series.at_s.iter().copied().map(Some).collect();
         html! {
-            div data-at=(format_plot_values(&at_s)) data-from=(self.from_s) data-to=(self.to_s)
+            div data-at=(format_plot_values(&at_s)) data-from="0" data-to=(self.to_s)
                 data-left=(left) data-right=(right)
             {
                 @for plot in &TIME_PLOTS { (self.render_time_plot(plot)) }
@@ -186,14 +184,14 @@ impl<'a> TimePlotRenderer<'a> {
                 format_plot_values(&line.points.iter().map(|point| point.1).collect::<Vec<_>>())
             })
             .collect();
-        let ticks = time_tick_values(self.from_s, self.to_s, 12);
+        let ticks = time_tick_values(0.0, self.to_s, 12);
         let chart = SvgPlot {
             id: time_plot.id,
             title: time_plot.title,
             description: describe_line_ranges(&lines),
             height: time_plot.height,
             x_axis: PlotAxis {
-                scale: AxisScale::linear(self.from_s, self.to_s),
+                scale: AxisScale::linear(0.0, self.to_s),
                 ticks: ticks.into_iter().map(|at| (at, format_elapsed_time(at))).collect(),
             },
             y_axis: match time_plot.axis_kind {

@@ -1,0 +1,82 @@
+//! The events that a run counts and the latencies that it measures, with their names and meanings
+//! in results. Their order is part of the protocol between workers and the coordinator.
+
+use strum::{Display, EnumMessage, EnumString, VariantArray, VariantNames};
+
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Display, EnumMessage, EnumString, VariantArray, VariantNames,
+)]
+pub enum CountedEvent {
+    #[strum(to_string = "sent", message = "messages sent for the first time")]
+    MessageSent,
+    #[strum(to_string = "acknowledged", message = "messages that the server acknowledged")]
+    MessageAcknowledged,
+    #[strum(to_string = "delivered", message = "messages that arrived at the other person")]
+    MessageDelivered,
+    #[strum(to_string = "started", message = "conversations that were started")]
+    ConversationStarted,
+    #[strum(to_string = "assigned", message = "conversations that an agent accepted")]
+    ConversationAssigned,
+    #[strum(to_string = "closed", message = "conversations that were closed")]
+    ConversationClosed,
+    #[strum(to_string = "rated", message = "conversations that the visitor rated")]
+    ConversationRated,
+    #[strum(to_string = "transferred", message = "conversations that were returned to the queue")]
+    ConversationTransferred,
+    #[strum(to_string = "attachments", message = "messages with a file")]
+    AttachmentUploaded,
+    #[strum(to_string = "typing", message = "typing signals")]
+    TypingShown,
+    #[strum(to_string = "read_receipts", message = "read receipts")]
+    ReadReceiptSent,
+    #[strum(
+        to_string = "retried",
+        message = "requests that were sent again after a temporary error"
+    )]
+    RequestRetried,
+    #[strum(to_string = "refused", message = "requests that the server refused permanently")]
+    RequestRefused,
+    #[strum(
+        to_string = "unsent",
+        message = "messages that were due but not sent, because too many were unanswered"
+    )]
+    MessageNotSent,
+    #[strum(to_string = "connected", message = "connections that were opened")]
+    ConnectionOpened,
+    #[strum(to_string = "reconnects", message = "connections that replaced a lost one")]
+    ConnectionReopened,
+}
+
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Display, EnumMessage, EnumString, VariantArray, VariantNames,
+)]
+pub enum MeasuredLatency {
+    #[strum(to_string = "ack", message = "planned time of a message → its acknowledgement")]
+    PlannedToAcknowledged,
+    #[strum(
+        to_string = "receipt",
+        message = "planned time of a message → its arrival at the other person"
+    )]
+    PlannedToDelivered,
+    #[strum(to_string = "service", message = "actual sending of a message → its acknowledgement")]
+    SentToAcknowledged,
+    #[strum(to_string = "send_delay", message = "planned time of a message → actual sending")]
+    PlannedToSent,
+    #[strum(
+        to_string = "conversation_start",
+        message = "planned arrival of a visitor → the conversation is stored"
+    )]
+    ArrivalToStarted,
+    #[strum(
+        to_string = "assignment",
+        message = "planned arrival of a visitor → an agent has the conversation"
+    )]
+    ArrivalToAssigned,
+    #[strum(to_string = "connect", message = "start of the connection → the server's welcome")]
+    ConnectingToWelcome,
+    #[strum(
+        to_string = "supervisor_receipt",
+        message = "planned time of a message → its arrival at a watching supervisor"
+    )]
+    PlannedToSupervisor,
+}
