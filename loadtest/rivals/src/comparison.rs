@@ -21,38 +21,38 @@ pub struct SystemRun {
 }
 
 impl SystemRun {
+    pub fn result(&self) -> &DriverResult {
+        &self.measurement.driver_result
+    }
+
     /// Whether the host took more CPU time than [`MAX_STOLEN_CPU_SHARE`].
     pub fn has_too_much_stolen_cpu(&self) -> bool {
-        self.measurement.driver_result.machine_cpu_shares.stolen > MAX_STOLEN_CPU_SHARE
+        self.result().machine_cpu_shares.stolen > MAX_STOLEN_CPU_SHARE
     }
 
     /// CPU time of all server processes per delivered message, in µs.
     pub fn server_cpu_us_per_message(&self) -> f64 {
-        let DriverResult { delivered_messages: delivered, server_cpu_seconds, .. } =
-            &self.measurement.driver_result;
-        server_cpu_seconds.iter().sum::<f64>() * 1e6 / *delivered as f64
+        let result = self.result();
+        result.server_cpu_seconds.iter().sum::<f64>() * 1e6 / result.delivered_messages as f64
     }
 
     pub fn messages_per_second(&self) -> f64 {
-        self.measurement.driver_result.delivered_messages as f64
-            / self.measurement.driver_result.measured_seconds
+        self.result().delivered_messages as f64 / self.result().measured_seconds
     }
 
     /// CPU cores used by the servers.
     pub fn server_cores_used(&self) -> f64 {
-        self.measurement.driver_result.server_cpu_seconds.iter().sum::<f64>()
-            / self.measurement.driver_result.measured_seconds
+        self.result().server_cpu_seconds.iter().sum::<f64>() / self.result().measured_seconds
     }
 
     /// CPU cores used by the generator.
     pub fn generator_cores_used(&self) -> f64 {
-        self.measurement.driver_result.generator_cpu_seconds
-            / self.measurement.driver_result.measured_seconds
+        self.result().generator_cpu_seconds / self.result().measured_seconds
     }
 
     /// CPU cores used by other programs; `cores` is the number the machine has.
     pub fn cores_of_other_programs(&self, cores: u32) -> f64 {
-        let machine = self.measurement.driver_result.machine_cpu_shares;
+        let machine = self.result().machine_cpu_shares;
         let busy_cores = f64::from(cores) * (1.0 - machine.idle - machine.stolen);
         (busy_cores - self.server_cores_used() - self.generator_cores_used()).max(0.0)
     }
@@ -95,11 +95,9 @@ async fn measure_system_once(
 /// Returns the less disturbed run. A run with delivery errors is always kept, so that a repetition
 /// never hides an error.
 fn erroneous_or_less_disturbed_run(first: SystemRun, repeated: SystemRun) -> SystemRun {
-    let stolen_share = |run: &SystemRun| run.measurement.driver_result.machine_cpu_shares.stolen;
-    match (
-        first.measurement.driver_result.delivery_errors.total_errors(),
-        repeated.measurement.driver_result.delivery_errors.total_errors(),
-    ) {
+    let stolen_share = |run: &SystemRun| run.result().machine_cpu_shares.stolen;
+    let errors = |run: &SystemRun| run.result().delivery_errors.total_errors();
+    match (errors(&first), errors(&repeated)) {
         (0, 0) if stolen_share(&repeated) < stolen_share(&first) => repeated,
         (0, 1..) => repeated,
         _ => first,
@@ -127,13 +125,11 @@ pub(crate) mod tests {
             machine_cpu_shares: CpuTimeShares { idle: 0.25, stolen },
             delivery_errors: DeliveryErrors { lost, ..DeliveryErrors::default() },
         };
+        let process_names = vec!["part"; server_cpu_seconds.len()];
         SystemRun {
             round: 1,
             system,
-            measurement: SystemMeasurement {
-                process_names: vec!["part"; server_cpu_seconds.len()],
-                driver_result,
-            },
+            measurement: SystemMeasurement { process_names, driver_result },
         }
     }
 

@@ -87,7 +87,7 @@ fn summarize_system(
         disturbed_runs: system_runs.iter().filter(|run| run.has_too_much_stolen_cpu()).count(),
         delivery_errors: system_runs
             .iter()
-            .map(|run| run.measurement.driver_result.delivery_errors.total_errors())
+            .map(|run| run.result().delivery_errors.total_errors())
             .sum(),
     })
 }
@@ -165,14 +165,12 @@ impl ComparisonReport {
             ),
             format!("Versions: {}.", versions.join(", ")),
         ];
-        notes.extend(self.system_notes());
+        let note = |row: &SystemResult| {
+            system_note(row.system, self.redis_adapter, self.centrifugo_commands)
+        };
+        notes.extend(self.system_results.iter().map(note));
         notes.extend(self.disturbance_notes());
         notes
-    }
-
-    fn system_notes(&self) -> Vec<String> {
-        let systems = self.system_results.iter().map(|row| row.system);
-        systems.map(|s| system_note(s, self.redis_adapter, self.centrifugo_commands)).collect()
     }
 
     fn disturbance_notes(&self) -> Vec<String> {

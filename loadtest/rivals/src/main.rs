@@ -144,10 +144,9 @@ async fn run_comparison(arguments: &ComparisonArgs) -> Result<ComparisonReport, 
     let runs =
         comparison::run_all_rounds(systems, arguments.rounds, &program_locations, &load, print_run)
             .await?;
-    let rows = comparison_report::summarize_systems(systems, &runs, machine.cores);
-    let schema = comparison_report::REPORT_SCHEMA;
     let report = ComparisonReport {
-        schema,
+        schema: comparison_report::REPORT_SCHEMA,
+        system_results: comparison_report::summarize_systems(systems, &runs, machine.cores),
         started_at_unix,
         machine,
         synced_write_us,
@@ -155,7 +154,6 @@ async fn run_comparison(arguments: &ComparisonArgs) -> Result<ComparisonReport, 
         load,
         redis_adapter: arguments.redis_adapter,
         centrifugo_commands: arguments.centrifugo_commands,
-        system_results: rows,
         runs,
     };
     println!("\n{}", report.to_markdown());
@@ -192,7 +190,7 @@ fn build_comparison_load(arguments: &ComparisonArgs) -> ComparisonLoad {
 }
 
 fn print_run(run: &SystemRun) {
-    let driver_result = &run.measurement.driver_result;
+    let driver_result = run.result();
     eprintln!(
         "round {}  {:<46}  {:>7.1} µs/message  {:>7.0} messages/s  server {:.2} cores  \
          generator {:.2} cores  stolen {:.1} %{}",

@@ -1,5 +1,7 @@
 //! Median and range of a few values.
 
+use frontdesk_loadtest::number_format::group_digits;
+use frontdesk_loadtest::results::median;
 use serde::Serialize;
 use std::fmt;
 
@@ -14,15 +16,10 @@ pub struct MedianAndRange {
 impl MedianAndRange {
     /// `None` when there is no value.
     pub fn from_values(values: impl IntoIterator<Item = f64>) -> Option<Self> {
-        let mut values: Vec<f64> = values.into_iter().collect();
-        values.sort_unstable_by(f64::total_cmp);
-        let (min, max) = (*values.first()?, *values.last()?);
-        let middle = values.len() / 2;
-        let median = match values.len() % 2 {
-            1 => values[middle],
-            _ => f64::midpoint(values[middle - 1], values[middle]),
-        };
-        Some(Self { median, min, max })
+        let values: Vec<f64> = values.into_iter().collect();
+        let min = values.iter().copied().reduce(f64::min)?;
+        let max = values.iter().copied().reduce(f64::max)?;
+        Some(Self { median: median(&values), min, max })
     }
 }
 
@@ -40,14 +37,7 @@ impl fmt::Display for MedianAndRange {
 fn format_with_thousands(value: f64, decimals: usize) -> String {
     let ungrouped = format!("{value:.decimals$}");
     let (whole, fraction) = ungrouped.split_at(ungrouped.find('.').unwrap_or(ungrouped.len()));
-    let mut grouped = String::with_capacity(ungrouped.len() + whole.len() / 3);
-    for (index, digit) in whole.chars().enumerate() {
-        if index > 0 && (whole.len() - index).is_multiple_of(3) {
-            grouped.push(',');
-        }
-        grouped.push(digit);
-    }
-    grouped + fraction
+    group_digits(whole) + fraction
 }
 
 #[cfg(test)]

@@ -151,14 +151,13 @@ mod tests {
     #[test]
     fn missing_programs_are_named() {
         let empty = tempfile::tempdir().unwrap();
-        let (binaries, node) = (empty.path().to_owned(), empty.path().to_owned());
         let locations = ProgramLocations {
-            binary_folder: binaries,
+            binary_folder: empty.path().to_owned(),
             frontdesk: empty.path().join("frontdesk"),
             baseline_frontdesk: Some(empty.path().join("older")),
             centrifugo: empty.path().join("centrifugo"),
             nats_server: empty.path().join("nats-server"),
-            node_server_folder: node,
+            node_server_folder: empty.path().to_owned(),
             centrifugo_commands: CentrifugoCommandMode::Sequential,
             redis_adapter: RedisAdapter::Sharded,
         };

@@ -1,6 +1,7 @@
 //! Tests the load driver with the bare relay: it must report no errors for a correct relay and
 //! every error of a broken one.
 
+use frontdesk_loadtest::message_payload::ChatSide;
 use frontdesk_rivals::adapters::{
     AdapterEvent, RelayAdapter, SystemAdapter, SystemConnection, SystemConnectionError,
 };
@@ -66,31 +67,19 @@ struct FaultyRelayConnection<L> {
 impl<L> FaultyRelayConnection<L> {
     /// Applies the fault to a received message.
     fn apply_fault(&mut self, event: AdapterEvent) -> Vec<AdapterEvent> {
-        match event {
-            AdapterEvent::MessageReceived { .. } => self.received += 1,
-            AdapterEvent::MessageAcknowledged { .. } => self.acknowledged += 1,
-            AdapterEvent::PairReady { .. } => {}
-        }
-        match (self.relay_fault, event) {
-            (Some(RelayFault::LoseMessage), AdapterEvent::MessageReceived { .. })
-                if self.received == 3 =>
-            {
-                vec![]
-            }
-            (Some(RelayFault::RepeatMessage), AdapterEvent::MessageReceived { .. })
-                if self.received == 3 =>
-            {
-                vec![event, event]
-            }
-            (Some(RelayFault::DamageMessage), AdapterEvent::MessageReceived { pair, .. })
-                if self.received == 3 =>
-            {
-                vec![AdapterEvent::MessageReceived { pair, label: None }]
-            }
-            (Some(RelayFault::LoseAcknowledgement), AdapterEvent::MessageAcknowledged { .. })
-                if self.acknowledged == 3 =>
-            {
-                vec![]
+        use AdapterEvent::{MessageAcknowledged, MessageReceived, PairReady};
+        let count = match event {
+            MessageReceived { .. } => &mut self.received,
+            MessageAcknowledged { .. } => &mut self.acknowledged,
+            PairReady { .. } => return vec![event],
+        };
+        *count += 1;
+        match (self.relay_fault.filter(|_| *count == 3), event) {
+            (Some(RelayFault::LoseMessage), MessageReceived { .. })
+            | (Some(RelayFault::LoseAcknowledgement), MessageAcknowledged { .. }) => vec![],
+            (Some(RelayFault::RepeatMessage), MessageReceived { .. }) => vec![event, event],
+            (Some(RelayFault::DamageMessage), MessageReceived { pair, .. }) => {
+                vec![MessageReceived { pair, label: None }]
             }
             _ => vec![event],
         }
@@ -122,27 +111,15 @@ impl<L: SystemConnection> SystemConnection for FaultyRelayConnection<L> {
 impl SystemAdapter for FaultyRelayAdapter {
     type Connection = FaultyRelayConnection<<RelayAdapter as SystemAdapter>::Connection>;
 
-    async fn connect_agent(
+    async fn connect(
         &self,
+        side: ChatSide,
         agent: usize,
         pairs: &[u32],
     ) -> Result<Self::Connection, SystemConnectionError> {
-        let connection = self.0.connect_agent(agent, pairs).await?;
-        Ok(FaultyRelayConnection { connection, relay_fault: None, received: 0, acknowledged: 0 })
-    }
-
-    async fn connect_visitor(
-        &self,
-        pair: u32,
-        agent: usize,
-    ) -> Result<Self::Connection, SystemConnectionError> {
-        let connection = self.0.connect_visitor(pair, agent).await?;
-        Ok(FaultyRelayConnection {
-            connection,
-            relay_fault: Some(self.1),
-            received: 0,
-            acknowledged: 0,
-        })
+        let connection = self.0.connect(side, agent, pairs).await?;
+        let relay_fault = (side == ChatSide::Visitor).then_some(self.1);
+        Ok(FaultyRelayConnection { connection, relay_fault, received: 0, acknowledged: 0 })
     }
 }
 
@@ -156,29 +133,15 @@ async fn find_errors(relay_fault: RelayFault) -> DeliveryErrors {
 
 #[tokio::test]
 async fn each_relay_fault_is_counted_once_per_visitor() {
-    let each = u64::from(TEST_LOAD.pairs);
+    let (each, none) = (u64::from(TEST_LOAD.pairs), DeliveryErrors::default());
     let (lost, repeated, damaged, unacknowledged) = tokio::join!(
         find_errors(RelayFault::LoseMessage),
         find_errors(RelayFault::RepeatMessage),
         find_errors(RelayFault::DamageMessage),
         find_errors(RelayFault::LoseAcknowledgement),
     );
-    assert_eq!(
-        lost,
-        DeliveryErrors { lost: each, out_of_order: each, ..DeliveryErrors::default() }
-    );
-    assert_eq!(repeated, DeliveryErrors { out_of_order: each, ..DeliveryErrors::default() });
-    assert_eq!(
-        damaged,
-        DeliveryErrors {
-            lost: each,
-            damaged: each,
-            out_of_order: each,
-            ..DeliveryErrors::default()
-        }
-    );
-    assert_eq!(
-        unacknowledged,
-        DeliveryErrors { unacknowledged: each, ..DeliveryErrors::default() }
-    );
+    assert_eq!(lost, DeliveryErrors { lost: each, out_of_order: each, ..none });
+    assert_eq!(repeated, DeliveryErrors { out_of_order: each, ..none });
+    assert_eq!(damaged, DeliveryErrors { lost: each, damaged: each, out_of_order: each, ..none });
+    assert_eq!(unacknowledged, DeliveryErrors { unacknowledged: each, ..none });
 }

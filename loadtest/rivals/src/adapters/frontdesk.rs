@@ -5,13 +5,14 @@ use super::unanswered_messages::UnansweredMessages;
 use super::{AdapterEvent, SystemAdapter, SystemConnection, SystemConnectionError};
 use crate::message_label::MessageLabel;
 use frontdesk_client::{GatewayAddress, GatewayConnection, TokenClient, Transport};
+use frontdesk_loadtest::message_payload::ChatSide;
 use frontdesk_loadtest::test_accounts::{StaffLogin, TestAccounts};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AgentStatus, ClientBatch, ClientFrame, Error, Event, Hello, ParticipantKind, Pong,
-    SendMessage, ServerFrame, SetStatus, StartConversation,
+    AcceptOffer, AgentStatus, ClientBatch, ClientFrame, Error, Event, Hello, Participant,
+    ParticipantKind, Pong, SendMessage, ServerFrame, SetStatus, StartConversation,
 };
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -39,31 +40,48 @@ impl FrontdeskAdapter {
         accounts: TestAccounts,
         agent_logins: Vec<StaffLogin>,
         pairs: u32,
-        bytes: usize,
+        message_bytes: usize,
     ) -> Result<Self, SystemConnectionError> {
-        let first = gateways.first().ok_or(SystemConnectionError::NoGateway)?;
-        let tokens = TokenClient::new(first)?;
-        let conversations = Arc::new(PairConversationIds::new(pairs));
-        let opened = AtomicUsize::new(0);
         Ok(Self {
+            tokens: TokenClient::new(gateways.first().ok_or(SystemConnectionError::NoGateway)?)?,
             gateways,
-            opened_connections: opened,
-            tokens,
+            opened_connections: AtomicUsize::new(0),
             accounts,
             agent_logins,
-            pair_conversations: conversations,
-            message_bytes: bytes,
+            pair_conversations: Arc::new(PairConversationIds::new(pairs)),
+            message_bytes,
         })
     }
+}
 
-    async fn open_connection(
+impl SystemAdapter for FrontdeskAdapter {
+    type Connection = FrontdeskConnection;
+
+    /// Frontdesk decides which agent gets which conversation, so an agent's pairs are not used.
+    async fn connect(
         &self,
-        participant_kind: ParticipantKind,
-        token: String,
-        first_request: Request,
+        side: ChatSide,
+        agent: usize,
+        pairs: &[u32],
     ) -> Result<FrontdeskConnection, SystemConnectionError> {
+        let (participant_kind, issued, first_request) = match side {
+            ChatSide::Agent => {
+                let StaffLogin { email, password } = &self.agent_logins[agent];
+                let issued = self.tokens.sign_in(&self.accounts.site, email, password).await?;
+                let online =
+                    SetStatus { status: AgentStatus::Online.into(), reason: String::new() };
+                (ParticipantKind::Agent, issued, Request::SetStatus(online))
+            }
+            ChatSide::Visitor => {
+                let issued = self.tokens.issue_visitor_token(&self.accounts.site_key).await?;
+                let conversation_id =
+                    self.pair_conversations.conversation_ids[pairs[0] as usize].clone();
+                let start = StartConversation { conversation_id, ..StartConversation::default() };
+                (ParticipantKind::Visitor, issued, Request::Start(start))
+            }
+        };
         let client_program = concat!("frontdesk-rivals/", env!("CARGO_PKG_VERSION")).to_owned();
-        let hello = Hello { token, resume_cursors: Vec::new(), client_program };
+        let hello = Hello { token: issued.token, resume_cursors: Vec::new(), client_program };
         let connection_number = self.opened_connections.fetch_add(1, Ordering::Relaxed);
         let gateway = &self.gateways[connection_number % self.gateways.len()];
         let connection =
@@ -79,34 +97,6 @@ impl FrontdeskAdapter {
         };
         connection.flush_messages().await?;
         Ok(connection)
-    }
-}
-
-impl SystemAdapter for FrontdeskAdapter {
-    type Connection = FrontdeskConnection;
-
-    /// Frontdesk decides which agent gets which conversation, so `_pairs` is not used.
-    async fn connect_agent(
-        &self,
-        agent: usize,
-        _pairs: &[u32],
-    ) -> Result<FrontdeskConnection, SystemConnectionError> {
-        let StaffLogin { email, password } = &self.agent_logins[agent];
-        let token = self.tokens.sign_in(&self.accounts.site, email, password).await?;
-        let status = AgentStatus::Online.into();
-        let online = Request::SetStatus(SetStatus { status, reason: String::new() });
-        self.open_connection(ParticipantKind::Agent, token.token, online).await
-    }
-
-    async fn connect_visitor(
-        &self,
-        pair: u32,
-        _agent: usize,
-    ) -> Result<FrontdeskConnection, SystemConnectionError> {
-        let token = self.tokens.issue_visitor_token(&self.accounts.site_key).await?;
-        let conversation_id = self.pair_conversations.conversation_ids[pair as usize].clone();
-        let start = StartConversation { conversation_id, ..StartConversation::default() };
-        self.open_connection(ParticipantKind::Visitor, token.token, Request::Start(start)).await
     }
 }
 
@@ -173,17 +163,11 @@ impl FrontdeskConnection {
     fn event_to_adapter_event(&self, pushed_event: &Event) -> Option<AdapterEvent> {
         let pair =
             *self.pair_conversations.pair_by_conversation_id.get(&pushed_event.conversation_id)?;
+        let is_own = |by: &Participant| by.kind() == self.participant_kind;
         match pushed_event.body.as_ref()? {
             Body::Assigned(_) => Some(AdapterEvent::PairReady { pair }),
             // The server also sends users their own messages. They are not deliveries.
-            Body::Message(_)
-                if pushed_event
-                    .by
-                    .as_ref()
-                    .is_some_and(|by| by.kind() == self.participant_kind) =>
-            {
-                None
-            }
+            Body::Message(_) if pushed_event.by.as_ref().is_some_and(is_own) => None,
             Body::Message(message) => Some(AdapterEvent::MessageReceived {
                 pair,
                 label: MessageLabel::parse_message_text(&message.text, self.message_bytes),
@@ -205,9 +189,7 @@ impl SystemConnection for FrontdeskConnection {
             conversation_id: self.pair_conversations.conversation_ids[pair as usize].clone(),
             client_msg_id: format!("{number:x}"),
             text,
-            attachment_ids: Vec::new(),
-            previous_client_msg_id: String::new(),
-            answer: None,
+            ..SendMessage::default()
         };
         self.queued_frames.push(ClientFrame { id, request: Some(Request::Send(send)) });
     }

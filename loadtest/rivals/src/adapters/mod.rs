@@ -18,6 +18,7 @@ pub use relay::RelayAdapter;
 pub use socketio::SocketIoAdapter;
 
 use crate::message_label::MessageLabel;
+use frontdesk_loadtest::message_payload::ChatSide;
 use std::io;
 
 /// An event that an adapter reports to the driver.
@@ -84,17 +85,18 @@ pub trait SystemConnection: Send + 'static {
 pub trait SystemAdapter {
     type Connection: SystemConnection;
 
-    /// Connects agent number `agent`, who chats in these pairs.
-    fn connect_agent(
+    /// Connects agent number `agent`, who chats in these pairs, or one of this agent's visitors,
+    /// who has exactly one pair.
+    fn connect(
         &self,
+        side: ChatSide,
         agent: usize,
         pairs: &[u32],
     ) -> impl Future<Output = Result<Self::Connection, SystemConnectionError>>;
+}
 
-    /// Connects the visitor of a pair; `agent` is the number of the pair's agent.
-    fn connect_visitor(
-        &self,
-        pair: u32,
-        agent: usize,
-    ) -> impl Future<Output = Result<Self::Connection, SystemConnectionError>>;
+/// With several nodes, a visitor connects to another node than the agent, so that every message
+/// crosses between nodes.
+fn port_of_node(ports: &[u16], side: ChatSide, agent: usize) -> u16 {
+    ports[(agent + usize::from(side == ChatSide::Visitor)) % ports.len()]
 }

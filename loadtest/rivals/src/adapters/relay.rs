@@ -17,27 +17,10 @@ pub struct RelayAdapter {
 impl SystemAdapter for RelayAdapter {
     type Connection = RelayConnection;
 
-    async fn connect_agent(
-        &self,
-        _agent: usize,
-        pairs: &[u32],
-    ) -> Result<RelayConnection, SystemConnectionError> {
-        self.open_connection(ChatSide::Agent, pairs).await
-    }
-
-    async fn connect_visitor(
-        &self,
-        pair: u32,
-        _agent: usize,
-    ) -> Result<RelayConnection, SystemConnectionError> {
-        self.open_connection(ChatSide::Visitor, &[pair]).await
-    }
-}
-
-impl RelayAdapter {
-    async fn open_connection(
+    async fn connect(
         &self,
         side: ChatSide,
+        _agent: usize,
         pairs: &[u32],
     ) -> Result<RelayConnection, SystemConnectionError> {
         let socket = BatchedWebSocket::connect_websocket(self.port, "/").await?;
@@ -63,13 +46,9 @@ impl RelayConnection {
 }
 
 impl SystemConnection for RelayConnection {
-    fn queue_message(&mut self, pair: u32, number: u32, text: String) {
-        let from = PairSideId { pair, side: self.side };
-        self.queue_frame(&RelayFrame::Message {
-            sender: from,
-            message_number: number,
-            text: text.as_bytes(),
-        });
+    fn queue_message(&mut self, pair: u32, message_number: u32, text: String) {
+        let sender = PairSideId { pair, side: self.side };
+        self.queue_frame(&RelayFrame::Message { sender, message_number, text: text.as_bytes() });
     }
 
     async fn flush_messages(&mut self) -> Result<(), SystemConnectionError> {
@@ -87,11 +66,9 @@ impl SystemConnection for RelayConnection {
                 Some(RelayFrame::Acknowledged { pair, message_number: number }) => {
                     AdapterEvent::MessageAcknowledged { pair, number }
                 }
-                Some(RelayFrame::Message { sender: from, text, .. }) => {
-                    AdapterEvent::MessageReceived {
-                        pair: from.pair,
-                        label: MessageLabel::parse_message_bytes(text, self.message_bytes),
-                    }
+                Some(RelayFrame::Message { sender, text, .. }) => {
+                    let label = MessageLabel::parse_message_bytes(text, self.message_bytes);
+                    AdapterEvent::MessageReceived { pair: sender.pair, label }
                 }
                 None => return Err(SystemConnectionError::Protocol("unknown frame".into())),
             });

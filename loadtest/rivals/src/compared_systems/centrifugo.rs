@@ -5,10 +5,10 @@ use super::postgres::start_postgres;
 use super::redis::start_redis;
 use super::{
     ComparedSystemError, ProgramLocations, SystemMeasurement, create_data_folder, find_free_port,
-    process_ids, stop_servers_and_build_measurement,
+    measure_and_stop_servers,
 };
 use crate::adapters::{CentrifugoAdapter, CentrifugoCommandMode};
-use crate::load_driver::{self, ComparisonLoad};
+use crate::load_driver::ComparisonLoad;
 use crate::server_process::ServerProcess;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -56,8 +56,7 @@ pub(super) async fn measure_centrifugo(
     // The broker stops last, because the nodes fail without it.
     processes.extend(broker_process);
     let adapter = CentrifugoAdapter { ports, command_mode, message_bytes: load.message_bytes };
-    let result = load_driver::drive_load(&adapter, load, &process_ids(&processes)).await;
-    stop_servers_and_build_measurement(processes, result).await
+    measure_and_stop_servers(&adapter, load, processes).await
 }
 
 /// Returns the broker's process, if it has one, and the settings with which a node uses it.

@@ -1,11 +1,11 @@
 //! Starts Frontdesk as one process or as a whole cluster.
 
 use super::{
-    ComparedSystemError, ProgramLocations, SystemMeasurement, create_data_folder, process_ids,
-    stop_servers_and_build_measurement,
+    ComparedSystemError, ProgramLocations, SystemMeasurement, create_data_folder,
+    measure_and_stop_servers,
 };
 use crate::adapters::FrontdeskAdapter;
-use crate::load_driver::{self, ComparisonLoad};
+use crate::load_driver::ComparisonLoad;
 use crate::server_process::{ServerProcess, ServerProcessError};
 use frontdesk_loadtest::test_accounts::TestAccounts;
 use serde::Deserialize;
@@ -67,9 +67,7 @@ async fn measure_frontdesk(
     let gateways: Result<Vec<_>, _> = gateways.iter().map(|gateway| gateway.parse()).collect();
     let adapter =
         FrontdeskAdapter::new(gateways?, accounts, agents, load.pairs, load.message_bytes)?;
-    let processes = vec![process];
-    let result = load_driver::drive_load(&adapter, load, &process_ids(&processes)).await;
-    stop_servers_and_build_measurement(processes, result).await
+    measure_and_stop_servers(&adapter, load, vec![process]).await
 }
 
 /// Default settings except that the limits are lifted: the generator does the work of hundreds of

@@ -13,7 +13,7 @@ pub(crate) use centrifugo::CENTRIFUGO_HISTORY_SIZE;
 pub(crate) use go_server::GO_HEAP_GROWTH_PERCENT;
 
 use self::centrifugo::{CentrifugoBroker, measure_centrifugo};
-use crate::adapters::{CentrifugoCommandMode, RelayAdapter, SystemConnectionError};
+use crate::adapters::{CentrifugoCommandMode, RelayAdapter, SystemAdapter, SystemConnectionError};
 use crate::load_driver::{self, ComparisonLoad, DriverError, DriverResult};
 use crate::server_process::{ServerProcess, ServerProcessError};
 use clap::ValueEnum;
@@ -246,20 +246,19 @@ async fn start_listening_server(
     Ok((process, port))
 }
 
-/// Stops every process after a run, even when stopping another one failed.
-async fn stop_servers_and_build_measurement(
+/// Runs the load, and stops the processes in their order even when the run failed.
+async fn measure_and_stop_servers(
+    adapter: &impl SystemAdapter,
+    load: &ComparisonLoad,
     processes: Vec<ServerProcess>,
-    result: Result<DriverResult, DriverError>,
 ) -> Result<SystemMeasurement, ComparedSystemError> {
-    let parts = processes.iter().map(ServerProcess::server_name).collect();
+    let process_ids: Vec<u32> = processes.iter().map(ServerProcess::process_id).collect();
+    let result = load_driver::drive_load(adapter, load, &process_ids).await;
+    let process_names = processes.iter().map(ServerProcess::server_name).collect();
     for process in processes {
         process.stop_server().await?;
     }
-    Ok(SystemMeasurement { process_names: parts, driver_result: result? })
-}
-
-fn process_ids(processes: &[ServerProcess]) -> Vec<u32> {
-    processes.iter().map(ServerProcess::process_id).collect()
+    Ok(SystemMeasurement { process_names, driver_result: result? })
 }
 
 async fn measure_relay(
@@ -268,10 +267,8 @@ async fn measure_relay(
 ) -> Result<SystemMeasurement, ComparedSystemError> {
     let command = Command::new(locations.binary_folder.join("frontdesk-relay"));
     let (process, port) = start_listening_server("relay", command).await?;
-    let processes = vec![process];
     let adapter = RelayAdapter { port, message_bytes: load.message_bytes };
-    let result = load_driver::drive_load(&adapter, load, &process_ids(&processes)).await;
-    stop_servers_and_build_measurement(processes, result).await
+    measure_and_stop_servers(&adapter, load, vec![process]).await
 }
 
 /// A folder beside the programs. The system's temporary folder may be in memory, where writes are

@@ -3,10 +3,10 @@
 use super::go_server::start_go_server;
 use super::{
     ComparedSystemError, ProgramLocations, SystemMeasurement, create_data_folder, find_free_port,
-    process_ids, stop_servers_and_build_measurement,
+    measure_and_stop_servers,
 };
 use crate::adapters::NatsAdapter;
-use crate::load_driver::{self, ComparisonLoad};
+use crate::load_driver::ComparisonLoad;
 use serde_json::json;
 
 pub(super) async fn measure_jetstream(
@@ -27,6 +27,5 @@ pub(super) async fn measure_jetstream(
     let processes = vec![start_go_server("nats", program, folder.path(), &settings, port).await?];
     let adapter = NatsAdapter { port, message_bytes: load.message_bytes };
     adapter.create_streams().await?;
-    let result = load_driver::drive_load(&adapter, load, &process_ids(&processes)).await;
-    stop_servers_and_build_measurement(processes, result).await
+    measure_and_stop_servers(&adapter, load, processes).await
 }

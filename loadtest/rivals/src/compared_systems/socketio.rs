@@ -3,10 +3,10 @@
 use super::redis::start_redis;
 use super::{
     ComparedSystemError, ProgramLocations, RedisAdapter, SystemMeasurement, create_data_folder,
-    process_ids, start_listening_server, stop_servers_and_build_measurement,
+    measure_and_stop_servers, start_listening_server,
 };
 use crate::adapters::SocketIoAdapter;
-use crate::load_driver::{self, ComparisonLoad};
+use crate::load_driver::ComparisonLoad;
 use tokio::process::Command;
 
 fn node_server_command(locations: &ProgramLocations) -> Command {
@@ -20,10 +20,8 @@ pub(super) async fn measure_one_node(
     load: &ComparisonLoad,
 ) -> Result<SystemMeasurement, ComparedSystemError> {
     let (process, port) = start_listening_server("node", node_server_command(locations)).await?;
-    let processes = vec![process];
     let adapter = SocketIoAdapter { ports: vec![port], message_bytes: load.message_bytes };
-    let result = load_driver::drive_load(&adapter, load, &process_ids(&processes)).await;
-    stop_servers_and_build_measurement(processes, result).await
+    measure_and_stop_servers(&adapter, load, vec![process]).await
 }
 
 pub(super) async fn measure_two_nodes(
@@ -48,6 +46,5 @@ pub(super) async fn measure_two_nodes(
     // Redis stops last, because the nodes fail without it.
     processes.push(redis);
     let adapter = SocketIoAdapter { ports, message_bytes: load.message_bytes };
-    let result = load_driver::drive_load(&adapter, load, &process_ids(&processes)).await;
-    stop_servers_and_build_measurement(processes, result).await
+    measure_and_stop_servers(&adapter, load, processes).await
 }

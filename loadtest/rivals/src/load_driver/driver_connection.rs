@@ -3,7 +3,7 @@
 //! that acknowledges faster than it delivers would be flooded.
 
 use super::pair_side::PairSide;
-use super::{DriverCounters, DriverPhase};
+use super::{ComparisonLoad, DriverCounters, DriverPhase};
 use crate::adapters::{AdapterEvent, SystemConnection, SystemConnectionError};
 use frontdesk_loadtest::message_payload::ChatSide;
 use std::collections::HashMap;
@@ -14,8 +14,7 @@ use tokio::sync::watch;
 pub(super) struct DriverConnection<L> {
     connection: L,
     side: ChatSide,
-    unacknowledged_window: u32,
-    message_bytes: usize,
+    load: ComparisonLoad,
     counters: Arc<DriverCounters>,
     phase: DriverPhase,
     pair_sides: HashMap<u32, PairSide>,
@@ -25,19 +24,11 @@ impl<L: SystemConnection> DriverConnection<L> {
     pub(super) fn new(
         connection: L,
         side: ChatSide,
-        (window, bytes): (u32, usize),
+        load: ComparisonLoad,
         counters: Arc<DriverCounters>,
     ) -> Self {
         let (phase, pair_sides) = (DriverPhase::Connecting, HashMap::new());
-        Self {
-            connection,
-            side,
-            unacknowledged_window: window,
-            message_bytes: bytes,
-            counters,
-            phase,
-            pair_sides,
-        }
+        Self { connection, side, load, counters, phase, pair_sides }
     }
 
     /// Runs until the last phase and returns the sides for the final check.
@@ -67,7 +58,7 @@ impl<L: SystemConnection> DriverConnection<L> {
     fn send_first_messages(&mut self) {
         let mut sent = 0;
         for pair_side in self.pair_sides.values_mut() {
-            sent += send_allowed_messages(&mut self.connection, pair_side, self.message_bytes);
+            sent += send_allowed_messages(&mut self.connection, pair_side, &self.load);
         }
         self.counters.sent_messages.fetch_add(sent, Relaxed);
     }
@@ -80,7 +71,7 @@ impl<L: SystemConnection> DriverConnection<L> {
             | AdapterEvent::MessageReceived { pair, .. }) = event;
             let pair_side = self.pair_sides.entry(pair).or_insert_with(|| {
                 self.counters.ready_sides.fetch_add(1, Relaxed);
-                PairSide::new(pair, self.side, self.unacknowledged_window)
+                PairSide::new(pair, self.side, self.load.unacknowledged_window)
             });
             match event {
                 AdapterEvent::PairReady { .. } => continue,
@@ -94,7 +85,7 @@ impl<L: SystemConnection> DriverConnection<L> {
                 }
             }
             if self.phase == DriverPhase::Sending {
-                sent += send_allowed_messages(&mut self.connection, pair_side, self.message_bytes);
+                sent += send_allowed_messages(&mut self.connection, pair_side, &self.load);
             }
         }
         self.counters.sent_messages.fetch_add(sent, Relaxed);
@@ -107,11 +98,12 @@ impl<L: SystemConnection> DriverConnection<L> {
 fn send_allowed_messages<L: SystemConnection>(
     connection: &mut L,
     pair_side: &mut PairSide,
-    bytes: usize,
+    load: &ComparisonLoad,
 ) -> u64 {
     let mut sent_messages = 0;
     while let Some(label) = pair_side.take_next_allowed_message() {
-        connection.queue_message(label.pair, label.message_number, label.to_message_text(bytes));
+        let text = label.to_message_text(load.message_bytes);
+        connection.queue_message(label.pair, label.message_number, text);
         sent_messages += 1;
     }
     sent_messages

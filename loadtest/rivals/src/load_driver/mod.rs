@@ -53,6 +53,15 @@ impl ComparisonLoad {
         pair as usize % self.agents
     }
 
+    /// Side, agent and pairs of each connection. The agents come first.
+    fn planned_connections(&self) -> impl Iterator<Item = (ChatSide, usize, Vec<u32>)> {
+        let pairs_of =
+            |agent| (0..self.pairs).filter(|pair| self.agent_of_pair(*pair) == agent).collect();
+        let agents = (0..self.agents).map(move |agent| (ChatSide::Agent, agent, pairs_of(agent)));
+        let visitor = |pair| (ChatSide::Visitor, self.agent_of_pair(pair), vec![pair]);
+        agents.chain((0..self.pairs).map(visitor))
+    }
+
     /// Two for each pair.
     fn pair_side_count(&self) -> u64 {
         u64::from(self.pairs) * 2
@@ -122,7 +131,11 @@ pub async fn drive_load<A: SystemAdapter>(
     let (phase, phase_changes) = watch::channel(DriverPhase::Connecting);
     // Dropping this future drops the set and so closes every connection.
     let mut connection_tasks = JoinSet::new();
-    connect_all_pairs(adapter, load, &counters, &phase_changes, &mut connection_tasks).await?;
+    for (side, agent, pairs) in load.planned_connections() {
+        let connection = adapter.connect(side, agent, &pairs).await?;
+        let driver = DriverConnection::new(connection, side, *load, counters.clone());
+        connection_tasks.spawn(driver.run_until_finished(phase_changes.clone()));
+    }
     wait_until_all_ready(load, &counters, &mut connection_tasks).await?;
     tokio::time::sleep(SUBSCRIPTION_WAIT).await;
 
@@ -140,37 +153,6 @@ pub async fn drive_load<A: SystemAdapter>(
         pair_sides.extend(joined??);
     }
     Ok(last_reading.result_since_reading(&first_reading, sum_delivery_errors(&pair_sides)))
-}
-
-async fn connect_all_pairs<A: SystemAdapter>(
-    adapter: &A,
-    load: &ComparisonLoad,
-    counters: &Arc<DriverCounters>,
-    phase_changes: &watch::Receiver<DriverPhase>,
-    connection_tasks: &mut ConnectionTasks,
-) -> Result<(), DriverError> {
-    let message_settings = (load.unacknowledged_window, load.message_bytes);
-    for agent in 0..load.agents {
-        let pairs: Vec<u32> = (0..load.pairs).filter(|p| load.agent_of_pair(*p) == agent).collect();
-        let connection = adapter.connect_agent(agent, &pairs).await?;
-        connection_tasks.spawn(
-            DriverConnection::new(connection, ChatSide::Agent, message_settings, counters.clone())
-                .run_until_finished(phase_changes.clone()),
-        );
-    }
-    for pair in 0..load.pairs {
-        let connection = adapter.connect_visitor(pair, load.agent_of_pair(pair)).await?;
-        connection_tasks.spawn(
-            DriverConnection::new(
-                connection,
-                ChatSide::Visitor,
-                message_settings,
-                counters.clone(),
-            )
-            .run_until_finished(phase_changes.clone()),
-        );
-    }
-    Ok(())
 }
 
 async fn wait_until_all_ready(

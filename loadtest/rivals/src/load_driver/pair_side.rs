@@ -45,20 +45,17 @@ pub(super) struct PairSide {
 }
 
 impl PairSide {
-    pub(super) fn new(pair: u32, side: ChatSide, window: u32) -> Self {
-        let (sent_messages, acknowledged_messages, received_messages, next_expected_number) =
-            (0, 0, 0, 1);
-        let (allowed_messages, delivery_errors) = (window, DeliveryErrors::default());
+    pub(super) fn new(pair: u32, chat_side: ChatSide, window: u32) -> Self {
         Self {
             pair,
-            chat_side: side,
-            sent_messages,
-            acknowledged_messages,
-            received_messages,
+            chat_side,
+            sent_messages: 0,
+            acknowledged_messages: 0,
+            received_messages: 0,
             unacknowledged_window: window,
-            allowed_messages,
-            next_expected_number,
-            delivery_errors,
+            allowed_messages: window,
+            next_expected_number: 1,
+            delivery_errors: DeliveryErrors::default(),
         }
     }
 
@@ -114,50 +111,39 @@ impl PairSide {
 mod tests {
     use super::*;
 
+    fn label(pair: u32, side: ChatSide, message_number: u32) -> Option<MessageLabel> {
+        Some(MessageLabel { pair, side, message_number })
+    }
+
     /// The errors found when a visitor receives these of the agent's three messages.
     fn errors_after_receiving(numbers: &[u32]) -> DeliveryErrors {
         let mut pair_side = PairSide::new(7, ChatSide::Visitor, 2);
         for &number in numbers {
-            pair_side.record_received_message(Some(MessageLabel {
-                pair: 7,
-                side: ChatSide::Agent,
-                message_number: number,
-            }));
+            pair_side.record_received_message(label(7, ChatSide::Agent, number));
         }
         pair_side.final_delivery_errors(3)
     }
 
     #[test]
     fn missing_and_reordered_messages_are_counted() {
-        assert_eq!(errors_after_receiving(&[1, 2, 3]), DeliveryErrors::default());
-        assert_eq!(
-            errors_after_receiving(&[1, 2]),
-            DeliveryErrors { lost: 1, ..DeliveryErrors::default() }
-        );
-        assert_eq!(
-            errors_after_receiving(&[1, 3]),
-            DeliveryErrors { lost: 1, out_of_order: 1, ..DeliveryErrors::default() }
-        );
-        assert_eq!(
-            errors_after_receiving(&[1, 2, 2, 3]),
-            DeliveryErrors { out_of_order: 1, ..DeliveryErrors::default() }
-        );
-        assert_eq!(errors_after_receiving(&[2, 1, 3]).out_of_order, 2);
+        let cases: [(&[u32], u64, u64); 5] = [
+            (&[1, 2, 3], 0, 0),
+            (&[1, 2], 1, 0),
+            (&[1, 3], 1, 1),
+            (&[1, 2, 2, 3], 0, 1),
+            (&[2, 1, 3], 0, 2),
+        ];
+        for (numbers, lost, out_of_order) in cases {
+            let expected = DeliveryErrors { lost, out_of_order, ..DeliveryErrors::default() };
+            assert_eq!(errors_after_receiving(numbers), expected, "{numbers:?}");
+        }
     }
 
     #[test]
     fn messages_for_others_count_as_damaged() {
         let mut pair_side = PairSide::new(7, ChatSide::Visitor, 2);
-        pair_side.record_received_message(Some(MessageLabel {
-            pair: 8,
-            side: ChatSide::Agent,
-            message_number: 1,
-        }));
-        pair_side.record_received_message(Some(MessageLabel {
-            pair: 7,
-            side: ChatSide::Visitor,
-            message_number: 1,
-        }));
+        pair_side.record_received_message(label(8, ChatSide::Agent, 1));
+        pair_side.record_received_message(label(7, ChatSide::Visitor, 1));
         pair_side.record_received_message(None);
         assert_eq!(
             pair_side.final_delivery_errors(0),
@@ -168,10 +154,7 @@ mod tests {
     #[test]
     fn unacknowledged_messages_are_counted() {
         let mut pair_side = PairSide::new(7, ChatSide::Agent, 2);
-        assert_eq!(
-            pair_side.take_next_allowed_message(),
-            Some(MessageLabel { pair: 7, side: ChatSide::Agent, message_number: 1 })
-        );
+        assert_eq!(pair_side.take_next_allowed_message(), label(7, ChatSide::Agent, 1));
         assert_eq!(
             pair_side.final_delivery_errors(0),
             DeliveryErrors { unacknowledged: 1, ..DeliveryErrors::default() }
@@ -190,16 +173,8 @@ mod tests {
         assert_eq!(first, [1, 2], "two may be unacknowledged");
         pair_side.record_acknowledgement();
         assert_eq!(next_number(&mut pair_side), None, "no message was received");
-        pair_side.record_received_message(Some(MessageLabel {
-            pair: 7,
-            side: ChatSide::Agent,
-            message_number: 1,
-        }));
-        pair_side.record_received_message(Some(MessageLabel {
-            pair: 7,
-            side: ChatSide::Agent,
-            message_number: 2,
-        }));
+        pair_side.record_received_message(label(7, ChatSide::Agent, 1));
+        pair_side.record_received_message(label(7, ChatSide::Agent, 2));
         assert_eq!(next_number(&mut pair_side), Some(3));
         assert_eq!(next_number(&mut pair_side), None, "two are unacknowledged");
         pair_side.record_acknowledgement();

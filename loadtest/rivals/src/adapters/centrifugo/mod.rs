@@ -9,7 +9,7 @@ use self::pair_turns::PairTurns;
 use super::batched_websocket::BatchedWebSocket;
 use super::recipient_name::{parse_recipient_name, recipient_name};
 use super::unanswered_messages::UnansweredMessages;
-use super::{AdapterEvent, SystemAdapter, SystemConnection, SystemConnectionError};
+use super::{AdapterEvent, SystemAdapter, SystemConnection, SystemConnectionError, port_of_node};
 use crate::message_label::MessageLabel;
 use clap::ValueEnum;
 use frontdesk_loadtest::message_payload::ChatSide;
@@ -44,33 +44,13 @@ pub struct CentrifugoAdapter {
 impl SystemAdapter for CentrifugoAdapter {
     type Connection = CentrifugoConnection;
 
-    async fn connect_agent(
+    async fn connect(
         &self,
-        agent: usize,
-        pairs: &[u32],
-    ) -> Result<CentrifugoConnection, SystemConnectionError> {
-        self.open_connection(agent, ChatSide::Agent, pairs).await
-    }
-
-    /// With several nodes, the visitor connects to another node than the agent, so that every
-    /// message crosses between nodes.
-    async fn connect_visitor(
-        &self,
-        pair: u32,
-        agent: usize,
-    ) -> Result<CentrifugoConnection, SystemConnectionError> {
-        self.open_connection(agent + 1, ChatSide::Visitor, &[pair]).await
-    }
-}
-
-impl CentrifugoAdapter {
-    async fn open_connection(
-        &self,
-        node: usize,
         side: ChatSide,
+        agent: usize,
         pairs: &[u32],
     ) -> Result<CentrifugoConnection, SystemConnectionError> {
-        let port = self.ports[node % self.ports.len()];
+        let port = port_of_node(&self.ports, side, agent);
         let mut next_frame = Vec::new();
         CentrifugoCommand::connect_command(FIRST_COMMAND_ID).append_to_frame(&mut next_frame);
         for &pair in pairs {

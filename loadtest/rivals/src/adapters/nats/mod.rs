@@ -34,20 +34,17 @@ pub struct NatsAdapter {
 impl SystemAdapter for NatsAdapter {
     type Connection = NatsConnection;
 
-    async fn connect_agent(
+    async fn connect(
         &self,
+        side: ChatSide,
         agent: usize,
         pairs: &[u32],
     ) -> Result<NatsConnection, SystemConnectionError> {
-        self.open_connection(&format!("agent{agent}"), ChatSide::Agent, pairs).await
-    }
-
-    async fn connect_visitor(
-        &self,
-        pair: u32,
-        _agent: usize,
-    ) -> Result<NatsConnection, SystemConnectionError> {
-        self.open_connection(&format!("visitor{pair}"), ChatSide::Visitor, &[pair]).await
+        let client_name = match side {
+            ChatSide::Agent => format!("agent{agent}"),
+            ChatSide::Visitor => format!("visitor{}", pairs[0]),
+        };
+        self.open_connection(&client_name, side, pairs).await
     }
 }
 

@@ -74,31 +74,20 @@ mod tests {
     #[test]
     fn packets_are_parsed_by_type() {
         let open = r#"0{"sid":"a","upgrades":[],"pingInterval":25000,"pingTimeout":20000}"#;
-        assert_eq!(SocketIoPacket::parse_packet(open), Some(SocketIoPacket::Open));
-        assert_eq!(SocketIoPacket::parse_packet("2"), Some(SocketIoPacket::Ping));
-        assert_eq!(
-            SocketIoPacket::parse_packet(r#"40{"sid":"b"}"#),
-            Some(SocketIoPacket::Connected)
-        );
-        assert_eq!(
-            SocketIoPacket::parse_packet(r#"44{"message":"no"}"#),
-            Some(SocketIoPacket::Closed(r#"{"message":"no"}"#))
-        );
-        assert_eq!(SocketIoPacket::parse_packet("41"), Some(SocketIoPacket::Closed("")));
-        assert_eq!(
-            SocketIoPacket::parse_packet("4312[]"),
-            Some(SocketIoPacket::Acknowledgement(12))
-        );
-        assert_eq!(
-            SocketIoPacket::parse_packet("430[true]"),
-            Some(SocketIoPacket::Acknowledgement(0))
-        );
         let event =
             SocketIoEvent { name: "message".into(), room: "c7".into(), text: "hello".into() };
-        assert_eq!(
-            SocketIoPacket::parse_packet(r#"42["message","c7","hello"]"#),
-            Some(SocketIoPacket::Event(event))
-        );
+        for (text, packet) in [
+            (open, SocketIoPacket::Open),
+            ("2", SocketIoPacket::Ping),
+            (r#"40{"sid":"b"}"#, SocketIoPacket::Connected),
+            (r#"44{"message":"no"}"#, SocketIoPacket::Closed(r#"{"message":"no"}"#)),
+            ("41", SocketIoPacket::Closed("")),
+            ("4312[]", SocketIoPacket::Acknowledgement(12)),
+            ("430[true]", SocketIoPacket::Acknowledgement(0)),
+            (r#"42["message","c7","hello"]"#, SocketIoPacket::Event(event)),
+        ] {
+            assert_eq!(SocketIoPacket::parse_packet(text), Some(packet));
+        }
     }
 
     #[test]

@@ -5,8 +5,9 @@ mod framing;
 use self::framing::SocketIoPacket;
 use super::batched_websocket::BatchedWebSocket;
 use super::unanswered_messages::UnansweredMessages;
-use super::{AdapterEvent, SystemAdapter, SystemConnection, SystemConnectionError};
+use super::{AdapterEvent, SystemAdapter, SystemConnection, SystemConnectionError, port_of_node};
 use crate::message_label::MessageLabel;
+use frontdesk_loadtest::message_payload::ChatSide;
 use tokio_websockets::Message;
 
 /// Connects by WebSocket at once instead of upgrading from long polling.
@@ -28,36 +29,14 @@ pub struct SocketIoAdapter {
 impl SystemAdapter for SocketIoAdapter {
     type Connection = SocketIoConnection;
 
-    async fn connect_agent(
+    async fn connect(
         &self,
+        side: ChatSide,
         agent: usize,
         pairs: &[u32],
     ) -> Result<SocketIoConnection, SystemConnectionError> {
-        self.open_connection(agent, pairs).await
-    }
-
-    /// With several nodes, the visitor connects to another node than the agent, so that every
-    /// message crosses between nodes.
-    async fn connect_visitor(
-        &self,
-        pair: u32,
-        agent: usize,
-    ) -> Result<SocketIoConnection, SystemConnectionError> {
-        self.open_connection(agent + 1, &[pair]).await
-    }
-}
-
-impl SocketIoAdapter {
-    async fn open_connection(
-        &self,
-        node: usize,
-        pairs: &[u32],
-    ) -> Result<SocketIoConnection, SystemConnectionError> {
-        let socket = BatchedWebSocket::connect_websocket(
-            self.ports[node % self.ports.len()],
-            WEBSOCKET_PATH,
-        )
-        .await?;
+        let port = port_of_node(&self.ports, side, agent);
+        let socket = BatchedWebSocket::connect_websocket(port, WEBSOCKET_PATH).await?;
         let mut connection = SocketIoConnection {
             socket,
             pairs_to_join: pairs.to_vec(),
