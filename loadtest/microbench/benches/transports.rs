@@ -45,14 +45,13 @@ impl MeasuredConversation {
     async fn start(server: &TestServer, transport: MeasuredTransport) -> Self {
         let (address, token) =
             (server.listen_address(), server.request_visitor_token().await.token);
-        let connect =
-            || TestConnection::connect_with_token(server, Transport::WebSocketJson, &token);
-        let (mut first, _) = connect().await;
+        let connect = || server.connect_with_token(Transport::WebSocketJson, &token);
+        let mut first = connect().await;
         let state = first.start_conversation("Hello").await;
         let cursor =
             Cursor { conversation_id: state.conversation_id, seq: state.head_seq, event_at: None };
         if transport == MeasuredTransport::WebSocket {
-            let (mut second, _) = connect().await;
+            let mut second = connect().await;
             second.subscribe_to_conversation(&cursor.conversation_id).await;
             return Self {
                 cursor,
