@@ -16,9 +16,14 @@ use frontdesk_schema::v1::{
     StartConversation, Typing,
 };
 
-fn new_session(fake: &FakeGateway) -> ClientSession {
-    let settings = ClientSessionSettings::new(fake.address.clone(), fake.transport, "token".into());
-    ClientSession::new(settings)
+async fn start_gateway_and_session(transport: Transport) -> (FakeGateway, ClientSession) {
+    let fake = FakeGateway::start(transport).await;
+    let settings = ClientSessionSettings::new(fake.address.clone(), transport, "token".into());
+    (fake, ClientSession::new(settings))
+}
+
+fn cursor_at(seq: u32) -> Cursor {
+    Cursor { conversation_id: "c".into(), seq, event_at: None }
 }
 
 fn message_request(client_msg_id: &str) -> Request {
@@ -26,9 +31,7 @@ fn message_request(client_msg_id: &str) -> Request {
         conversation_id: "c".into(),
         client_msg_id: client_msg_id.into(),
         text: "hello".into(),
-        attachment_ids: Vec::new(),
-        previous_client_msg_id: String::new(),
-        answer: None,
+        ..SendMessage::default()
     })
 }
 
@@ -78,8 +81,7 @@ async fn next_event_with_violations(
 #[tokio::test]
 async fn every_transport_carries_requests_answers_and_pushes() {
     for transport in Transport::ALL {
-        let mut fake = FakeGateway::start(transport).await;
-        let mut client = new_session(&fake);
+        let (mut fake, mut client) = start_gateway_and_session(transport).await;
         let serve = async {
             let (mut peer, hello) = fake.accept_with_welcome().await;
             assert_eq!(hello.token, "token");
@@ -105,8 +107,7 @@ async fn every_transport_carries_requests_answers_and_pushes() {
 
 #[tokio::test]
 async fn events_of_a_repeated_start_may_arrive_again_before_its_answer() {
-    let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketProtobuf).await;
     let start = StartConversation { conversation_id: "c".into(), ..StartConversation::default() };
     client.queue_request(Request::Start(start)).unwrap();
     let serve = async {
@@ -129,8 +130,7 @@ async fn events_of_a_repeated_start_may_arrive_again_before_its_answer() {
 #[tokio::test]
 async fn reconnect_resumes_and_repeats_requests_in_order() {
     for transport in Transport::ALL {
-        let mut fake = FakeGateway::start(transport).await;
-        let mut client = new_session(&fake);
+        let (mut fake, mut client) = start_gateway_and_session(transport).await;
         let serve = async {
             let (mut peer, hello) = fake.accept_with_welcome().await;
             assert!(hello.resume_cursors.is_empty());
@@ -138,10 +138,7 @@ async fn reconnect_resumes_and_repeats_requests_in_order() {
             let first: Vec<_> = [peer.next_request().await, peer.next_request().await].into();
             drop(peer);
             let (mut peer, hello) = fake.accept_with_welcome().await;
-            assert_eq!(
-                hello.resume_cursors,
-                [Cursor { conversation_id: "c".into(), seq: 1, event_at: None }]
-            );
+            assert_eq!(hello.resume_cursors, [cursor_at(1)]);
             let again: Vec<_> = [peer.next_request().await, peer.next_request().await].into();
             assert_eq!(first, again, "the same ids and client_msg_ids, in order");
             for (n, (id, request)) in again.into_iter().flatten().enumerate() {
@@ -176,8 +173,7 @@ async fn reconnect_resumes_and_repeats_requests_in_order() {
 #[tokio::test]
 async fn close_codes_decide_whether_to_reconnect() {
     for transport in Transport::ALL {
-        let mut fake = FakeGateway::start(transport).await;
-        let mut client = new_session(&fake);
+        let (mut fake, mut client) = start_gateway_and_session(transport).await;
         let serve = async {
             fake.accept_with_welcome().await.0.close_with_code(4000).await;
             fake.accept_with_welcome().await.0.close_with_code(4200).await;
@@ -199,8 +195,7 @@ async fn close_codes_decide_whether_to_reconnect() {
 
 #[tokio::test]
 async fn temporary_errors_are_retried_and_final_ones_reported() {
-    let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketProtobuf).await;
     let serve = async {
         let (mut peer, _) = fake.accept_with_welcome().await;
         let (id, request) = peer.next_request().await.unwrap();
@@ -225,17 +220,13 @@ async fn temporary_errors_are_retried_and_final_ones_reported() {
 
 #[tokio::test]
 async fn event_gap_is_reported_and_resubscribed() {
-    let mut fake = FakeGateway::start(Transport::Grpc).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::Grpc).await;
     let serve = async {
         let (mut peer, _) = fake.accept_with_welcome().await;
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer.send_push(message_event_frame("c", 3, 2, "")).await;
         let Some((id, Request::Subscribe(subscribe))) = peer.next_request().await else { panic!() };
-        assert_eq!(
-            subscribe.cursor,
-            Some(Cursor { conversation_id: "c".into(), seq: 1, event_at: None })
-        );
+        assert_eq!(subscribe.cursor, Some(cursor_at(1)));
         peer.send_answer(id, Frame::Conversation(ConversationState::default())).await;
         for seq in 2..=4 {
             peer.send_push(message_event_frame("c", seq, seq - 1, "")).await;
@@ -258,8 +249,7 @@ async fn event_gap_is_reported_and_resubscribed() {
 
 #[tokio::test]
 async fn events_lost_by_the_server_are_reported_and_read_again() {
-    let mut fake = FakeGateway::start(Transport::WebSocketJson).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketJson).await;
     let serve = async {
         let (peer, _) = fake.accept_with_welcome().await;
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
@@ -267,10 +257,7 @@ async fn events_lost_by_the_server_are_reported_and_read_again() {
         let (mut peer, _) = fake.accept_with_welcome().await;
         peer.send_push(error_frame(ErrorCode::InvalidArgument, false, "c")).await;
         let Some((id, Request::Subscribe(subscribe))) = peer.next_request().await else { panic!() };
-        assert_eq!(
-            subscribe.cursor,
-            Some(Cursor { conversation_id: "c".into(), seq: 0, event_at: None })
-        );
+        assert_eq!(subscribe.cursor, Some(cursor_at(0)));
         peer.send_answer(id, Frame::Conversation(ConversationState::default())).await;
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer
@@ -291,8 +278,7 @@ async fn events_lost_by_the_server_are_reported_and_read_again() {
 
 #[tokio::test]
 async fn conversations_beyond_hello_limit_are_subscribed() {
-    let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketProtobuf).await;
     let serve = async {
         let (peer, _) = fake.accept_with_welcome().await;
         for n in 0..150 {
@@ -321,8 +307,7 @@ async fn conversations_beyond_hello_limit_are_subscribed() {
 
 #[tokio::test]
 async fn late_events_of_unfollowed_conversation_are_dropped() {
-    let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketProtobuf).await;
     let serve = async {
         let (peer, _) = fake.accept_with_welcome().await;
         for (seq, previous_seq) in [(1, 0), (2, 1), (3, 2), (1, 0), (2, 1)] {
@@ -351,8 +336,7 @@ async fn late_events_of_unfollowed_conversation_are_dropped() {
 
 #[tokio::test]
 async fn hints_are_never_repeated() {
-    let mut fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
-    let mut client = new_session(&fake);
+    let (mut fake, mut client) = start_gateway_and_session(Transport::WebSocketProtobuf).await;
     let hint = || {
         Request::Typing(Typing { conversation_id: "c".into(), typing: true, text: String::new() })
     };
