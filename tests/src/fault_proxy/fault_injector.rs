@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// The state of one connection.
 #[derive(Debug)]
-pub struct FaultInjector {
+pub(super) struct FaultInjector {
     planned_fault: Arc<PlannedProxyFault>,
     /// The participant on this connection, known after Welcome.
     participant: ParticipantKind,
@@ -41,7 +41,7 @@ struct ProxiedConversation {
 }
 
 impl FaultInjector {
-    pub fn new(planned_fault: Arc<PlannedProxyFault>) -> Self {
+    pub(super) fn new(planned_fault: Arc<PlannedProxyFault>) -> Self {
         let (conversations, held_events) = (HashMap::new(), Vec::new());
         Self {
             planned_fault,
@@ -53,7 +53,7 @@ impl FaultInjector {
     }
 
     /// Returns the batch that the client receives instead.
-    pub fn change_batch_to_client(&mut self, batch: ServerBatch) -> ServerBatch {
+    pub(super) fn change_batch_to_client(&mut self, batch: ServerBatch) -> ServerBatch {
         let mut frames = Vec::with_capacity(batch.frames.len());
         for ServerFrame { id, frame } in batch.frames {
             let mut forward = |frame| frames.push(ServerFrame { id, frame });
@@ -132,7 +132,7 @@ impl FaultInjector {
 
     /// Returns the batch that the server receives instead, and frames to send to the client at
     /// once.
-    pub fn change_batch_to_server(
+    pub(super) fn change_batch_to_server(
         &mut self,
         batch: ClientBatch,
     ) -> (ClientBatch, Vec<ServerFrame>) {

@@ -9,7 +9,6 @@ mod forged_events;
 mod planned_fault;
 mod relay;
 
-pub use fault_injector::FaultInjector;
 pub use planned_fault::{AppliedFault, PlannedProxyFault, ProxyFault};
 
 use crate::deadline::wait_until;
