@@ -84,6 +84,24 @@ impl TestCaller {
         (request.header("content-type", "application/json"), body)
     }
 
+    /// Uploads a file that claims to be a picture. `name` is sent as it is, without encoding.
+    pub async fn upload_file(
+        &self,
+        conversation: &str,
+        name: &str,
+        bytes: &[u8],
+    ) -> TestHttpResponse {
+        let (http, path) =
+            (self.http_client(), format!("/v1/conversations/{conversation}/attachments"));
+        let request = http.build_request_with_token(&self.token, Method::POST, &path);
+        let request = request.header("content-type", "image/png").header("x-file-name", name);
+        http.send_request(request, Bytes::copy_from_slice(bytes)).await
+    }
+
+    pub async fn download_file(&self, id: &str) -> TestHttpResponse {
+        self.http_client().get_with_token(&self.token, &format!("/v1/attachments/{id}")).await
+    }
+
     fn http_client(&self) -> TestHttpClient {
         TestHttpClient::new(
             self.gateway.authority().parse().expect("the gateway has no IP address"),

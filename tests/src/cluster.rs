@@ -3,6 +3,7 @@
 
 use crate::deadline::{wait_until, with_timeout};
 use crate::gateway::TestGateway;
+use crate::http_client::TestHttpClient;
 use crate::log_warnings;
 use crate::process::TestProcess;
 use crate::program_paths;
@@ -138,11 +139,7 @@ impl TestCluster {
             unexpected_lines
                 .extend(warnings.into_iter().map(|line| format!("{}: {line}", process.name)));
         }
-        assert!(
-            unexpected_lines.is_empty(),
-            "unexpected warnings in the logs:\n  {}",
-            unexpected_lines.join("\n  ")
-        );
+        log_warnings::assert_no_warnings(&unexpected_lines);
     }
 
     pub fn ready_message(&self) -> &ClusterReadyMessage {
@@ -195,6 +192,12 @@ impl TestCluster {
         found.unwrap_or_else(|| panic!("the cluster has no process {name}"))
     }
 
+    /// An HTTP client for the health checks and metrics of a process.
+    pub fn operator_http_client(&self, name: &str) -> TestHttpClient {
+        let health = self.find_process(name).health.expect("the process has no health address");
+        TestHttpClient::new(health.parse().expect("invalid address"))
+    }
+
     /// Waits until the process runs again with another id and is ready.
     pub async fn wait_for_restart(&self, old_process: &ClusterProcess) {
         wait_until(format!("{} is ready after its restart", old_process.name), || async {
@@ -209,9 +212,7 @@ impl TestCluster {
     /// Sends SIGINT, as Ctrl-C does. The cluster must then stop by itself.
     pub fn stop(mut self) {
         self.check_logs(self.allows_fault_warnings);
-        let pid = self.process.process_id().to_string();
-        let kill_status = Command::new("kill").args(["-INT", &pid]).status();
-        assert!(kill_status.is_ok_and(|s| s.success()), "cannot signal process {pid}");
+        self.process.send_signal("INT");
         let status = self.process.wait_for_exit(STOP_TIMEOUT);
         self.has_stopped = true;
         assert!(status.success(), "{status}:\n{}", self.process.recent_output());

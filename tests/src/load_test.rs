@@ -4,7 +4,6 @@
 use crate::process::TestProcess;
 use crate::program_paths;
 use frontdesk_loadtest::results::RunResult;
-use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 use tempfile::TempDir;
@@ -18,33 +17,29 @@ pub struct LoadTest {
 impl LoadTest {
     /// Starts a scenario that is given as text. `ready_json` is the server's ready message.
     pub fn start_scenario(ready_json: &str, targets: &[&str], scenario: &str) -> Self {
-        let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-        let path = folder.path().join("scenario.toml");
-        std::fs::write(&path, scenario).expect("cannot write the file");
-        Self::start_scenario_file(ready_json, targets, &path, folder, &[], &[])
+        Self::start_scenario_with(ready_json, targets, scenario, &[], &[])
     }
 
-    /// Starts a scenario from a file, with additional arguments and environment variables.
-    pub fn start_scenario_file(
+    /// The same with additional arguments and environment variables.
+    pub fn start_scenario_with(
         ready_json: &str,
         targets: &[&str],
-        scenario: &Path,
-        folder: TempDir,
+        scenario: &str,
         extra_arguments: &[&str],
         env_variables: &[(&str, &str)],
     ) -> Self {
+        let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+        let scenario_path = folder.path().join("scenario.toml");
+        std::fs::write(&scenario_path, scenario).expect("cannot write the file");
         let accounts_path = folder.path().join("accounts.json");
         std::fs::write(&accounts_path, ready_json).expect("cannot write the file");
         let mut command = Command::new(program_paths::loadtest_program_path());
-        command.arg("run").arg(scenario);
+        command.arg("run").arg(scenario_path);
         for target in targets {
             command.args(["--target", target]);
         }
-        command
-            .arg("--accounts")
-            .arg(accounts_path)
-            .arg("--json")
-            .arg(folder.path().join("out.json"));
+        command.arg("--accounts").arg(accounts_path);
+        command.arg("--json").arg(folder.path().join("out.json"));
         command.args(extra_arguments).envs(env_variables.iter().copied());
         Self { process: TestProcess::start(&mut command), folder }
     }

@@ -144,26 +144,15 @@ pub fn unexpected_warnings_in_file(
     unexpected_cluster_warnings(warnings, allow_fault_warnings, expected)
 }
 
-fn is_allowed_by(line: &str, allowed_warnings: &[AllowedWarning]) -> bool {
-    allowed_warnings.iter().any(|(text, _reason)| line.contains(text))
+#[track_caller]
+pub(crate) fn assert_no_warnings(unexpected: &[String]) {
+    assert!(
+        unexpected.is_empty(),
+        "unexpected warnings in the log:\n  {}",
+        unexpected.join("\n  ")
+    );
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn unexpected_warning_in_log_file_is_found() {
-        let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-        let log_path = folder.path().join("x.log");
-        let text = [
-            "t  INFO a: started",
-            "t  WARN a: lost deliveries event=\"bus.deliveries_lost\"",
-            "t ERROR a: new event=\"a.new\"",
-            "t  WARN a: expected event=\"a.expected\"",
-        ];
-        std::fs::write(&log_path, text.join("\n")).expect("cannot write the file");
-        let unexpected = unexpected_warnings_in_file(&log_path, false, &["a.expected".into()]);
-        assert_eq!(unexpected, ["t ERROR a: new event=\"a.new\""]);
-    }
+fn is_allowed_by(line: &str, allowed_warnings: &[AllowedWarning]) -> bool {
+    allowed_warnings.iter().any(|(text, _reason)| line.contains(text))
 }

@@ -1,7 +1,8 @@
 //! Tries to exceed a visitor's limit of open conversations with parallel requests.
 
+use crate::gateway::TestGateway;
 use crate::test_connection::{TestConnection, new_uuid};
-use frontdesk_client::{GatewayAddress, Transport};
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{ErrorCode, ReopenConversation, StartConversation};
 
@@ -10,12 +11,11 @@ const MAX_OPEN_CONVERSATIONS: usize = 5;
 const CONNECTION_COUNT: usize = 16;
 
 /// Starts and reopens conversations through all these gateways at once.
-pub async fn check_open_conversation_limit(gateways: &[GatewayAddress], visitor_token: &str) {
+pub async fn check_open_conversation_limit(gateways: &[TestGateway]) {
+    let token = gateways[0].request_visitor_token().await.token;
     let mut connections = Vec::new();
     for gateway in gateways.iter().cycle().take(CONNECTION_COUNT) {
-        let transport = Transport::WebSocketProtobuf;
-        connections
-            .push(TestConnection::connect_to_gateway(gateway, transport, visitor_token).await);
+        connections.push(gateway.connect_with_token(Transport::WebSocketProtobuf, &token).await);
     }
     let mut closed = Vec::new();
     for _ in 0..2 {

@@ -1,10 +1,11 @@
 //! A child process with captured output. It is stopped when dropped.
 
 use crate::log_warnings;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::net::TcpListener;
+use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -29,24 +30,16 @@ struct ProcessOutput {
 }
 
 impl ProcessOutput {
-    fn lock_lines(&self) -> MutexGuard<'_, VecDeque<String>> {
-        self.lines.lock()
-    }
-
     fn add_line(&self, line: String) {
-        let mut lines = self.lock_lines();
+        let mut lines = self.lines.lock();
         if lines.len() == MAX_KEPT_LINES {
             lines.pop_front();
         }
         lines.push_back(line);
     }
 
-    fn lock_warnings(&self) -> MutexGuard<'_, Vec<String>> {
-        self.warnings.lock()
-    }
-
     fn record_warning(&self, line: &str) {
-        let mut warnings = self.lock_warnings();
+        let mut warnings = self.warnings.lock();
         if log_warnings::is_warning_or_error(line) && warnings.len() < MAX_KEPT_WARNINGS {
             warnings.push(line.to_owned());
         }
@@ -125,11 +118,16 @@ impl TestProcess {
         self.wait_for_exit(Duration::from_secs(10));
     }
 
+    /// Sends a signal such as `STOP`.
+    pub fn send_signal(&self, signal: &str) {
+        let id = self.process_id().to_string();
+        let kill_status = Command::new("kill").args([&format!("-{signal}"), &id]).status();
+        assert!(kill_status.is_ok_and(|s| s.success()), "cannot signal process {id}");
+    }
+
     /// Sends SIGTERM and waits for the end. Panics when it takes longer than `timeout`.
     pub fn terminate(&mut self, timeout: Duration) -> ExitStatus {
-        let id = self.process_id().to_string();
-        let kill_status = Command::new("kill").args(["-TERM", &id]).status();
-        assert!(kill_status.is_ok_and(|s| s.success()), "cannot signal process {id}");
+        self.send_signal("TERM");
         self.wait_for_exit(timeout)
     }
 
@@ -141,41 +139,32 @@ impl TestProcess {
     pub fn wait_for_exit(&mut self, timeout: Duration) -> ExitStatus {
         let deadline = Instant::now() + timeout;
         loop {
-            match self.child.try_wait() {
-                Ok(Some(status)) => {
-                    self.reader_threads
-                        .drain(..)
-                        .for_each(|r| r.join().expect("an output reader panicked"));
-                    return status;
-                }
-                Ok(None) => {
-                    assert!(
-                        Instant::now() < deadline,
-                        "process {} did not end in time",
-                        self.process_id()
-                    )
-                }
-                Err(error) => panic!("cannot wait for process {}: {error}", self.process_id()),
+            if let Some(status) = self.child.try_wait().expect("cannot wait for the process") {
+                self.reader_threads
+                    .drain(..)
+                    .for_each(|r| r.join().expect("an output reader panicked"));
+                return status;
             }
+            assert!(Instant::now() < deadline, "process {} did not end in time", self.process_id());
             thread::sleep(EXIT_POLL_INTERVAL);
         }
     }
 
     /// The last output of both streams, oldest line first.
     pub fn recent_output(&self) -> String {
-        let lines = self.output.lock_lines();
+        let lines = self.output.lines.lock();
         let skipped = lines.len().saturating_sub(MAX_REPORTED_LINES);
         lines.iter().skip(skipped).map(|line| format!("{line}\n")).collect()
     }
 
     /// All output lines that are kept.
     pub fn output_lines(&self) -> Vec<String> {
-        self.output.lock_lines().iter().cloned().collect()
+        self.output.lines.lock().iter().cloned().collect()
     }
 
     /// Returns and forgets the logged warnings, errors and panics.
     pub fn take_warnings(&self) -> Vec<String> {
-        std::mem::take(&mut self.output.lock_warnings())
+        std::mem::take(&mut self.output.warnings.lock())
     }
 
     pub fn resident_bytes(&self) -> u64 {
@@ -196,29 +185,33 @@ impl Drop for TestProcess {
         }
         if !thread::panicking() {
             // A test that expects more warnings has already taken them.
-            let unexpected = match self.allows_cluster_warnings {
-                true => log_warnings::unexpected_cluster_warnings(
-                    self.take_warnings(),
-                    true,
-                    &self.expected_events,
-                ),
-                false => {
-                    log_warnings::unexpected_warnings(self.take_warnings(), &self.expected_events)
-                }
-            };
-            assert!(
-                unexpected.is_empty(),
-                "unexpected warnings in the log:\n  {}",
-                unexpected.join("\n  ")
-            );
+            let (warnings, expected) = (self.take_warnings(), &self.expected_events);
+            log_warnings::assert_no_warnings(&match self.allows_cluster_warnings {
+                true => log_warnings::unexpected_cluster_warnings(warnings, true, expected),
+                false => log_warnings::unexpected_warnings(warnings, expected),
+            });
         } else {
-            eprintln!(
-                "---- last output of process {} ----\n{}",
-                self.process_id(),
-                self.recent_output()
-            );
+            let (id, output) = (self.process_id(), self.recent_output());
+            eprintln!("---- last output of process {id} ----\n{output}");
         }
     }
+}
+
+/// The standard output of a program that must have succeeded.
+#[track_caller]
+pub fn expect_success(output: Output) -> String {
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("the output is not UTF-8")
+}
+
+/// Different addresses on which nobody listens now.
+pub fn free_addresses(count: usize) -> Vec<String> {
+    let bind = |_| TcpListener::bind("127.0.0.1:0").expect("cannot bind a free port");
+    let listeners: Vec<TcpListener> = (0..count).map(bind).collect();
+    listeners
+        .iter()
+        .map(|l| l.local_addr().expect("the socket has no address").to_string())
+        .collect()
 }
 
 /// Starts a thread that reads one stream to its end.

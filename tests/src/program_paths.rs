@@ -2,7 +2,7 @@
 
 use std::env;
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Command, Output};
 
 /// Runs `frontdesk` without the settings in the environment of this test.
 pub fn frontdesk_command() -> Command {
@@ -13,6 +13,11 @@ pub fn frontdesk_command() -> Command {
         }
     }
     command
+}
+
+/// Runs `frontdesk` to its end.
+pub fn run_frontdesk(arguments: &[&str]) -> Output {
+    frontdesk_command().args(arguments).output().expect("cannot run the program")
 }
 
 /// The path of the `frontdesk` program: `FRONTDESK_TEST_BINARY`, or the one in the target folder of

@@ -3,11 +3,10 @@
 
 use crate::cluster::{ClusterReadyMessage, is_process_ready, settings_as_env_variables};
 use crate::deadline::wait_until;
-use crate::process::TestProcess;
+use crate::process::{TestProcess, free_addresses};
 use crate::program_paths;
 use crate::server::with_lifted_limits;
 use std::fs;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use tempfile::TempDir;
@@ -29,10 +28,9 @@ impl SecondCluster {
     pub async fn start(other_cluster: &ClusterReadyMessage, database: &str) -> Self {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
         let addresses = free_addresses(2 * (VOTER_COUNT + OTHER_ROLES.len()) + 2);
-        let (redis_address, addresses) =
-            addresses.split_first().expect("there are too few addresses");
-        let (public_address, addresses) =
-            addresses.split_first().expect("there are too few addresses");
+        let [redis_address, public_address, addresses @ ..] = &addresses[..] else {
+            unreachable!()
+        };
         let redis_port = redis_address.rsplit_once(':').expect("the address has no port").1;
         let settings = adapt_settings(
             &other_cluster.settings,
@@ -43,22 +41,9 @@ impl SecondCluster {
         let settings_path = folder.path().join("cluster.toml");
         fs::write(&settings_path, settings).expect("cannot write the file");
         let mut redis_command = Command::new("redis-server");
-        redis_command.args([
-            "--port",
-            redis_port,
-            "--bind",
-            "127.0.0.1",
-            "--appendonly",
-            "no",
-            "--save",
-            "",
-        ]);
-        redis_command.args([
-            "--requirepass",
-            &read_setting(&other_cluster.settings, "password"),
-            "--dir",
-        ]);
-        redis_command.arg(folder.path());
+        redis_command.args(["--port", redis_port, "--bind", "127.0.0.1"]);
+        redis_command.args(["--requirepass", &read_setting(&other_cluster.settings, "password")]);
+        redis_command.args(["--appendonly", "no", "--save", "", "--dir"]).arg(folder.path());
         let gateway_url = format!("http://{public_address}");
         let redis_process = ("redis".to_owned(), TestProcess::start(&mut redis_command));
         let mut cluster = Self { folder, gateway_url, processes: vec![redis_process] };
@@ -74,12 +59,8 @@ impl SecondCluster {
             command.envs(settings_as_env_variables(&with_lifted_limits(&[])));
             command.arg(role).arg("--config").arg(&settings_path).args(["--name", &name]);
             command.arg("--data").arg(cluster.folder.path().join(&name));
-            command.args([
-                "--internal-listen",
-                internal_address,
-                "--health-listen",
-                health_address,
-            ]);
+            command.args(["--internal-listen", internal_address]);
+            command.args(["--health-listen", health_address]);
             if role == "gateway" {
                 command.args(["--listen", public_address]);
             }
@@ -131,16 +112,6 @@ impl Drop for SecondCluster {
         // Stops gateways first and the broker last. No client is connected any more.
         while self.processes.pop().is_some() {}
     }
-}
-
-fn free_addresses(count: usize) -> Vec<String> {
-    let listeners: Vec<TcpListener> = (0..count)
-        .map(|_| TcpListener::bind("127.0.0.1:0").expect("cannot bind a free port"))
-        .collect();
-    listeners
-        .iter()
-        .map(|l| l.local_addr().expect("cannot read the listener's address").to_string())
-        .collect()
 }
 
 /// The first setting with this name in a settings file.

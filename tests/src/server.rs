@@ -114,12 +114,9 @@ pub fn frontdesk_dev_command(
 ) -> Command {
     let mut command = program_paths::frontdesk_command();
     command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
-    command.arg("dev").arg("--data").arg(data_folder).args([
-        "--listen",
-        listen_address,
-        "--output",
-        "json",
-    ]);
+    command
+        .args(["dev", "--listen", listen_address, "--output", "json", "--data"])
+        .arg(data_folder);
     command
 }
 
@@ -179,6 +176,11 @@ impl TestServer {
         self.process = None;
     }
 
+    pub async fn kill_and_restart(&mut self) {
+        self.kill();
+        self.start_again().await;
+    }
+
     /// Sends SIGTERM. The server must then end by itself.
     pub fn terminate(&mut self) -> ExitStatus {
         let status = self.process_mut().terminate(STEP_TIMEOUT);
@@ -190,15 +192,8 @@ impl TestServer {
     #[track_caller]
     fn check_log(&self) {
         let Some(process) = &self.process else { return };
-        let unexpected = log_warnings::unexpected_warnings(
-            process.take_warnings(),
-            &self.options.expected_events,
-        );
-        assert!(
-            unexpected.is_empty(),
-            "unexpected warnings in the log:\n  {}",
-            unexpected.join("\n  ")
-        );
+        let (warnings, expected) = (process.take_warnings(), &self.options.expected_events);
+        log_warnings::assert_no_warnings(&log_warnings::unexpected_warnings(warnings, expected));
     }
 
     pub fn process(&self) -> &TestProcess {

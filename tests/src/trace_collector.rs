@@ -1,6 +1,7 @@
 //! A trace collector: receives spans over OTLP, so that tests can check them.
 
 use crate::deadline::wait_until;
+use crate::process::free_addresses;
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
     TraceService, TraceServiceServer,
 };
@@ -10,8 +11,8 @@ use opentelemetry_proto::tonic::collector::trace::v1::{
 use opentelemetry_proto::tonic::common::v1::any_value::Value;
 use opentelemetry_proto::tonic::common::v1::{AnyValue, KeyValue};
 use opentelemetry_proto::tonic::trace::v1::Span;
-use parking_lot::{Mutex, MutexGuard};
-use std::net::{SocketAddr, TcpListener};
+use parking_lot::Mutex;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 use tonic::{Request, Response, Status};
@@ -64,12 +65,6 @@ fn find_text_attribute(attributes: &[KeyValue], name: &str) -> Option<String> {
 #[derive(Clone, Default)]
 struct SpanReceiver(Arc<Mutex<Vec<ReceivedSpan>>>);
 
-impl SpanReceiver {
-    fn lock_spans(&self) -> MutexGuard<'_, Vec<ReceivedSpan>> {
-        self.0.lock()
-    }
-}
-
 #[tonic::async_trait]
 impl TraceService for SpanReceiver {
     async fn export(
@@ -79,7 +74,8 @@ impl TraceService for SpanReceiver {
         for process_spans in request.into_inner().resource_spans {
             let process_attributes = process_spans.resource.unwrap_or_default().attributes;
             for span in process_spans.scope_spans.into_iter().flat_map(|scope| scope.spans) {
-                self.lock_spans()
+                self.0
+                    .lock()
                     .push(ReceivedSpan { process_attributes: process_attributes.clone(), span });
             }
         }
@@ -101,9 +97,7 @@ impl Drop for TraceCollector {
 
 impl TraceCollector {
     pub fn start() -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("cannot bind a free port");
-        let address = listener.local_addr().expect("cannot read the listener's address");
-        drop(listener);
+        let address: SocketAddr = free_addresses(1)[0].parse().expect("invalid address");
         let receiver = SpanReceiver::default();
         let service = TraceServiceServer::new(receiver.clone());
         // Ends when the collector is dropped.
@@ -122,7 +116,7 @@ impl TraceCollector {
     }
 
     pub fn received_spans(&self) -> Vec<ReceivedSpan> {
-        self.receiver.lock_spans().clone()
+        self.receiver.0.lock().clone()
     }
 
     /// Waits until `find` returns a value for the received spans.

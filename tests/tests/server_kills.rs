@@ -47,8 +47,7 @@ async fn server_kills_lose_repeat_and_reorder_nothing() {
         let delay = random.random_range(0..MAX_KILL_DELAY_MICROS);
         tokio::time::sleep(Duration::from_micros(delay)).await;
         assert!(!dialogues.is_finished(), "the dialogues ended before the kill");
-        server.kill();
-        server.start_again().await;
+        server.kill_and_restart().await;
     }
     let replayed = dialogues.await.expect("a participant of the replay panicked");
     println!("{} reconnects", state.reconnect_count());

@@ -4,9 +4,8 @@ use crate::clients::{NetworkClient, new_chat_request};
 use frontdesk_client::Transport;
 use frontdesk_core::queue::routes::MAX_ROUTES;
 use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest, StartConversation};
-use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::ready_message::StaffAccount;
+use frontdesk_tests::gateway::TestGateway;
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -31,8 +30,8 @@ pub(crate) struct AttackedSite {
 }
 
 impl AttackedSite {
-    pub(super) async fn set_up(url: &str, name: &str, key: &str, staff: &[StaffAccount]) -> Self {
-        let gateway = url.trim_start_matches("http://").parse().expect("invalid gateway address");
+    pub(super) async fn set_up(target: &TestGateway) -> Self {
+        let (gateway, name, key) = (target.listen_address(), &target.site, &target.site_key);
         let operator = NetworkClient::new(gateway, Ipv4Addr::LOCALHOST);
         let credentials = |email: &str, password: &str| SignInRequest {
             site: name.to_owned(),
@@ -40,12 +39,8 @@ impl AttackedSite {
             password: password.to_owned(),
             ..SignInRequest::default()
         };
-        let supervisor = staff.iter().find(|a| a.role == "supervisor").expect("no supervisor");
-        let password = supervisor.password.as_deref().expect("the password is unknown");
-        let token = operator.sign_in(&credentials(&supervisor.email, password)).await;
-        let token = token.expect("cannot sign in");
         let request = ApplyConfigurationRequest { document: site_document(), ..Default::default() };
-        let applied = TestCaller { gateway: operator.gateway_address(), token }.call(request).await;
+        let applied = target.supervisor().await.call(request).await;
         let accounts_named = |prefix: &str| -> Vec<SignInRequest> {
             let accounts = applied.created_accounts.iter().filter(|a| a.email.starts_with(prefix));
             accounts.map(|account| credentials(&account.email, &account.password)).collect()

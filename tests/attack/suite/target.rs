@@ -41,25 +41,14 @@ impl AttackTarget {
                 let options =
                     ServerOptions::default().with_default_limits().expect_log_event("WARN");
                 let server = options.with_setting(&proxies.0, proxies.1).start_server().await;
-                let ready = server.ready_message();
-                let site = AttackedSite::set_up(
-                    &ready.listen,
-                    &ready.site,
-                    &ready.site_key,
-                    &ready.agents,
-                )
-                .await;
+                let site = AttackedSite::set_up(&server).await;
                 (TargetServer::OneProcess(server.into()), site)
             }
             Deployment::Cluster => {
                 let arguments: Vec<&str> = SMALL_CLUSTER.split(' ').collect();
                 let settings = [vec![proxies], default_limit_settings()].concat();
                 let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
-                let ready = cluster.ready_message();
-                let gateway = &ready.gateways[0];
-                let site =
-                    AttackedSite::set_up(gateway, &ready.site, &ready.site_key, &ready.agents)
-                        .await;
+                let site = AttackedSite::set_up(&cluster.gateway(0)).await;
                 (TargetServer::Cluster(cluster.into()), site)
             }
         };

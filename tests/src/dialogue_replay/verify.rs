@@ -2,7 +2,7 @@
 
 use super::{ReplayState, ReplayedDialogue};
 use crate::server::TestServer;
-use crate::test_connection::{TestConnection, message_text};
+use crate::test_connection::message_text;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{Audience, Event, EventPush, ParticipantKind};
 use serde::Deserialize;
@@ -19,8 +19,7 @@ pub async fn verify_dialogues(
     state: &ReplayState,
     replayed: &[ReplayedDialogue],
 ) {
-    let supervisor = server.supervisor_account();
-    let mut staff = TestConnection::connect_staff(server, Transport::Grpc, &supervisor).await;
+    let mut staff = server.connect_supervisor(Transport::Grpc).await;
     let mut full_histories = Vec::new();
     for replayed in replayed {
         let lines = &state.dialogues[replayed.dialogue_index].lines;
@@ -28,12 +27,8 @@ pub async fn verify_dialogues(
         let transcript =
             server.http_client().get_with_token(&replayed.visitor_token, &path).await.expect_ok();
         let transcript: ReplayTranscript = transcript.parse_json_body();
-        let (mut visitor, _) = TestConnection::connect_with_token(
-            server,
-            Transport::WebSocketProtobuf,
-            &replayed.visitor_token,
-        )
-        .await;
+        let mut visitor =
+            server.connect_with_token(Transport::WebSocketProtobuf, &replayed.visitor_token).await;
         let history = visitor.read_history(&replayed.conversation_id).await;
         assert!(
             transcript.events == history,

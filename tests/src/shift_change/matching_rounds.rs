@@ -1,7 +1,6 @@
 //! Reads the metrics of the routing processes about their matching rounds.
 
-use crate::cluster::ClusterProcess;
-use crate::http_client::TestHttpClient;
+use crate::cluster::TestCluster;
 use std::time::Duration;
 
 const ROUND_DURATION_METRIC: &str = "frontdesk_routing_round_seconds";
@@ -17,17 +16,11 @@ pub struct MatchingRounds {
 }
 
 /// Reads the metrics of all routing processes.
-pub(super) async fn read_matching_rounds(processes: &[ClusterProcess]) -> MatchingRounds {
+pub(super) async fn read_matching_rounds(cluster: &TestCluster) -> MatchingRounds {
     let mut buckets: Vec<(f64, u64)> = Vec::new();
     let (mut round_count, mut total_seconds) = (0, 0.0);
-    for process in processes.iter().filter(|process| process.kind == "routing") {
-        let Some(Ok(address)) =
-            process.health.as_ref().map(|health_address| health_address.parse())
-        else {
-            continue;
-        };
-        let response = TestHttpClient::new(address).get("/metrics").await;
-        let text = String::from_utf8_lossy(&response.body).into_owned();
+    for process in cluster.processes().iter().filter(|process| process.kind == "routing") {
+        let text = cluster.operator_http_client(&process.name).get("/metrics").await.body_text();
         for line in text.lines().filter_map(|line| line.strip_prefix(ROUND_DURATION_METRIC)) {
             let Some((name, value)) = line.rsplit_once(' ') else { continue };
             let value: f64 = value.parse().unwrap_or_default();

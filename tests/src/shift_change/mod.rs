@@ -176,10 +176,8 @@ pub async fn run_shift(cluster: &TestCluster, size: ShiftSize) -> ShiftReport {
     let leader_killed_at = Instant::now();
     wait_until_all_served(&shift_record).await;
     let time_to_serve_all = sign_in_started.elapsed();
-    let (matching_rounds, usage_by_kind) = (
-        matching_rounds::read_matching_rounds(&cluster.processes()).await,
-        usage_since(cluster, &usage_before),
-    );
+    let matching_rounds = matching_rounds::read_matching_rounds(cluster).await;
+    let usage_by_kind = usage_since(cluster, &usage_before);
 
     end_sender.send_replace(true);
     while let Some(result) = agents.join_next().await {

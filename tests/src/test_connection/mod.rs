@@ -12,7 +12,7 @@ use crate::ready_message::StaffAccount;
 use bytes::Bytes;
 use event_checker::EventChecker;
 use frontdesk_client::{
-    BatchReceiver, BatchSender, DisconnectReason, GatewayAddress, GatewayConnection, Transport,
+    BatchReceiver, BatchSender, DisconnectReason, GatewayConnection, Transport,
 };
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -38,17 +38,14 @@ pub struct TestConnection {
     timeout: Duration,
 }
 
-impl TestConnection {
+impl TestGateway {
     /// Connects without sending anything.
-    pub async fn connect_without_hello(gateway: &TestGateway, transport: Transport) -> Self {
-        Self::open_connection(&gateway.gateway_address(), transport).await
-    }
-
-    async fn open_connection(gateway: &GatewayAddress, transport: Transport) -> Self {
-        let connection = GatewayConnection::open_without_hello(transport, gateway).await;
+    pub async fn connect_without_hello(&self, transport: Transport) -> TestConnection {
+        let address = self.gateway_address();
+        let connection = GatewayConnection::open_without_hello(transport, &address).await;
         let GatewayConnection { sender, receiver } =
             connection.unwrap_or_else(|e| panic!("cannot connect: {e}"));
-        Self {
+        TestConnection {
             sender,
             receiver,
             event_checker: EventChecker::default(),
@@ -59,37 +56,14 @@ impl TestConnection {
         }
     }
 
-    /// Connects and sends Hello.
-    pub async fn connect_with_token(
-        gateway: &TestGateway,
-        transport: Transport,
-        token: &str,
-    ) -> (Self, Welcome) {
-        Self::connect_and_resume(gateway, transport, token, Vec::new()).await
-    }
-
-    /// The same for a gateway of a cluster.
-    pub async fn connect_to_gateway(
-        gateway: &GatewayAddress,
-        transport: Transport,
-        token: &str,
-    ) -> Self {
-        let connection = Self::open_connection(gateway, transport).await;
-        connection.send_hello(token, Vec::new()).await.0
-    }
-
-    /// Connects and resumes from cursors.
+    /// Connects, sends Hello and resumes from cursors.
     pub async fn connect_and_resume(
-        gateway: &TestGateway,
+        &self,
         transport: Transport,
         token: &str,
         cursors: Vec<Cursor>,
-    ) -> (Self, Welcome) {
-        Self::connect_without_hello(gateway, transport).await.send_hello(token, cursors).await
-    }
-
-    async fn send_hello(self, token: &str, cursors: Vec<Cursor>) -> (Self, Welcome) {
-        let mut connection = self;
+    ) -> (TestConnection, Welcome) {
+        let mut connection = self.connect_without_hello(transport).await;
         cursors.iter().for_each(|cursor| connection.event_checker.resume_from(cursor));
         let hello = Hello {
             token: token.to_owned(),
@@ -107,38 +81,45 @@ impl TestConnection {
         }
     }
 
+    pub async fn connect_with_token(&self, transport: Transport, token: &str) -> TestConnection {
+        self.connect_and_resume(transport, token, Vec::new()).await.0
+    }
+
     /// Connects as a new visitor.
-    pub async fn connect_visitor(gateway: &TestGateway, transport: Transport) -> Self {
-        let token = gateway.request_visitor_token().await.token;
-        Self::connect_with_token(gateway, transport, &token).await.0
+    pub async fn connect_visitor(&self, transport: Transport) -> TestConnection {
+        self.connect_with_token(transport, &self.request_visitor_token().await.token).await
+    }
+
+    /// Connects as a new visitor, who starts a conversation with this text. Also returns its id.
+    pub async fn start_chat(&self, transport: Transport, text: &str) -> (TestConnection, String) {
+        let mut connection = self.connect_visitor(transport).await;
+        let state = connection.start_conversation(text).await;
+        (connection, state.conversation_id)
     }
 
     /// Signs in and connects as an agent or a supervisor, who is not online yet.
     pub async fn connect_staff(
-        gateway: &TestGateway,
+        &self,
         transport: Transport,
         account: &StaffAccount,
-    ) -> Self {
-        let token = gateway.sign_in(account).await.token;
-        Self::connect_with_token(gateway, transport, &token).await.0
+    ) -> TestConnection {
+        self.connect_with_token(transport, &self.sign_in(account).await.token).await
     }
 
     /// Connects as agent number `n`, from 0, and goes online.
-    pub async fn connect_online_agent(
-        gateway: &TestGateway,
-        transport: Transport,
-        n: usize,
-    ) -> Self {
-        let mut agent = Self::connect_staff(gateway, transport, &gateway.agent_account(n)).await;
+    pub async fn connect_online_agent(&self, transport: Transport, n: usize) -> TestConnection {
+        let mut agent = self.connect_staff(transport, &self.agent_account(n)).await;
         agent.set_status(AgentStatus::Online).await;
         agent
     }
 
     /// Connects as the supervisor, who is not online yet.
-    pub async fn connect_supervisor(gateway: &TestGateway, transport: Transport) -> Self {
-        Self::connect_staff(gateway, transport, &gateway.supervisor_account()).await
+    pub async fn connect_supervisor(&self, transport: Transport) -> TestConnection {
+        self.connect_staff(transport, &self.supervisor_account()).await
     }
+}
 
+impl TestConnection {
     /// Sends a request and waits for its reply. Frames that arrive before it remain available for
     /// `wait_for_push`.
     pub async fn request_reply(&mut self, request: Request) -> Result<Frame, Error> {
@@ -156,20 +137,14 @@ impl TestConnection {
 
     pub async fn send_frames(&mut self, frames: Vec<ClientFrame>) {
         // If sending fails, `wait_for_close` reports why.
-        let _ = with_step_timeout(
-            "the server accepts data",
-            self.sender.send_batch(&ClientBatch { frames }),
-        )
-        .await;
+        let batch = ClientBatch { frames };
+        let _ = with_step_timeout("the server accepts data", self.sender.send_batch(&batch)).await;
     }
 
     /// Sends any bytes as one message.
     pub async fn send_raw_message(&mut self, bytes: impl Into<Bytes>) {
-        let _ = with_step_timeout(
-            "the server accepts data",
-            self.sender.send_batch_bytes(bytes.into()),
-        )
-        .await;
+        let sending = self.sender.send_batch_bytes(bytes.into());
+        let _ = with_step_timeout("the server accepts data", sending).await;
     }
 
     /// Waits for the reply with this id.
@@ -258,33 +233,26 @@ impl TestConnection {
         is_wanted: impl Fn(&ServerFrame) -> bool,
     ) -> ServerFrame {
         // The limit covers all reads together, so that endless pushes cannot keep a test waiting.
-        with_timeout(
-            self.timeout,
-            description,
-            self.wait_for_frame_without_limit(description, is_wanted),
-        )
-        .await
-    }
-
-    async fn wait_for_frame_without_limit(
-        &mut self,
-        description: &str,
-        is_wanted: impl Fn(&ServerFrame) -> bool,
-    ) -> ServerFrame {
-        let mut checked_count = 0;
-        loop {
-            if let Some(n) = (checked_count..self.unread_frames.len())
-                .find(|n| is_wanted(&self.unread_frames[*n]))
-            {
-                return self.unread_frames.remove(n).expect("the frame is no longer in the list");
+        with_timeout(self.timeout, description, async {
+            let mut checked_count = 0;
+            loop {
+                if let Some(n) = (checked_count..self.unread_frames.len())
+                    .find(|n| is_wanted(&self.unread_frames[*n]))
+                {
+                    return self
+                        .unread_frames
+                        .remove(n)
+                        .expect("the frame is no longer in the list");
+                }
+                checked_count = self.unread_frames.len();
+                assert!(
+                    self.read_batch().await,
+                    "the connection ended ({:?}); expected: {description}",
+                    self.end_reason
+                );
             }
-            checked_count = self.unread_frames.len();
-            assert!(
-                self.read_batch().await,
-                "the connection ended ({:?}); expected: {description}",
-                self.end_reason
-            );
-        }
+        })
+        .await
     }
 
     /// Reads one batch into `unread_frames`. Returns false when the connection has ended.

@@ -5,8 +5,9 @@ use frontdesk_client::TypedRequest;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AgentState, AgentStatus, CloseConversation, ConversationState, Cursor, Event,
-    EventPush, GetHistory, OfferPush, SendMessage, Sent, SetStatus, StartConversation, Subscribe,
+    AcceptOffer, AddNote, AgentState, AgentStatus, CloseConversation, ConversationState, Cursor,
+    ErrorCode, Event, EventPush, GetHistory, OfferPush, SendMessage, Sent, SetStatus,
+    StartConversation, Subscribe,
 };
 use std::collections::BTreeMap;
 use uuid::Uuid;
@@ -21,10 +22,13 @@ pub fn new_message(conversation: &str, text: &str) -> SendMessage {
         conversation_id: conversation.to_owned(),
         client_msg_id: new_uuid(),
         text: text.to_owned(),
-        attachment_ids: Vec::new(),
-        previous_client_msg_id: String::new(),
-        answer: None,
+        ..SendMessage::default()
     }
+}
+
+pub fn new_note(conversation: &str, text: &str) -> AddNote {
+    let (conversation_id, text) = (conversation.to_owned(), text.to_owned());
+    AddNote { conversation_id, client_msg_id: new_uuid(), text, ..AddNote::default() }
 }
 
 /// The text of an event; `None` when it is not a message.
@@ -53,6 +57,11 @@ impl TestConnection {
         let frame = frame.unwrap_or_else(|e| panic!("{name} failed: {e:?}"));
         V::parse_answer(frame)
             .unwrap_or_else(|other| panic!("{name} got an unexpected answer: {other:?}"))
+    }
+
+    /// Sends a request that must be refused and returns the error's code.
+    pub async fn request_refusal(&mut self, request: impl TypedRequest) -> ErrorCode {
+        self.request_reply(request.into_request()).await.expect_err("the request succeeded").code()
     }
 
     /// Starts a conversation with a first message.
@@ -87,6 +96,13 @@ impl TestConnection {
             .wait_for_event(&description, |event| message_text(event) == Some(expected_text))
             .await;
         push.event.expect("the push has no event")
+    }
+
+    /// Waits for an event of this type, such as `closed`, and returns its content.
+    pub async fn wait_for_event_type(&mut self, name: &str) -> Body {
+        let has_type = |event: &Event| event.body.as_ref().is_some_and(|b| b.type_name() == name);
+        let push = self.wait_for_event(&format!("the event {name}"), has_type).await;
+        push.event.and_then(|event| event.body).expect("the push has no event")
     }
 
     pub async fn set_status(&mut self, status: AgentStatus) -> AgentState {

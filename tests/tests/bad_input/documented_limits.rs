@@ -1,16 +1,15 @@
 //! Tests the documented limits from both sides, and invalid ids.
 
-use crate::{expect_refusal, wait_for_error_push};
+use crate::{expect_invalid, expect_refusal, wait_for_error_push};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    AddNote, Cursor, ErrorCode, Hello, MarkRead, RateConversation, SendMessage, SetTags,
-    StartConversation, Subscribe,
+    Cursor, ErrorCode, Hello, MarkRead, RateConversation, SendMessage, SetTags, StartConversation,
+    Subscribe,
 };
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::server::{ServerOptions, TestServer, frontdesk_dev_command};
-use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
-use std::collections::HashMap;
+use frontdesk_tests::test_connection::{message_texts, new_message, new_note, new_uuid};
 use std::process::Command;
 use std::time::Duration;
 
@@ -21,27 +20,20 @@ const MAX_TEXT_BYTES: usize = 32 * 1024;
 async fn cursors_beyond_the_last_event_are_refused() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut owner, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut owner = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let state = owner.start_conversation("the only message").await;
     let (id, last_seq) = (state.conversation_id, state.head_seq);
     for transport in Transport::ALL {
-        let (mut connection, _) =
-            TestConnection::connect_with_token(&server, transport, &token).await;
+        let mut connection = server.connect_with_token(transport, &token).await;
         for seq in [last_seq + 1, u32::MAX] {
             let cursor = Cursor { conversation_id: id.clone(), seq, event_at: None };
             let subscribe = Request::Subscribe(Subscribe { cursor: Some(cursor.clone()) });
-            expect_refusal(&mut connection, subscribe, ErrorCode::InvalidArgument).await;
+            expect_invalid(&mut connection, subscribe).await;
             let read_mark = MarkRead { conversation_id: id.clone(), seq };
-            expect_refusal(
-                &mut connection,
-                Request::MarkRead(read_mark),
-                ErrorCode::InvalidArgument,
-            )
-            .await;
+            expect_invalid(&mut connection, Request::MarkRead(read_mark)).await;
 
             let (mut resuming_visitor, welcome) =
-                TestConnection::connect_and_resume(&server, transport, &token, vec![cursor]).await;
+                server.connect_and_resume(transport, &token, vec![cursor]).await;
             assert!(welcome.resumed_conversations.is_empty());
             let error = wait_for_error_push(&mut resuming_visitor).await;
             assert_eq!(error.code(), ErrorCode::InvalidArgument);
@@ -50,13 +42,12 @@ async fn cursors_beyond_the_last_event_are_refused() {
             resuming_visitor.wait_for_message("the only message").await;
         }
         let missing_cursor = Request::Subscribe(Subscribe { cursor: None });
-        expect_refusal(&mut connection, missing_cursor, ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut connection, missing_cursor).await;
     }
     let cursors = vec![Cursor { conversation_id: id, seq: 0, event_at: None }; 101];
-    let mut connection =
-        TestConnection::connect_without_hello(&server, Transport::WebSocketProtobuf).await;
+    let mut connection = server.connect_without_hello(Transport::WebSocketProtobuf).await;
     let hello = Hello { token, resume_cursors: cursors, ..Hello::default() };
-    expect_refusal(&mut connection, Request::Hello(hello), ErrorCode::InvalidArgument).await;
+    expect_invalid(&mut connection, Request::Hello(hello)).await;
     assert_eq!(connection.wait_for_close().await, 4202);
 }
 
@@ -64,15 +55,14 @@ async fn cursors_beyond_the_last_event_are_refused() {
 async fn only_texts_within_the_size_limit_are_accepted() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
-        let mut connection = TestConnection::connect_visitor(&server, transport).await;
-        let id = connection.start_conversation("first").await.conversation_id;
+        let (mut connection, id) = server.start_chat(transport, "first").await;
         // Three bytes for each character, so that the test distinguishes bytes from characters.
         let largest_text = "界".repeat(MAX_TEXT_BYTES / 3) + &"x".repeat(MAX_TEXT_BYTES % 3);
         connection.send_message(&id, &largest_text).await;
         let too_large_text = largest_text.clone() + "x";
         for text in ["", &too_large_text] {
             let request = Request::Send(new_message(&id, text));
-            expect_refusal(&mut connection, request, ErrorCode::InvalidArgument).await;
+            expect_invalid(&mut connection, request).await;
         }
         connection.send_message(&id, "last").await;
         let stored_texts = message_texts(&connection.read_history(&id).await);
@@ -84,8 +74,7 @@ async fn only_texts_within_the_size_limit_are_accepted() {
 async fn repeated_message_is_stored_once_across_restarts() {
     let mut server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut connection, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut connection = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = connection.start_conversation("first").await.conversation_id;
     let repeated_message = new_message(&id, "only once");
     let first_reply = connection.request_or_panic(repeated_message.clone()).await;
@@ -94,11 +83,9 @@ async fn repeated_message_is_stored_once_across_restarts() {
     for n in 0..100 {
         connection.send_message(&id, &format!("filler {n}")).await;
     }
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
     for transport in Transport::ALL {
-        let (mut connection, _) =
-            TestConnection::connect_with_token(&server, transport, &token).await;
+        let mut connection = server.connect_with_token(transport, &token).await;
         let repeated_reply = connection.request_or_panic(repeated_message.clone()).await;
         assert!(repeated_reply.duplicate);
         assert_eq!((repeated_reply.seq, repeated_reply.at), (first_reply.seq, first_reply.at));
@@ -110,30 +97,29 @@ async fn repeated_message_is_stored_once_across_restarts() {
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_ids_and_sizes_are_refused() {
     let server = TestServer::start().await;
-    let mut connection = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = connection.start_conversation("first").await.conversation_id;
+    let (mut connection, id) = server.start_chat(Transport::WebSocketJson, "first").await;
     for invalid_id in ["", "x", "0190aaaa", &"9".repeat(500), "../../etc", "你好"] {
         let request = Request::Send(new_message(invalid_id, "to nobody"));
-        expect_refusal(&mut connection, request, ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut connection, request).await;
     }
     for invalid_id in [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into()] {
         let request =
             SendMessage { client_msg_id: invalid_id, ..new_message(&id, "without a name") };
-        expect_refusal(&mut connection, Request::Send(request), ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut connection, Request::Send(request)).await;
     }
     let too_many_ids = vec![new_uuid(); 11];
     let request = SendMessage { attachment_ids: too_many_ids, ..new_message(&id, "files") };
-    expect_refusal(&mut connection, Request::Send(request), ErrorCode::InvalidArgument).await;
+    expect_invalid(&mut connection, Request::Send(request)).await;
     let request = SendMessage { attachment_ids: vec![new_uuid()], ..new_message(&id, "a file") };
     expect_refusal(&mut connection, Request::Send(request), ErrorCode::NotFound).await;
     for score in [0, 6, 300] {
         let conversation_id = id.clone();
         let rating = RateConversation { conversation_id, score, comment: String::new() };
-        expect_refusal(&mut connection, Request::Rate(rating), ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut connection, Request::Rate(rating)).await;
     }
     let comment = "x".repeat(2_001);
     let rating = RateConversation { conversation_id: id.clone(), score: 3, comment };
-    expect_refusal(&mut connection, Request::Rate(rating), ErrorCode::InvalidArgument).await;
+    expect_invalid(&mut connection, Request::Rate(rating)).await;
     assert_eq!(message_texts(&connection.read_history(&id).await), ["first"]);
 }
 
@@ -141,12 +127,12 @@ async fn invalid_ids_and_sizes_are_refused() {
 async fn conversation_start_limits_are_enforced() {
     let options = ServerOptions::default().expect_log_event("gateway.page_input_corrected");
     let server = options.start_server().await;
-    let mut connection =
-        TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
+    let mut connection = server.connect_visitor(Transport::WebSocketProtobuf).await;
     let new_start_request =
         || StartConversation { conversation_id: new_uuid(), ..Default::default() };
-    let build_attributes = |count: usize, key: usize, value: usize| -> HashMap<String, String> {
-        (0..count).map(|n| (format!("{n:0key$}"), "v".repeat(value))).collect()
+    let start_with_attributes = |count: usize, key: usize, value: usize| StartConversation {
+        attributes: (0..count).map(|n| (format!("{n:0key$}"), "v".repeat(value))).collect(),
+        ..new_start_request()
     };
     let invalid_starts = [
         StartConversation { conversation_id: "mine".into(), ..new_start_request() },
@@ -157,27 +143,15 @@ async fn conversation_start_limits_are_enforced() {
         },
     ];
     for request in invalid_starts {
-        expect_refusal(&mut connection, Request::Start(request), ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut connection, Request::Start(request)).await;
     }
     let corrected_starts = [
         StartConversation { queue: "no-such-queue".into(), ..new_start_request() },
         StartConversation { queue: "Not A Name".into(), ..new_start_request() },
-        StartConversation {
-            attributes: build_attributes(33, 2, 1).into_iter().collect(),
-            ..new_start_request()
-        },
-        StartConversation {
-            attributes: build_attributes(1, 65, 1).into_iter().collect(),
-            ..new_start_request()
-        },
-        StartConversation {
-            attributes: build_attributes(1, 2, 1_025).into_iter().collect(),
-            ..new_start_request()
-        },
-        StartConversation {
-            attributes: build_attributes(32, 64, 193).into_iter().collect(),
-            ..new_start_request()
-        },
+        start_with_attributes(33, 2, 1),
+        start_with_attributes(1, 65, 1),
+        start_with_attributes(1, 2, 1_025),
+        start_with_attributes(32, 64, 193),
         StartConversation { page: "p".repeat(2_049), ..new_start_request() },
         StartConversation { language: "l".repeat(36), ..new_start_request() },
         StartConversation { visitor_name: "n".repeat(81), ..new_start_request() },
@@ -188,13 +162,8 @@ async fn conversation_start_limits_are_enforced() {
         assert_eq!((state.queue.as_str(), state.warnings.len()), ("general", 1), "{state:?}");
         connection.close_conversation(&state.conversation_id).await;
     }
-    let largest_attributes = build_attributes(32, 64, 192).into_iter().collect();
-    connection
-        .request_or_panic(StartConversation {
-            attributes: largest_attributes,
-            ..new_start_request()
-        })
-        .await;
+    // The largest attributes that fit.
+    connection.request_or_panic(start_with_attributes(32, 64, 192)).await;
     let repeated_start = new_start_request();
     for _ in 0..2 {
         connection.request_or_panic(repeated_start.clone()).await;
@@ -213,20 +182,16 @@ async fn conversation_start_limits_are_enforced() {
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_text_and_tag_limits_are_enforced() {
     let server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     for text in [String::new(), "x".repeat(MAX_TEXT_BYTES + 1)] {
-        let (conversation_id, client_msg_id) = (id.clone(), new_uuid());
-        let note = AddNote { conversation_id, client_msg_id, text, ..AddNote::default() };
-        expect_refusal(&mut agent, Request::AddNote(note), ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut agent, Request::AddNote(new_note(&id, &text))).await;
     }
     let too_many_tags = (0..21).map(|n| format!("tag-{n}")).collect();
     for tags in [too_many_tags, vec![String::new()], vec!["t".repeat(65)]] {
         let tags = SetTags { conversation_id: id.clone(), tags };
-        expect_refusal(&mut agent, Request::SetTags(tags), ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut agent, Request::SetTags(tags)).await;
     }
     agent.close_conversation(&id).await;
     let late_message = Request::Send(new_message(&id, "too late"));

@@ -7,7 +7,6 @@ use frontdesk_proto::v1::{ErrorCode, StartConversation};
 use frontdesk_tests::deadline::with_timeout;
 use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use http::Method;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -60,8 +59,7 @@ async fn visitor_tokens_and_chat_starts_are_limited_by_network() {
     assert_eq!(renewal.status, 200, "a known visitor of the same network keeps their chat");
 
     for token in &tokens {
-        let (mut visitor, _) =
-            TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, token).await;
+        let mut visitor = server.connect_with_token(Transport::WebSocketProtobuf, token).await;
         let start = Request::Start(StartConversation::default());
         if let Err(error) = visitor.request_reply(start).await {
             assert_eq!(error.code(), ErrorCode::RateLimited, "{error:?}");

@@ -1,30 +1,23 @@
 //! Tests that users can only do what they are allowed to, over every transport, and that a refused
 //! request changes nothing. Also checks the error messages.
 
-use crate::expect_refusal;
 use crate::invalid_tokens::TokenForge;
-use crate::permissions::{AccessResult, CallerRole, ConversationScope, requests_with_access};
+use crate::permissions::AccessResult::{Denied, NotFound};
+use crate::permissions::CallerRole::{Agent, Visitor};
+use crate::permissions::ConversationScope::{OtherSite, Own, SameSite};
+use crate::permissions::expect_refusals;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::ErrorCode;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, message_texts};
+use frontdesk_tests::test_connection::message_texts;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn visitor_cannot_access_another_visitors_conversation() {
     let server = TestServer::start().await;
-    let mut owner = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = owner.start_conversation("private").await.conversation_id;
+    let (mut owner, id) = server.start_chat(Transport::WebSocketJson, "private").await;
     for transport in Transport::ALL {
-        let mut stranger = TestConnection::connect_visitor(&server, transport).await;
-        for request in requests_with_access(
-            AccessResult::NotFound,
-            CallerRole::Visitor,
-            ConversationScope::SameSite,
-            &id,
-        ) {
-            expect_refusal(&mut stranger, request, ErrorCode::NotFound).await;
-        }
+        let mut stranger = server.connect_visitor(transport).await;
+        expect_refusals(&mut stranger, (Visitor, SameSite), NotFound, &id).await;
     }
     assert_eq!(message_texts(&owner.read_history(&id).await), ["private"]);
 }
@@ -35,25 +28,12 @@ async fn conversation_is_hidden_from_other_sites_visitors() {
     let token_forge = TokenForge::from_server(&server).await;
     // The same person, but with a token for another site.
     let own_site_token = token_forge.token_with_claims(json!({}));
-    let (mut owner, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &own_site_token)
-            .await;
+    let mut owner = server.connect_with_token(Transport::WebSocketJson, &own_site_token).await;
     let id = owner.start_conversation("private").await.conversation_id;
     let other_site_token = token_forge.token_with_claims(json!({ "site": "another" }));
-    let (mut stranger, _) = TestConnection::connect_with_token(
-        &server,
-        Transport::WebSocketProtobuf,
-        &other_site_token,
-    )
-    .await;
-    for request in requests_with_access(
-        AccessResult::NotFound,
-        CallerRole::Visitor,
-        ConversationScope::OtherSite,
-        &id,
-    ) {
-        expect_refusal(&mut stranger, request, ErrorCode::NotFound).await;
-    }
+    let mut stranger =
+        server.connect_with_token(Transport::WebSocketProtobuf, &other_site_token).await;
+    expect_refusals(&mut stranger, (Visitor, OtherSite), NotFound, &id).await;
     let path = format!("/v1/conversations/{id}/transcript?format=json");
     assert_eq!(server.http_client().get_with_token(&other_site_token, &path).await.status, 404);
     assert_eq!(server.http_client().get_with_token(&own_site_token, &path).await.status, 200);
@@ -64,16 +44,8 @@ async fn conversation_is_hidden_from_other_sites_visitors() {
 async fn visitor_cannot_make_staff_requests() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
-        let mut visitor = TestConnection::connect_visitor(&server, transport).await;
-        let id = visitor.start_conversation("mine").await.conversation_id;
-        for request in requests_with_access(
-            AccessResult::Denied,
-            CallerRole::Visitor,
-            ConversationScope::Own,
-            &id,
-        ) {
-            expect_refusal(&mut visitor, request, ErrorCode::PermissionDenied).await;
-        }
+        let (mut visitor, id) = server.start_chat(transport, "mine").await;
+        expect_refusals(&mut visitor, (Visitor, Own), Denied, &id).await;
         visitor.send_message(&id, "I only talk").await;
         assert_eq!(message_texts(&visitor.read_history(&id).await), ["mine", "I only talk"]);
     }
@@ -82,26 +54,12 @@ async fn visitor_cannot_make_staff_requests() {
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_cannot_make_visitors_or_other_agents_requests() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut assigned_agent =
-        TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let (_visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
+    let mut assigned_agent = server.connect_online_agent(Transport::Grpc, 0).await;
     assigned_agent.wait_for_offer_and_accept(&id).await;
-    for request in
-        requests_with_access(AccessResult::Denied, CallerRole::Agent, ConversationScope::Own, &id)
-    {
-        expect_refusal(&mut assigned_agent, request, ErrorCode::PermissionDenied).await;
-    }
+    expect_refusals(&mut assigned_agent, (Agent, Own), Denied, &id).await;
 
-    let mut other_agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 1).await;
-    for request in requests_with_access(
-        AccessResult::NotFound,
-        CallerRole::Agent,
-        ConversationScope::SameSite,
-        &id,
-    ) {
-        expect_refusal(&mut other_agent, request, ErrorCode::NotFound).await;
-    }
+    let mut other_agent = server.connect_online_agent(Transport::WebSocketProtobuf, 1).await;
+    expect_refusals(&mut other_agent, (Agent, SameSite), NotFound, &id).await;
     assert_eq!(message_texts(&assigned_agent.read_history(&id).await), ["Hello"]);
 }

@@ -90,13 +90,9 @@ async fn full_disk_refuses_messages_until_space_is_free() {
         .expect_log_event("journal.commit_failed");
     let mut server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("first").await.conversation_id;
-    let agent_token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &agent_token).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
 
     let filler = disk.fill_completely();
@@ -111,20 +107,15 @@ async fn full_disk_refuses_messages_until_space_is_free() {
     );
 
     fs::remove_file(filler).expect("cannot remove the filler file");
-    with_step_timeout(
-        "the server accepts the message",
-        repeat_until_accepted(&mut visitor, &refused_message),
-    )
-    .await;
+    repeat_until_accepted(&mut visitor, &refused_message).await;
     acknowledged_texts.push(refused_message.text);
     agent.send_message(&id, "I can hear you again").await;
     visitor.wait_for_message("I can hear you again").await;
     acknowledged_texts.push("I can hear you again".to_owned());
     agent.set_status(AgentStatus::Away).await;
     agent.set_status(AgentStatus::Online).await;
-    let mut second_visitor =
-        TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
-    let second_id = second_visitor.start_conversation("next please").await.conversation_id;
+    let (_second_visitor, second_id) =
+        server.start_chat(Transport::WebSocketProtobuf, "next please").await;
     agent.wait_for_offer_and_accept(&second_id).await;
 
     assert_messages_survive_restart(&mut server, &token, &id, &acknowledged_texts).await;
@@ -140,8 +131,7 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
         ServerOptions::default().with_data_folder(&data).expect_log_event("journal.commit_failed");
     let mut server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("first").await.conversation_id;
     let mut acknowledged_texts = vec!["first".to_owned()];
     let padding = "x".repeat(16 * 1024);
@@ -173,11 +163,7 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     assert_eq!(list_file_names(disk.path()), names_before, "the failed backup must leave no files");
 
     let later_message = new_message(&id, "after the backup");
-    with_step_timeout(
-        "the server accepts the message",
-        repeat_until_accepted(&mut visitor, &later_message),
-    )
-    .await;
+    repeat_until_accepted(&mut visitor, &later_message).await;
     acknowledged_texts.push(later_message.text);
     assert_messages_survive_restart(&mut server, &token, &id, &acknowledged_texts).await;
 }
@@ -262,10 +248,13 @@ async fn send_until_disk_is_full(
 
 /// Repeats a message for as long as the server asks for it.
 async fn repeat_until_accepted(visitor: &mut TestConnection, message: &SendMessage) {
-    while let Err(error) = visitor.request_reply(Request::Send(message.clone())).await {
-        assert!(is_unavailable(&error));
-        wait_retry_delay(&error).await;
-    }
+    with_step_timeout("the server accepts the message", async {
+        while let Err(error) = visitor.request_reply(Request::Send(message.clone())).await {
+            assert!(is_unavailable(&error));
+            wait_retry_delay(&error).await;
+        }
+    })
+    .await;
 }
 
 async fn assert_messages_survive_restart(
@@ -274,9 +263,8 @@ async fn assert_messages_survive_restart(
     id: &str,
     acknowledged_texts: &[String],
 ) {
-    server.kill();
-    server.start_again().await;
-    let (mut visitor, _) = TestConnection::connect_with_token(server, Transport::Grpc, token).await;
+    server.kill_and_restart().await;
+    let mut visitor = server.connect_with_token(Transport::Grpc, token).await;
     let stored_texts = message_texts(&visitor.read_history(id).await);
     assert!(
         stored_texts == acknowledged_texts,

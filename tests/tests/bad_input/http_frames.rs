@@ -5,7 +5,7 @@ use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_tests::frames_client::parse_frame_lines;
 use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, message_texts};
+use frontdesk_tests::test_connection::message_texts;
 use http::Method;
 use serde_json::json;
 
@@ -59,8 +59,7 @@ async fn invalid_requests_get_a_close_code_or_a_status_that_pages_can_read() {
 async fn half_surrogate_pairs_and_unknown_fields_block_no_message() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("first").await.conversation_id;
     let batch = |hello: &str, name: &str| {
         let send =

@@ -1,26 +1,11 @@
 //! Tests HTTP requests that are invalid, too large or an attack on a browser.
 
-use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::Attachment;
-use frontdesk_tests::http_client::{TestHttpClient, TestHttpResponse};
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_uuid;
 use http::Method;
 use serde_json::json;
-
-async fn upload_attachment(
-    http: TestHttpClient,
-    token: &str,
-    id: &str,
-    file_name: &str,
-    bytes: Vec<u8>,
-) -> TestHttpResponse {
-    let path = format!("/v1/conversations/{id}/attachments");
-    let request = http.build_request_with_token(token, Method::POST, &path);
-    let request = request.header("content-type", "image/png").header("x-file-name", file_name);
-    http.send_request(request, Bytes::from(bytes)).await
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn large_files_are_refused_and_executable_content_is_a_mere_download() {
@@ -29,12 +14,11 @@ async fn large_files_are_refused_and_executable_content_is_a_mere_download() {
         .start_server()
         .await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("Look at this").await.conversation_id;
-    let http = server.http_client();
-    upload_attachment(http, &token, &id, "fits.txt", vec![b'x'; 1_000]).await.expect_ok();
-    let too_large = upload_attachment(http, &token, &id, "large.txt", vec![b'x'; 1_001]).await;
+    let files = server.caller(&token);
+    files.upload_file(&id, "fits.txt", &[b'x'; 1_000]).await.expect_ok();
+    let too_large = files.upload_file(&id, "large.txt", &[b'x'; 1_001]).await;
     assert_eq!(too_large.status, 413);
 
     let executable_contents: [&[u8]; 4] = [
@@ -44,9 +28,9 @@ async fn large_files_are_refused_and_executable_content_is_a_mere_download() {
         b"\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00",
     ];
     for bytes in executable_contents {
-        let answer = upload_attachment(http, &token, &id, "picture.png", bytes.to_vec()).await;
-        let path = format!("/v1/attachments/{}", answer.parse_json_body::<Attachment>().id);
-        let download = http.get_with_token(&token, &path).await.expect_ok();
+        let answer = files.upload_file(&id, "picture.png", bytes).await;
+        let download =
+            files.download_file(&answer.parse_json_body::<Attachment>().id).await.expect_ok();
         assert_eq!(download.header("content-type"), "application/octet-stream");
         assert!(download.header("content-disposition").starts_with("attachment; "));
     }
@@ -56,10 +40,9 @@ async fn large_files_are_refused_and_executable_content_is_a_mere_download() {
 async fn uploaded_files_are_served_safely() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("Look at this").await.conversation_id;
-    let http = server.http_client();
+    let files = server.caller(&token);
     for (uploaded_name, stored_name) in [
         ("page.html", "page.html"),
         ("..%2F..%2F..%2Fetc%2Fpasswd", "passwd"),
@@ -68,16 +51,11 @@ async fn uploaded_files_are_served_safely() {
         ("%0D%0ASet-Cookie%3A%20a%3Db", "Set-Cookie: a=b"),
         ("..", "file"),
     ] {
-        let answer = upload_attachment(http, &token, &id, uploaded_name, b"just words".to_vec())
-            .await
-            .expect_ok();
+        let answer = files.upload_file(&id, uploaded_name, b"just words").await.expect_ok();
         let attachment: Attachment = answer.parse_json_body();
         assert_eq!(attachment.name, stored_name);
         assert_eq!(attachment.media_type, "text/plain");
-        let download = http
-            .get_with_token(&token, &format!("/v1/attachments/{}", attachment.id))
-            .await
-            .expect_ok();
+        let download = files.download_file(&attachment.id).await.expect_ok();
         assert_eq!(download.body, "just words");
         assert!(download.header("content-type").starts_with("text/plain"));
         assert!(download.header("content-disposition").starts_with("attachment; "));
@@ -86,17 +64,13 @@ async fn uploaded_files_are_served_safely() {
         assert_eq!(download.header("set-cookie"), "");
     }
     for invalid_name in ["%FF%FE", "%C3"] {
-        assert_eq!(
-            upload_attachment(http, &token, &id, invalid_name, b"words".to_vec()).await.status,
-            400,
-            "{invalid_name}"
-        );
+        let answer = files.upload_file(&id, invalid_name, b"words").await;
+        assert_eq!(answer.status, 400, "{invalid_name}");
     }
-    let upload_to_missing =
-        upload_attachment(http, &token, &new_uuid(), "x.txt", b"words".to_vec()).await;
+    let upload_to_missing = files.upload_file(&new_uuid(), "x.txt", b"words").await;
     assert_eq!(upload_to_missing.status, 404);
     visitor.close_conversation(&id).await;
-    let upload_to_closed = upload_attachment(http, &token, &id, "x.txt", b"words".to_vec()).await;
+    let upload_to_closed = files.upload_file(&id, "x.txt", b"words").await;
     assert_eq!(upload_to_closed.status, 409);
 }
 
@@ -129,11 +103,7 @@ async fn invalid_http_calls_get_matching_status() {
     let server = TestServer::start().await;
     let http = server.http_client();
     let post = |path: &'static str, body: &'static str| async move {
-        http.send_request(
-            http.build_request(Method::POST, path),
-            Bytes::from_static(body.as_bytes()),
-        )
-        .await
+        http.send_request(http.build_request(Method::POST, path), body.into()).await
     };
     assert_eq!(post("/v1/auth:issueVisitorToken", "{").await.status, 400);
     assert_eq!(post("/v1/auth:issueVisitorToken", "[]").await.status, 400);

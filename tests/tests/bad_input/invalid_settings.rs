@@ -4,17 +4,12 @@ use frontdesk_client::Transport;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
-use frontdesk_tests::test_connection::TestConnection;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::time::Duration;
 
 /// A failing start must end within this time.
 const FAILED_START_TIMEOUT: Duration = Duration::from_secs(30);
-
-fn settings_with_one_entry(name: &str, value: &str) -> Vec<(String, String)> {
-    vec![(name.to_owned(), value.to_owned())]
-}
 
 /// Starts the server with settings that must be refused. Returns the error message.
 fn expect_start_failure(
@@ -44,8 +39,7 @@ fn bad_settings_stop_the_start_with_one_line() {
         ("no_such_section", "1"),
     ] {
         let error_text =
-            expect_start_failure(folder.path(), &settings_with_one_entry(name, value), &[])
-                .to_lowercase();
+            expect_start_failure(folder.path(), &[(name.into(), value.into())], &[]).to_lowercase();
         assert_eq!(error_text.lines().count(), 1, "{name}: {error_text}");
         let key = name.rsplit('.').next().unwrap_or(name);
         let section = name.split('.').next().unwrap_or(name);
@@ -82,8 +76,7 @@ fn bad_settings_files_stop_the_start_with_one_line() {
 #[tokio::test(flavor = "multi_thread")]
 async fn occupied_data_folder_and_address_are_refused() {
     let server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("before").await.conversation_id;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "before").await;
 
     let mut second_process =
         TestProcess::start(&mut frontdesk_dev_command(server.data_folder(), "127.0.0.1:0", &[]));

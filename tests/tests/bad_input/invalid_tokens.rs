@@ -6,7 +6,7 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{ErrorCode, Hello};
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_uuid;
 use jsonwebtoken::{EncodingKey, Header};
 use serde_json::{Value, json};
 
@@ -66,50 +66,28 @@ async fn bad_tokens_are_refused_on_every_transport() {
     let token_forge = TokenForge::from_server(&server).await;
     let other_kid = Header { kid: Some("another".into()), ..token_forge.header.clone() };
     let no_kid = Header { kid: None, ..token_forge.header.clone() };
-    let cases = [
-        ("empty", String::new(), REFUSED_CLOSE_CODE),
-        ("malformed", "a.b.c".into(), REFUSED_CLOSE_CODE),
-        ("very long", "x".repeat(20_000), REFUSED_CLOSE_CODE),
-        ("unsigned", token_forge.unsigned_token(), REFUSED_CLOSE_CODE),
-        (
-            "signed with another key",
-            token_forge.sign_token(&token_forge.header, json!({}), &[7; 32]),
-            REFUSED_CLOSE_CODE,
-        ),
-        (
-            "unknown key id",
-            token_forge.sign_token(&other_kid, json!({}), &token_forge.key),
-            REFUSED_CLOSE_CODE,
-        ),
-        (
-            "no key id",
-            token_forge.sign_token(&no_kid, json!({}), &token_forge.key),
-            REFUSED_CLOSE_CODE,
-        ),
-        (
-            "wrong audience",
-            token_forge.token_with_claims(json!({ "aud": "elsewhere" })),
-            REFUSED_CLOSE_CODE,
-        ),
-        (
-            "unknown role",
-            token_forge.token_with_claims(json!({ "role": "root" })),
-            REFUSED_CLOSE_CODE,
-        ),
+    let key = &token_forge.key;
+    let refused = [
+        ("empty", String::new()),
+        ("malformed", "a.b.c".into()),
+        ("very long", "x".repeat(20_000)),
+        ("unsigned", token_forge.unsigned_token()),
+        ("another key", token_forge.sign_token(&token_forge.header, json!({}), &[7; 32])),
+        ("unknown key id", token_forge.sign_token(&other_kid, json!({}), key)),
+        ("no key id", token_forge.sign_token(&no_kid, json!({}), key)),
+        ("wrong audience", token_forge.token_with_claims(json!({ "aud": "elsewhere" }))),
+        ("unknown role", token_forge.token_with_claims(json!({ "role": "root" }))),
         (
             "unknown agent",
             token_forge.token_with_claims(json!({ "role": "agent", "sub": new_uuid() })),
-            REFUSED_CLOSE_CODE,
-        ),
-        (
-            "expired",
-            token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 10 })),
-            EXPIRED_CLOSE_CODE,
         ),
     ];
+    let expired = token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 10 }));
+    let mut cases = Vec::from(refused.map(|(case, token)| (case, token, REFUSED_CLOSE_CODE)));
+    cases.push(("expired", expired, EXPIRED_CLOSE_CODE));
     for (case, token, close_code) in cases {
         for transport in Transport::ALL {
-            let mut connection = TestConnection::connect_without_hello(&server, transport).await;
+            let mut connection = server.connect_without_hello(transport).await;
             let hello = Hello { token: token.clone(), ..Hello::default() };
             let error = connection.request_reply(Request::Hello(hello)).await.expect_err(case);
             assert_eq!(error.code(), ErrorCode::Unauthenticated, "{case}: {error:?}");
@@ -120,12 +98,9 @@ async fn bad_tokens_are_refused_on_every_transport() {
         assert_eq!(server.http_client().get_with_token(&token, &path).await.status, 401, "{case}");
     }
     // An unchanged forged token works. So the tokens above were refused because of their contents.
-    TestConnection::connect_with_token(
-        &server,
-        Transport::WebSocketJson,
-        &token_forge.token_with_claims(json!({})),
-    )
-    .await;
+    server
+        .connect_with_token(Transport::WebSocketJson, &token_forge.token_with_claims(json!({})))
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -134,23 +109,19 @@ async fn expired_visitor_token_is_renewed_for_same_visitor() {
     let token_forge = TokenForge::from_server(&server).await;
     let visitor_id =
         token_forge.claims["sub"].as_str().expect("the token has no subject").to_owned();
-    let token_request = |previous_token: String| json!({ "siteKey": server.ready_message().site_key, "previousToken": previous_token });
+    let renew = async |previous_token: String| {
+        let request = json!({ "siteKey": server.site_key, "previousToken": previous_token });
+        server.stranger().call_over_http("IssueVisitorToken", request).await
+    };
     let expired_token =
         token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 3_600 }));
-    let answer = server
-        .http_client()
-        .post_json("/v1/auth:issueVisitorToken", &token_request(expired_token))
-        .await
-        .expect_ok();
+    let answer = renew(expired_token).await.expect_ok();
     assert_eq!(answer.parse_json_body::<Value>()["subject"]["id"], visitor_id.as_str());
     // Neither a forged token nor an agent's token gives access to the visitor's identity.
     let forged_token = token_forge.sign_token(&token_forge.header, json!({}), &[7; 32]);
     let agent_token = token_forge.token_with_claims(json!({ "role": "agent" }));
     for previous_token in [forged_token, agent_token] {
-        let answer = server
-            .http_client()
-            .post_json("/v1/auth:issueVisitorToken", &token_request(previous_token))
-            .await;
+        let answer = renew(previous_token).await;
         if answer.status.is_success() {
             assert_ne!(answer.parse_json_body::<Value>()["subject"]["id"], visitor_id.as_str());
         }
@@ -163,8 +134,7 @@ async fn connection_ends_when_its_token_expires() {
     let token_forge = TokenForge::from_server(&server).await;
     let short_lived_token =
         token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() + 3 }));
-    let (mut connection, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &short_lived_token)
-            .await;
+    let mut connection =
+        server.connect_with_token(Transport::WebSocketJson, &short_lived_token).await;
     assert_eq!(connection.wait_for_close().await, EXPIRED_CLOSE_CODE);
 }

@@ -41,6 +41,11 @@ async fn expect_refusal(
     }
 }
 
+/// Sends a request that must be refused as invalid.
+async fn expect_invalid(connection: &mut TestConnection, request: Request) -> Error {
+    expect_refusal(connection, request, ErrorCode::InvalidArgument).await
+}
+
 /// Waits for the time that a retryable error contains.
 async fn wait_retry_delay(error: &Error) {
     let delay = error.retry_after.as_ref().expect("the retryable error has no delay");

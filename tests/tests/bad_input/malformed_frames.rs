@@ -1,7 +1,7 @@
 //! Tests invalid bytes, batches without valid requests, and requests of a later version.
 
 use crate::raw_websocket::{BINARY_OPCODE, RawWebSocket, TEXT_OPCODE};
-use crate::{expect_refusal, wait_for_error_push};
+use crate::{expect_invalid, wait_for_error_push};
 use bytes::{Buf as _, Bytes};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
@@ -27,8 +27,7 @@ const MAX_BATCH_BYTES: usize = 64 * 1024;
 #[tokio::test(flavor = "multi_thread")]
 async fn malformed_batches_end_only_their_own_connection() {
     let server = TestServer::start().await;
-    let mut bystander = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = bystander.start_conversation("I do nothing wrong").await.conversation_id;
+    let (mut bystander, id) = server.start_chat(Transport::WebSocketJson, "I do nothing wrong").await;
     let invalid_texts = [
         "{\"frames\":[",
         "nonsense",
@@ -37,27 +36,15 @@ async fn malformed_batches_end_only_their_own_connection() {
         "{\"frames\":[{\"id\":-1}]}",
         "{\"frames\":[{\"id\":1,\"send\":\"not an object\"}]}",
     ];
-    for text in invalid_texts {
-        let mut connection =
-            TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-        connection.send_raw_message(text).await;
-        assert_eq!(
-            wait_for_error_push(&mut connection).await.code(),
-            ErrorCode::InvalidArgument,
-            "{text}"
-        );
-        assert_eq!(connection.wait_for_close().await, PROTOCOL_ERROR_CLOSE_CODE, "{text}");
-    }
-    for bytes in [&[0x0a, 0xff][..], &[0xff; 40], &[0x0a, 0x02, 0xf2, 0x01], &[0x0b]] {
-        let mut connection =
-            TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
+    let invalid_bytes = [&[0x0a, 0xff][..], &[0xff; 40], &[0x0a, 0x02, 0xf2, 0x01], &[0x0b]];
+    let texts = invalid_texts.map(|text| (Transport::WebSocketJson, text.as_bytes()));
+    let binaries = invalid_bytes.map(|bytes| (Transport::WebSocketProtobuf, bytes));
+    for (transport, bytes) in texts.into_iter().chain(binaries) {
+        let mut connection = server.connect_visitor(transport).await;
         connection.send_raw_message(bytes).await;
-        assert_eq!(
-            wait_for_error_push(&mut connection).await.code(),
-            ErrorCode::InvalidArgument,
-            "{bytes:?}"
-        );
-        assert_eq!(connection.wait_for_close().await, PROTOCOL_ERROR_CLOSE_CODE, "{bytes:?}");
+        let (error, case) = (wait_for_error_push(&mut connection).await, bytes.escape_ascii());
+        assert_eq!(error.code(), ErrorCode::InvalidArgument, "{case}");
+        assert_eq!(connection.wait_for_close().await, PROTOCOL_ERROR_CLOSE_CODE, "{case}");
     }
     bystander.send_message(&id, "and am heard").await;
 }
@@ -156,22 +143,15 @@ async fn invalid_websocket_frames_are_refused() {
 async fn only_batches_over_the_size_limit_are_refused() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
-        let mut connection = TestConnection::connect_visitor(&server, transport).await;
-        let id = connection.start_conversation("short").await.conversation_id;
+        let (mut connection, id) = server.start_chat(transport, "short").await;
         let largest_message = message_for_batch_size(&id, MAX_BATCH_BYTES, transport);
-        let error = expect_refusal(
-            &mut connection,
-            Request::Send(largest_message),
-            ErrorCode::InvalidArgument,
-        )
-        .await;
+        let error = expect_invalid(&mut connection, Request::Send(largest_message)).await;
         assert!(error.message.contains("32 KiB"), "{error:?}");
         let too_large_message = message_for_batch_size(&id, MAX_BATCH_BYTES + 1, transport);
         connection.send_request(Request::Send(too_large_message)).await;
         assert_eq!(connection.wait_for_close().await, TOO_LARGE_CLOSE_CODE, "{transport:?}");
     }
-    let mut connection =
-        TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
+    let mut connection = server.connect_visitor(Transport::WebSocketProtobuf).await;
     let frame =
         ClientFrame { id: 9, request: Some(Request::ListConversations(Default::default())) };
     connection.send_frames(vec![frame; 65]).await;
@@ -208,9 +188,7 @@ fn message_for_batch_size(
 #[tokio::test(flavor = "multi_thread")]
 async fn unknown_requests_are_refused_and_unknown_fields_ignored() {
     let server = TestServer::start().await;
-    let mut json_connection =
-        TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = json_connection.start_conversation("first").await.conversation_id;
+    let (mut json_connection, id) = server.start_chat(Transport::WebSocketJson, "first").await;
     let later_version_batch = json!({
         "frames": [
             { "id": 71, "danceTango": { "steps": 8 } },
@@ -221,38 +199,28 @@ async fn unknown_requests_are_refused_and_unknown_fields_ignored() {
         ],
         "trace": "abc",
     });
-    json_connection.send_raw_message(later_version_batch.to_string()).await;
-    assert_eq!(
-        json_connection.wait_for_reply(71).await.map_err(|e| e.code()),
-        Err(ErrorCode::Unimplemented)
-    );
-    assert!(matches!(json_connection.wait_for_reply(72).await, Ok(Frame::Sent(_))));
-    json_connection.send_message(&id, "third").await;
-    assert_eq!(
-        message_texts(&json_connection.read_history(&id).await),
-        ["first", "second", "third"]
-    );
+    check_later_version_batch(&mut json_connection, &id, later_version_batch.to_string().into())
+        .await;
 
-    let mut protobuf_connection =
-        TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
-    let id = protobuf_connection.start_conversation("first").await.conversation_id;
+    let (mut protobuf_connection, id) =
+        server.start_chat(Transport::WebSocketProtobuf, "first").await;
     let batch = [
-        encode_later_version_frame(81, 999, b"tango"),
-        encode_later_version_frame(82, 30, &encode_with_unknown_field(new_message(&id, "second"))),
+        encode_later_version_frame(71, 999, b"tango"),
+        encode_later_version_frame(72, 30, &encode_with_unknown_field(new_message(&id, "second"))),
         append_unknown_field(Vec::new()),
     ]
     .concat();
-    protobuf_connection.send_raw_message(batch).await;
-    assert_eq!(
-        protobuf_connection.wait_for_reply(81).await.map_err(|e| e.code()),
-        Err(ErrorCode::Unimplemented)
-    );
-    assert!(matches!(protobuf_connection.wait_for_reply(82).await, Ok(Frame::Sent(_))));
-    protobuf_connection.send_message(&id, "third").await;
-    assert_eq!(
-        message_texts(&protobuf_connection.read_history(&id).await),
-        ["first", "second", "third"]
-    );
+    check_later_version_batch(&mut protobuf_connection, &id, batch).await;
+}
+
+/// Frame 71 of the batch is an unknown request, and frame 72 sends the text "second".
+async fn check_later_version_batch(connection: &mut TestConnection, id: &str, batch: Vec<u8>) {
+    connection.send_raw_message(batch).await;
+    let unknown = connection.wait_for_reply(71).await;
+    assert_eq!(unknown.map_err(|e| e.code()), Err(ErrorCode::Unimplemented));
+    assert!(matches!(connection.wait_for_reply(72).await, Ok(Frame::Sent(_))));
+    connection.send_message(id, "third").await;
+    assert_eq!(message_texts(&connection.read_history(id).await), ["first", "second", "third"]);
 }
 
 /// A frame with a request in this field and one additional unknown field.
@@ -286,27 +254,17 @@ fn append_unknown_field(mut bytes: Vec<u8>) -> Vec<u8> {
 async fn early_repeated_and_invalid_requests_are_refused() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
-        let mut connection = TestConnection::connect_without_hello(&server, transport).await;
+        let mut connection = server.connect_without_hello(transport).await;
         let list = Request::ListConversations(ListConversations::default());
-        expect_refusal(&mut connection, list, ErrorCode::InvalidArgument).await;
+        expect_invalid(&mut connection, list).await;
         assert_eq!(connection.wait_for_close().await, PROTOCOL_ERROR_CLOSE_CODE, "{transport:?}");
 
-        let mut connection = TestConnection::connect_visitor(&server, transport).await;
-        expect_refusal(
-            &mut connection,
-            Request::Hello(Hello::default()),
-            ErrorCode::InvalidArgument,
-        )
-        .await;
+        let mut connection = server.connect_visitor(transport).await;
+        expect_invalid(&mut connection, Request::Hello(Hello::default())).await;
         connection.start_conversation("goes on").await;
     }
-    let mut agent = TestConnection::connect_staff(
-        &server,
-        Transport::WebSocketProtobuf,
-        &server.agent_account(0),
-    )
-    .await;
+    let mut agent =
+        server.connect_staff(Transport::WebSocketProtobuf, &server.agent_account(0)).await;
     let unknown_status = SetStatus { status: 99, reason: String::new() };
-    expect_refusal(&mut agent, Request::SetStatus(unknown_status), ErrorCode::InvalidArgument)
-        .await;
+    expect_invalid(&mut agent, Request::SetStatus(unknown_status)).await;
 }

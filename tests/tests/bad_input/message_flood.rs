@@ -6,7 +6,7 @@ use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{ClientFrame, ErrorCode};
 use frontdesk_tests::server::ServerOptions;
-use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message};
+use frontdesk_tests::test_connection::{message_texts, new_message};
 
 const MESSAGE_COUNT: u32 = 240;
 /// Frames in each batch, and batches that are sent at the same time.
@@ -17,8 +17,7 @@ const MAX_PENDING_BATCHES: u32 = 4;
 async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
     let mut server = ServerOptions::default().with_default_limits().start_server().await;
     let token = server.request_visitor_token().await.token;
-    let (mut connection, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
+    let mut connection = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let id = connection.start_conversation("first").await.conversation_id;
 
     let first_request_id = 1_000_000;
@@ -64,9 +63,7 @@ async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
         }
     }
     accepted_texts.push("after the flood".to_owned());
-    server.kill();
-    server.start_again().await;
-    let (mut connection, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    server.kill_and_restart().await;
+    let mut connection = server.connect_with_token(Transport::WebSocketJson, &token).await;
     assert_eq!(message_texts(&connection.read_history(&id).await), accepted_texts);
 }

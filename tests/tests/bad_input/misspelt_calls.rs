@@ -3,13 +3,13 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::Error;
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, message_texts};
+use frontdesk_tests::test_connection::message_texts;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_call_names_its_field_and_changes_nothing() {
     let server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
+    let mut visitor = server.connect_visitor(Transport::Grpc).await;
     let chat = visitor.start_conversation("Keep this").await;
     let (supervisor, visitor_id) = (server.supervisor().await, chat.visitor.unwrap_or_default().id);
     let configuration = supervisor.call_json("GetConfiguration", json!({})).await;

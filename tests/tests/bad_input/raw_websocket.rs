@@ -29,11 +29,6 @@ pub(crate) struct RawWebSocket {
 }
 
 impl RawWebSocket {
-    /// Connects with the JSON subprotocol.
-    pub(crate) async fn connect_with_json(server: &TestServer) -> Self {
-        Self::connect_with_subprotocol(server, "frontdesk.v1.json").await
-    }
-
     async fn connect_with_subprotocol(server: &TestServer, subprotocol: &str) -> Self {
         let socket = TcpSocket::new_v4().expect("cannot create a socket");
         socket
@@ -48,11 +43,7 @@ impl RawWebSocket {
              Sec-WebSocket-Protocol: {subprotocol}\r\n\r\n",
             server.listen_address()
         );
-        websocket
-            .stream
-            .write_all(request.as_bytes())
-            .await
-            .expect("the server does not accept data");
+        websocket.send_raw_bytes(request.as_bytes()).await;
         let head = with_step_timeout(
             "the answer to the WebSocket handshake",
             websocket.read_response_head(),
@@ -64,7 +55,7 @@ impl RawWebSocket {
 
     /// Connects and sends Hello with this token, without waiting for Welcome.
     pub(crate) async fn connect_and_send_hello(server: &TestServer, token: &str) -> Self {
-        let mut websocket = Self::connect_with_json(server).await;
+        let mut websocket = Self::connect_with_subprotocol(server, "frontdesk.v1.json").await;
         websocket.send_request(hello_request(token)).await;
         websocket
     }

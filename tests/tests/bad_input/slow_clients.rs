@@ -5,7 +5,6 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{Cursor, Subscribe};
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -28,7 +27,7 @@ async fn connection_without_hello_is_closed() {
         .start_server()
         .await;
     for transport in Transport::ALL {
-        let mut connection = TestConnection::connect_without_hello(&server, transport).await;
+        let mut connection = server.connect_without_hello(transport).await;
         assert_eq!(connection.wait_for_close().await, NO_HELLO_CLOSE_CODE, "{transport:?}");
     }
 }
@@ -44,8 +43,7 @@ async fn half_open_connection_is_closed() {
     // The server's pings arrive, but no answer comes back.
     assert_eq!(unresponsive_client.wait_for_close_code().await, Some(NO_PONG_CLOSE_CODE));
     // A client that answers pings stays connected, even if it sends nothing else.
-    let (mut idle_visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut idle_visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let unresponsive_client = RawWebSocket::connect_and_send_hello(&server, &token).await;
     assert_eq!(
         idle_visitor.read_frames_until(unresponsive_client.wait_for_close_code()).await,
@@ -60,11 +58,9 @@ async fn clients_that_never_read_do_not_affect_others() {
     let options = ServerOptions::default().with_setting("gateway.ping_interval_seconds", 1);
     let server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
-    let (mut sending_client, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
+    let mut sending_client = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let id = sending_client.start_conversation("first").await.conversation_id;
-    let (mut reading_client, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut reading_client = server.connect_with_token(Transport::WebSocketJson, &token).await;
     reading_client.subscribe_to_conversation(&id).await;
     let memory_before = server.process().resident_bytes();
 

@@ -80,16 +80,10 @@ async fn requests_from_other_origins_are_refused() {
     let staff_token = server.sign_in(&server.agent_account(0)).await.token;
     for other_origin in ["https://evil.example", "null", "http://127.0.0.1.evil.example", "file://"]
     {
-        assert_eq!(
-            connect_from_origin(&server, other_origin, &token).await,
-            4200,
-            "{other_origin}"
-        );
-        assert_eq!(
-            connect_from_origin(&server, other_origin, &staff_token).await,
-            4200,
-            "{other_origin}"
-        );
+        for token in [&token, &staff_token] {
+            let close_code = connect_from_origin(&server, other_origin, token).await;
+            assert_eq!(close_code, 4200, "{other_origin}");
+        }
         let request =
             server.http_client().build_request(Method::POST, "/v1/auth:issueVisitorToken");
         let body = json!({ "siteKey": server.ready_message().site_key }).to_string();

@@ -6,8 +6,7 @@ use crate::{assert_passed, read_shipped_scenario, run_scenario, start_cluster};
 /// turn. No message is lost and no client receives an error.
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_survives_the_failure_of_every_part() {
-    let cluster = start_cluster().await;
-    let cluster = cluster.allow_fault_warnings();
+    let cluster = start_cluster().await.allow_fault_warnings();
     let result = run_scenario(&cluster, &read_shipped_scenario("cluster-faults.toml"), 120);
     assert_passed(&result);
     assert_eq!(result.faults.len(), 8, "the run must cause all faults");
@@ -18,8 +17,7 @@ async fn cluster_survives_the_failure_of_every_part() {
 /// visitors are served.
 #[tokio::test(flavor = "multi_thread")]
 async fn open_chats_continue_without_quorum() {
-    let cluster = start_cluster().await;
-    let cluster = cluster.allow_fault_warnings();
+    let cluster = start_cluster().await.allow_fault_warnings();
     let result = run_scenario(&cluster, QUORUM_LOSS_SCENARIO, 45);
     assert_passed(&result);
     let (started, assigned) = (result.counters["started"], result.counters["assigned"]);

@@ -8,8 +8,7 @@ use tonic::transport::Endpoint;
 /// A caller without a certificate gets no answer from any process, not even an error.
 #[tokio::test(flavor = "multi_thread")]
 async fn internal_ports_refuse_unknown_callers() {
-    let cluster = start_cluster().await;
-    let cluster = cluster.expect_log_event("cluster.handshake_failed");
+    let cluster = start_cluster().await.expect_log_event("cluster.handshake_failed");
     let mut called_processes = 0;
     for process in cluster.processes() {
         let Some(internal_address) = process.internal else { continue };

@@ -89,15 +89,11 @@ fn run_scenario_with(
     extra_arguments: &[&str],
     env_variables: &[(&str, &str)],
 ) -> RunResult {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let path = folder.path().join("scenario.toml");
-    std::fs::write(&path, scenario).expect("cannot write the file");
     let (ready_json, gateways) = (cluster.ready_json(), cluster.gateway_urls());
-    let load = LoadTest::start_scenario_file(
+    let load = LoadTest::start_scenario_with(
         ready_json,
         &gateways,
-        &path,
-        folder,
+        scenario,
         extra_arguments,
         env_variables,
     );

@@ -5,10 +5,9 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, Attachment};
 use frontdesk_store::s3::test_server::TestS3Server;
 use frontdesk_tests::cluster::{TestCluster, settings_as_env_variables};
-use frontdesk_tests::http_client::{TestHttpClient, TestHttpResponse};
+use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::program_paths;
-use frontdesk_tests::test_connection::{TestConnection, new_message};
-use http::Method;
+use frontdesk_tests::test_connection::new_message;
 use http::header::RETRY_AFTER;
 use serde_json::Value;
 
@@ -32,24 +31,6 @@ fn object_store_settings(object_store: &TestS3Server) -> Vec<(String, String)> {
     ]
     .map(|(name, value)| (format!("attachments.s3.{name}"), value))
     .into()
-}
-
-/// An HTTP client of the gateway.
-struct FileClient {
-    http: TestHttpClient,
-    token: String,
-}
-
-impl FileClient {
-    async fn upload_file(&self, conversation: &str, bytes: &'static str) -> TestHttpResponse {
-        let path = format!("/v1/conversations/{conversation}/attachments");
-        let call = self.http.build_request_with_token(&self.token, Method::POST, &path);
-        self.http.send_request(call.header("x-file-name", "f.txt"), bytes.into()).await
-    }
-
-    async fn download_file(&self, file: &Attachment) -> TestHttpResponse {
-        self.http.get_with_token(&self.token, &format!("/v1/attachments/{}", file.id)).await
-    }
 }
 
 /// The answer must ask for a later retry and must contain no internal details.
@@ -89,32 +70,35 @@ async fn only_file_requests_fail_without_object_store() {
     let cluster = TestCluster::start_with_settings(&SMALLEST_CLUSTER_ARGUMENTS, &settings).await;
     let cluster = cluster.expect_log_event("files.operation_failed");
     let cluster = cluster.expect_log_event("files.cleanup_postponed");
+    let read_objects = |store: &TestS3Server| {
+        store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the objects")
+    };
     let gateway = cluster.gateway(0);
     let (http, token) = (gateway.http_client(), gateway.request_visitor_token().await.token);
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&gateway, Transport::WebSocketProtobuf, &token).await;
-    let visitor_files = FileClient { http, token };
+    let mut visitor = gateway.connect_with_token(Transport::WebSocketProtobuf, &token).await;
+    let visitor_files = gateway.caller(&token);
     let conversation = visitor.start_conversation("I have a file").await;
     let id = conversation.conversation_id.clone();
     let token = gateway.sign_in(&gateway.agent_account(0)).await.token;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&gateway, Transport::Grpc, &token).await;
-    let agent_files = FileClient { http, token };
+    let mut agent = gateway.connect_with_token(Transport::Grpc, &token).await;
+    let agent_files = gateway.caller(&token);
     agent.set_status(AgentStatus::Online).await;
     agent.wait_for_offer_and_accept(&id).await;
 
-    let file: Attachment =
-        visitor_files.upload_file(&id, "what the file says").await.expect_ok().parse_json_body();
+    let file: Attachment = visitor_files
+        .upload_file(&id, "f.txt", b"what the file says")
+        .await
+        .expect_ok()
+        .parse_json_body();
     let mut file_message = new_message(&id, "here");
     file_message.attachment_ids = vec![file.id.clone()];
     visitor.request_or_panic(file_message).await;
     agent.wait_for_message("here").await;
     assert_eq!(
-        agent_files.download_file(&file).await.expect_ok().body_text(),
+        agent_files.download_file(&file.id).await.expect_ok().body_text(),
         "what the file says"
     );
-    let objects =
-        object_store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the stored objects");
+    let objects = read_objects(&object_store);
     let [(key, bytes)] = &objects[..] else { panic!("expected one object, found {objects:?}") };
     assert!(key.ends_with(&file.id) && key.contains(&gateway.site), "{key}");
     assert_eq!(bytes, b"what the file says");
@@ -122,8 +106,8 @@ async fn only_file_requests_fail_without_object_store() {
     assert_eq!(doctor_file_results(&cluster, &settings), all_ok);
 
     object_store.kill_server();
-    assert_storage_unavailable(&visitor_files.upload_file(&id, "another").await);
-    assert_storage_unavailable(&agent_files.download_file(&file).await);
+    assert_storage_unavailable(&visitor_files.upload_file(&id, "f.txt", b"another").await);
+    assert_storage_unavailable(&agent_files.download_file(&file.id).await);
     visitor.send_message(&id, "can you open it?").await;
     agent.wait_for_message("can you open it?").await;
     agent.send_message(&id, "not now").await;
@@ -137,30 +121,19 @@ async fn only_file_requests_fail_without_object_store() {
 
     object_store.restart_server().expect("cannot restart the object store");
     assert_eq!(
-        agent_files.download_file(&file).await.expect_ok().body_text(),
+        agent_files.download_file(&file.id).await.expect_ok().body_text(),
         "what the file says"
     );
-    visitor_files.upload_file(&id, "another").await.expect_ok();
-    assert_eq!(
-        object_store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the stored objects").len(),
-        2
-    );
-    let health =
-        cluster.find_process("gateway-1").health.expect("the gateway has no health address");
-    let operator_http = TestHttpClient::new(health.parse().expect("invalid address"));
-    let metrics = operator_http.get("/metrics").await.expect_ok().body_text();
+    visitor_files.upload_file(&id, "f.txt", b"another").await.expect_ok();
+    assert_eq!(read_objects(&object_store).len(), 2);
+    let metrics =
+        cluster.operator_http_client("gateway-1").get("/metrics").await.expect_ok().body_text();
     let failure_metric = "frontdesk_file_operation_failures_total{operation=\"put\"} 1";
     assert!(metrics.lines().any(|line| line == failure_metric), "{metrics}");
 
-    gateway.run_ctl(&[
-        "visitor",
-        "erase",
-        &conversation.visitor.expect("the conversation has no visitor").id,
-    ]);
-    assert_eq!(
-        object_store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the stored objects"),
-        []
-    );
-    assert_eq!(agent_files.download_file(&file).await.status, 404);
+    let visitor_id = conversation.visitor.expect("the conversation has no visitor").id;
+    gateway.run_ctl(&["visitor", "erase", &visitor_id]);
+    assert_eq!(read_objects(&object_store), []);
+    assert_eq!(agent_files.download_file(&file.id).await.status, 404);
     cluster.stop();
 }

@@ -5,10 +5,9 @@ use crate::{TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::load_test::LoadTest;
-use frontdesk_tests::process::TestProcess;
+use frontdesk_tests::process::{TestProcess, free_addresses};
 use frontdesk_tests::program_paths;
 use serde_json::Value;
-use std::net::TcpListener;
 use std::process::{Command, Output};
 use std::time::Duration;
 
@@ -55,7 +54,7 @@ fn find_open_conversation(cluster: &TestCluster) -> String {
 /// Each action is in the audit log once, with the operator's name, even if it was repeated.
 fn check_audit_log_of_operators(cluster: &TestCluster) {
     let log = cluster.gateway(1).run_ctl_json(&["audit", "--actor", "operator"]);
-    let log = log.as_array().expect("not a JSON list");
+    let log = expect_list(&log);
     let subjects_of = |action: &str| {
         let records = log.iter().filter(|record| record["action"] == action);
         records.map(|record| expect_text_value(&record["subject"]).to_owned()).collect::<Vec<_>>()
@@ -74,14 +73,17 @@ fn check_audit_log_of_operators(cluster: &TestCluster) {
     );
 }
 
+fn expect_list(value: &Value) -> &[Value] {
+    value.as_array().unwrap_or_else(|| panic!("not a list: {value}"))
+}
+
 fn expect_text_value(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("not a text: {value}"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn operators_move_shards_clients_and_voters_under_load() {
-    let cluster = start_cluster().await;
-    let cluster = cluster.allow_fault_warnings();
+    let cluster = start_cluster().await.allow_fault_warnings();
     let load = LoadTest::start_scenario(
         cluster.ready_json(),
         &cluster.gateway_urls(),
@@ -90,7 +92,7 @@ async fn operators_move_shards_clients_and_voters_under_load() {
     // By then the conversations have started.
     tokio::time::sleep(Duration::from_secs(6)).await;
 
-    assert_eq!(run_ctl_json(&cluster, &["nodes"]).as_array().expect("not a JSON list").len(), 9);
+    assert_eq!(expect_list(&run_ctl_json(&cluster, &["nodes"])).len(), 9);
     let has_chat = || async { run_ctl(&cluster, &["reservations"]).contains("chat").then_some(()) };
     wait_until("an agent has a chat", has_chat).await;
     check_debug_pages_of_every_role(&cluster);
@@ -102,7 +104,7 @@ async fn operators_move_shards_clients_and_voters_under_load() {
     run_ctl(&cluster, &["drain", "sessions-1"]);
     check_audit_log_of_operators(&cluster);
     let nodes = run_ctl_json(&cluster, &["nodes"]);
-    for node in nodes.as_array().expect("not a JSON list") {
+    for node in expect_list(&nodes) {
         let should_drain = ["gateway-1", "sessions-1"].contains(&expect_text_value(&node["name"]));
         assert_eq!(node["draining"], should_drain, "{node}");
     }
@@ -113,10 +115,7 @@ async fn operators_move_shards_clients_and_voters_under_load() {
         cluster.wait_for_restart(&old_process).await;
     }
     let nodes = run_ctl_json(&cluster, &["nodes"]);
-    assert!(
-        nodes.as_array().expect("not a JSON list").iter().all(|n| n["draining"] == false),
-        "{nodes}"
-    );
+    assert!(expect_list(&nodes).iter().all(|n| n["draining"] == false), "{nodes}");
     assert_passed(&load.wait_for_result(Duration::from_secs(RUN_SECONDS) + TIME_BESIDE_PHASES));
     cluster.stop();
 }
@@ -162,11 +161,7 @@ async fn move_shard_to_other_owner(cluster: &TestCluster) {
     })
     .await;
     let placement = run_ctl_json(cluster, &["placement", "--role", "sessions"]);
-    let moved_shard = placement
-        .as_array()
-        .expect("not a JSON list")
-        .iter()
-        .find(|p| p["shard"] == old_placement["shard"]);
+    let moved_shard = expect_list(&placement).iter().find(|p| p["shard"] == old_placement["shard"]);
     assert_eq!(moved_shard.expect("the placement does not list the shard")["placedBy"], "operator");
     assert!(run_ctl(cluster, &["placement"]).contains("pinned"));
     run_ctl(cluster, &["move", "sessions", &shard, "--unpin"]);
@@ -179,8 +174,7 @@ async fn move_shard_to_other_owner(cluster: &TestCluster) {
 
 /// Adds a fourth voter, makes it the leader, and removes a founder.
 async fn add_and_remove_voter(cluster: &TestCluster) {
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|l| l.local_addr());
-    let address = free.expect("cannot bind a free port").to_string();
+    let address = free_addresses(1).remove(0);
     let mut voter_command = Command::new(program_paths::frontdesk_program_path());
     voter_command.arg("presence").arg("--config").arg(&cluster.ready_message().settings);
     voter_command.arg("--data").arg(cluster.data_folder().join("presence-4"));
@@ -212,7 +206,7 @@ async fn add_and_remove_voter(cluster: &TestCluster) {
     .await;
     run_ctl(cluster, &["raft", "remove", &id]);
     let status = run_ctl_json(cluster, &["raft", "status"]);
-    assert_eq!(status["voters"].as_array().expect("not a JSON list").len(), 3, "{status}");
+    assert_eq!(expect_list(&status["voters"]).len(), 3, "{status}");
     assert!(
         fourth_voter.terminate(Duration::from_secs(20)).success(),
         "{}",
@@ -223,8 +217,7 @@ async fn add_and_remove_voter(cluster: &TestCluster) {
 /// Checks the output for a healthy cluster and for one with problems.
 #[tokio::test(flavor = "multi_thread")]
 async fn doctor_reports_stopped_processes() {
-    let cluster = start_cluster().await;
-    let cluster = cluster.allow_fault_warnings();
+    let cluster = start_cluster().await.allow_fault_warnings();
     let healthy_output = run_frontdesk(&cluster, &["doctor"]);
     let printed = String::from_utf8_lossy(&healthy_output.stdout);
     assert!(healthy_output.status.success() && !printed.contains("FAIL"), "{printed}");
@@ -249,12 +242,10 @@ async fn doctor_reports_stopped_processes() {
     assert_eq!(unhealthy_output.status.code(), Some(1));
     let findings: Value =
         serde_json::from_slice(&unhealthy_output.stdout).expect("doctor did not print a JSON list");
-    let verdicts = findings.as_array().expect("not a JSON list").iter().map(|f| &f["verdict"]);
+    let verdicts = expect_list(&findings).iter().map(|f| &f["verdict"]);
     let ranks = verdicts.map(|verdict| ["fail", "warn", "ok"].iter().position(|v| verdict == v));
     assert!(ranks.is_sorted(), "the most serious findings must come first: {findings}");
-    let failed_checks: Vec<(&str, &str)> = findings
-        .as_array()
-        .expect("not a JSON list")
+    let failed_checks: Vec<(&str, &str)> = expect_list(&findings)
         .iter()
         .filter(|f| f["verdict"] != "ok")
         .map(|f| (expect_text_value(&f["check"]), expect_text_value(&f["verdict"])))

@@ -3,11 +3,10 @@
 //! number of voters.
 
 use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::process::TestProcess;
+use frontdesk_tests::process::{TestProcess, expect_success, free_addresses};
 use frontdesk_tests::program_paths;
 use serde_json::Value;
 use std::fs;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::Duration;
@@ -23,13 +22,7 @@ impl VoterProcesses {
     /// Prepares the settings of three founders and addresses for more voters.
     fn new(address_count: usize) -> Self {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-        let listeners: Vec<TcpListener> = (0..address_count)
-            .map(|_| TcpListener::bind("127.0.0.1:0").expect("cannot bind a free port"))
-            .collect();
-        let addresses = listeners
-            .iter()
-            .map(|l| l.local_addr().expect("cannot read the listener's address").to_string());
-        let voters = Self { addresses: addresses.collect(), folder };
+        let voters = Self { addresses: free_addresses(address_count), folder };
         let founders = voters.addresses.iter().take(3).enumerate().map(|(n, address)| {
             let n = n + 1;
             format!("[[cluster.voters]]\nid = {n}\nname = \"voter-{n}\"\naddress = \"{address}\"\n")
@@ -129,8 +122,7 @@ async fn presence_group_is_founded_once_by_all_founders() {
     .await;
 
     // It joins with a new id at the same address.
-    let output = voters.set_voters(&[1, 2, 3]);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    expect_success(voters.set_voters(&[1, 2, 3]));
     let ids_after = voter_ids(&voters.wait_for_leader_status().await);
     assert!(
         ids_after.len() == 3 && ids_after[..2] == [1, 3] && ids_after[2] >= 1_000,
@@ -147,15 +139,13 @@ async fn voters_can_be_added_and_removed() {
         [1, 2, 3],
         "only the founders may vote"
     );
-    let output = voters.set_voters(&[1, 2, 3, 4, 5]);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    expect_success(voters.set_voters(&[1, 2, 3, 4, 5]));
     let status = voters.wait_for_leader_status().await;
     assert_eq!(voter_ids(&status).len(), 5);
     assert!(
         status["voters"].as_array().is_some_and(|all| all.iter().all(|v| v["canVote"] == true))
     );
-    let output = voters.set_voters(&[1]);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    expect_success(voters.set_voters(&[1]));
     assert_eq!(voter_ids(&voters.wait_for_leader_status().await), [1]);
     assert_eq!(
         voters.set_voters(&[1, 2]).status.code(),

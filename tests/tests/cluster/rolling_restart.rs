@@ -8,8 +8,7 @@ const RUN_SECONDS: u64 = 100;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_process_may_be_replaced_under_load() {
-    let cluster = start_cluster().await;
-    let cluster = cluster.allow_fault_warnings();
+    let cluster = start_cluster().await.allow_fault_warnings();
     let load = LoadTest::start_scenario(
         cluster.ready_json(),
         &cluster.gateway_urls(),

@@ -39,8 +39,7 @@ async fn applied_rules_reach_the_owners() {
     let cluster = TestCluster::start(&[]).await.allow_fault_warnings();
     let cluster = cluster.expect_log_event("desk.file_sweep_failed");
     cluster.gateway(0).apply_document(RULES);
-    let mut visitor =
-        TestConnection::connect_visitor(&cluster.gateway(1), Transport::WebSocketJson).await;
+    let mut visitor = cluster.gateway(1).connect_visitor(Transport::WebSocketJson).await;
     let mut attempts = 0;
     let id = loop {
         let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };

@@ -5,7 +5,7 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::StartConversation;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
+use frontdesk_tests::test_connection::{new_message, new_uuid};
 use serde_json::Value;
 
 /// `None` if the command fails.
@@ -19,8 +19,7 @@ async fn chat_is_found_before_and_after_a_rebuild() {
     // A busy machine makes calls between roles time out, which this test is not about.
     let cluster = TestCluster::start(&["--couriers", "1"]).await.allow_fault_warnings();
     let cluster = cluster.expect_log_event("desk.file_sweep_failed");
-    let mut visitor =
-        TestConnection::connect_visitor(&cluster.gateway(1), Transport::WebSocketJson).await;
+    let mut visitor = cluster.gateway(1).connect_visitor(Transport::WebSocketJson).await;
     let start = StartConversation {
         conversation_id: new_uuid(),
         first_message: Some(new_message("", "Mein Päckchen fehlt")),

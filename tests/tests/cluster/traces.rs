@@ -3,7 +3,6 @@
 
 use frontdesk_client::Transport;
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::test_connection::TestConnection;
 use frontdesk_tests::trace_collector::{ReceivedSpan, TraceCollector, find_message_trace};
 
 /// The smallest cluster in which every kind of call occurs: two gateways and one process of each
@@ -31,10 +30,8 @@ async fn one_trace_covers_message_across_processes() {
     let cluster =
         TestCluster::start_with_settings(&SMALL_CLUSTER_ARGUMENTS, &collector.trace_settings(1.0))
             .await;
-    let mut visitor =
-        TestConnection::connect_visitor(&cluster.gateway(0), Transport::WebSocketProtobuf).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&cluster.gateway(1), Transport::Grpc, 0).await;
+    let mut visitor = cluster.gateway(0).connect_visitor(Transport::WebSocketProtobuf).await;
+    let mut agent = cluster.gateway(1).connect_online_agent(Transport::Grpc, 0).await;
     let id = visitor.start_conversation("Hello").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "across").await;

@@ -9,9 +9,9 @@ use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
-use frontdesk_tests::http_client::TestHttpClient;
-use frontdesk_tests::process::TestProcess;
+use frontdesk_tests::process::{TestProcess, expect_success};
 use frontdesk_tests::program_paths;
+use frontdesk_tests::second_cluster;
 use frontdesk_tests::test_connection::{TestConnection, new_message};
 use std::process::Command;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -28,9 +28,8 @@ struct OpenChat {
 impl OpenChat {
     async fn start(cluster: &TestCluster) -> Self {
         let (gateway, transport) = (cluster.gateway(0), Transport::WebSocketProtobuf);
-        let mut agent = TestConnection::connect_online_agent(&gateway, transport, 0).await;
-        let mut visitor = TestConnection::connect_visitor(&gateway, transport).await;
-        let id = visitor.start_conversation("Hello").await.conversation_id;
+        let mut agent = gateway.connect_online_agent(transport, 0).await;
+        let (visitor, id) = gateway.start_chat(transport, "Hello").await;
         agent.wait_for_offer_and_accept(&id).await;
         Self { id, visitor, agent }
     }
@@ -152,16 +151,11 @@ async fn check_offers_with_wrong_clocks(cluster: &TestCluster) {
 
 /// The first setting of this name in the cluster's file.
 fn read_setting(cluster: &TestCluster, name: &str) -> String {
-    let text = std::fs::read_to_string(&cluster.ready_message().settings)
-        .expect("cannot read the settings");
-    let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(" = "));
-    value.expect("the setting is missing").trim_matches('"').to_owned()
+    second_cluster::read_setting(&cluster.ready_message().settings, name)
 }
 
 fn run_program(command: &mut Command) -> String {
-    let output = command.output().expect("cannot run the program");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+    expect_success(command.output().expect("cannot run the program")).trim().to_owned()
 }
 
 async fn wait_for_log_line(cluster: &TestCluster, process: &str, text: &str) {
@@ -171,13 +165,7 @@ async fn wait_for_log_line(cluster: &TestCluster, process: &str, text: &str) {
 }
 
 async fn read_metric(cluster: &TestCluster, process: &str, series: &str) -> f64 {
-    let health = cluster.find_process(process).health.expect("no health address");
-    let page = TestHttpClient::new(health.parse().expect("invalid address"))
-        .get("/metrics")
-        .await
-        .expect_ok()
-        .body;
-    let page = String::from_utf8_lossy(&page);
+    let page = cluster.operator_http_client(process).get("/metrics").await.expect_ok().body_text();
     let value = page.lines().find_map(|line| line.strip_prefix(series)?.trim().parse().ok());
     value.unwrap_or_else(|| panic!("{process} has no metric {series}"))
 }

@@ -1,7 +1,7 @@
 //! Tests the audit of the load-test program. In each test a proxy causes one fault, and the audit
 //! must report exactly that fault with the ids of the message.
 
-use crate::{RunningLoadTest, start_server};
+use crate::{run_scenario, start_server};
 use frontdesk_loadtest::message_payload::MessagePayload;
 use frontdesk_loadtest::results::{AuditViolation, RunResult, RunVerdict, ViolationDetails};
 use frontdesk_proto::v1::ParticipantKind;
@@ -28,17 +28,9 @@ const THREE_CONVERSATIONS_SCENARIO: &str = r#"
 /// Runs a scenario in which this fault affects the second message of the first conversation.
 async fn run_with_fault(fault: ProxyFault, sender: ParticipantKind) -> (AppliedFault, RunResult) {
     let server = start_server().await;
-    let proxy = FaultProxy::start_for_server(
-        server.listen_address(),
-        PlannedProxyFault::new(fault, sender, 2),
-    )
-    .await;
-    let result = RunningLoadTest::start_scenario(
-        &server,
-        &proxy.client_address(),
-        THREE_CONVERSATIONS_SCENARIO,
-    )
-    .wait_for_result();
+    let planned_fault = PlannedProxyFault::new(fault, sender, 2);
+    let proxy = FaultProxy::start_for_server(server.listen_address(), planned_fault).await;
+    let result = run_scenario(&server, &proxy.client_address(), THREE_CONVERSATIONS_SCENARIO);
     let applied_fault = proxy.applied_fault();
     assert_eq!(result.exit_status, 4, "{applied_fault:?}: {:?}", result.reasons);
     assert_eq!(result.verdict, RunVerdict::Violated);
@@ -81,10 +73,8 @@ async fn audit_names_lost_message() {
     for sender in [ParticipantKind::Visitor, ParticipantKind::Agent] {
         let (applied_fault, result) = run_with_fault(ProxyFault::LoseMessage, sender).await;
         assert_violations(&result, &[(AuditViolation::Lost, 1)]);
-        assert_violation_names_message(
-            &find_violation(&result, AuditViolation::Lost, &applied_fault.conversation),
-            &applied_fault,
-        );
+        let details = find_violation(&result, AuditViolation::Lost, &applied_fault.conversation);
+        assert_violation_names_message(&details, &applied_fault);
     }
 }
 
@@ -170,10 +160,8 @@ async fn audit_names_messages_with_exchanged_texts() {
     let (applied_fault, result) =
         run_with_fault(ProxyFault::ExchangeTexts, ParticipantKind::Visitor).await;
     assert_violations(&result, &[(AuditViolation::Reordered, 1)]);
-    assert_violation_names_message(
-        &find_violation(&result, AuditViolation::Reordered, &applied_fault.conversation),
-        &applied_fault,
-    );
+    let details = find_violation(&result, AuditViolation::Reordered, &applied_fault.conversation);
+    assert_violation_names_message(&details, &applied_fault);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -183,14 +171,10 @@ async fn audit_names_misrouted_message() {
     assert_violations(&result, &[(AuditViolation::Lost, 1), (AuditViolation::Misrouted, 1)]);
     let misrouted_to =
         applied_fault.misrouted_to.as_deref().expect("the misrouted message was not delivered");
-    assert_violation_names_message(
-        &find_violation(&result, AuditViolation::Misrouted, misrouted_to),
-        &applied_fault,
-    );
-    assert_violation_names_message(
-        &find_violation(&result, AuditViolation::Lost, &applied_fault.conversation),
-        &applied_fault,
-    );
+    let details = find_violation(&result, AuditViolation::Misrouted, misrouted_to);
+    assert_violation_names_message(&details, &applied_fault);
+    let details = find_violation(&result, AuditViolation::Lost, &applied_fault.conversation);
+    assert_violation_names_message(&details, &applied_fault);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -201,10 +185,8 @@ async fn audit_names_corrupted_message() {
     let unknown_message =
         find_violation(&result, AuditViolation::UnknownMessage, &applied_fault.conversation);
     assert_eq!(unknown_message.seq, Some(applied_fault.seq), "{unknown_message:?}");
-    assert_violation_names_message(
-        &find_violation(&result, AuditViolation::Lost, &applied_fault.conversation),
-        &applied_fault,
-    );
+    let details = find_violation(&result, AuditViolation::Lost, &applied_fault.conversation);
+    assert_violation_names_message(&details, &applied_fault);
 }
 
 #[tokio::test(flavor = "multi_thread")]

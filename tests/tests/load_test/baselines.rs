@@ -1,7 +1,7 @@
 //! Tests baselines: learning from three runs, comparing, and refusing results that do not match.
 
 use crate::verdicts::small_function_scenario;
-use crate::{RunningLoadTest, start_loadtest, start_server};
+use crate::{run_scenario, start_loadtest, start_server};
 use frontdesk_loadtest::results::{LatencyDistribution, RunResult};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -47,12 +47,7 @@ fn with_tripled_latencies(result: &RunResult) -> RunResult {
 #[tokio::test(flavor = "multi_thread")]
 async fn comparison_finds_regression_and_refuses_other_scenarios() {
     let server = start_server().await;
-    let result = RunningLoadTest::start_scenario(
-        &server,
-        &server.gateway_address(),
-        &small_function_scenario(),
-    )
-    .wait_for_result();
+    let result = run_scenario(&server, &server.gateway_address(), &small_function_scenario());
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let runs: Vec<PathBuf> = (1..=3)
         .map(|n| {

@@ -1,6 +1,6 @@
 //! Tests fault commands in a scenario: they are run, marked in the report and measured.
 
-use crate::{RunningLoadTest, start_server};
+use crate::{run_scenario, run_with_arguments, start_server};
 use frontdesk_loadtest::results::RunVerdict;
 
 fn scenario_with_fault_command(command: &str) -> String {
@@ -31,18 +31,7 @@ async fn a_frozen_server_recovers_and_loses_nothing() {
     let text = scenario_with_fault_command(
         "kill -STOP $LOADTEST_SERVER_PID; sleep 2; kill -CONT $LOADTEST_SERVER_PID",
     );
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let path = folder.path().join("scenario.toml");
-    std::fs::write(&path, text).expect("cannot write the file");
-    let extra_arguments = ["--server-pid", &pid];
-    let result = RunningLoadTest::start_scenario_file(
-        &server,
-        &server.gateway_address(),
-        &path,
-        folder,
-        &extra_arguments,
-    )
-    .wait_for_result();
+    let result = run_with_arguments(&server, &text, &["--server-pid", &pid]);
     assert_eq!(result.verdict, RunVerdict::Passed, "{:?}", result.reasons);
     let [fault] = result.faults.as_slice() else { panic!("{:?}", result.faults) };
     assert_eq!((fault.name.as_str(), fault.exit_status), ("freeze", Some(0)));
@@ -56,12 +45,8 @@ async fn a_frozen_server_recovers_and_loses_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_fault_command_makes_run_invalid() {
     let server = start_server().await;
-    let result = RunningLoadTest::start_scenario(
-        &server,
-        &server.gateway_address(),
-        &scenario_with_fault_command("exit 7"),
-    )
-    .wait_for_result();
+    let result =
+        run_scenario(&server, &server.gateway_address(), &scenario_with_fault_command("exit 7"));
     assert_eq!(result.exit_status, 5, "{:?}", result.reasons);
     assert_eq!(result.faults[0].exit_status, Some(7));
 }

@@ -13,10 +13,8 @@ use frontdesk_tests::load_test::LoadTest;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use tempfile::TempDir;
 
 /// Time limit for each scenario on a busy machine.
 const RUN_TIMEOUT: Duration = Duration::from_secs(120);
@@ -37,36 +35,15 @@ fn assert_verdict(result: &RunResult, verdict: RunVerdict) {
     assert_eq!(result.verdict, verdict, "{:?}", result.reasons);
 }
 
-/// A running load test.
-struct RunningLoadTest(LoadTest);
+/// Runs a scenario against this address with the server's accounts.
+fn run_scenario(server: &TestServer, target: &GatewayAddress, scenario: &str) -> RunResult {
+    LoadTest::start_scenario(server.ready_json(), &[&target.to_string()], scenario)
+        .wait_for_result(RUN_TIMEOUT)
+}
 
-impl RunningLoadTest {
-    /// Starts a scenario against this address with the server's accounts.
-    fn start_scenario(server: &TestServer, target: &GatewayAddress, scenario: &str) -> Self {
-        Self(LoadTest::start_scenario(server.ready_json(), &[&target.to_string()], scenario))
-    }
-
-    /// Starts a scenario from a file, with additional arguments.
-    fn start_scenario_file(
-        server: &TestServer,
-        target: &GatewayAddress,
-        scenario: &Path,
-        folder: TempDir,
-        extra_arguments: &[&str],
-    ) -> Self {
-        let target = target.to_string();
-        Self(LoadTest::start_scenario_file(
-            server.ready_json(),
-            &[&target],
-            scenario,
-            folder,
-            extra_arguments,
-            &[],
-        ))
-    }
-
-    /// Waits for the end and returns the result. Panics when the exit status does not match it.
-    fn wait_for_result(self) -> RunResult {
-        self.0.wait_for_result(RUN_TIMEOUT)
-    }
+/// Runs a scenario against the server itself, with additional arguments.
+fn run_with_arguments(server: &TestServer, scenario: &str, arguments: &[&str]) -> RunResult {
+    let targets = [server.base_url()];
+    LoadTest::start_scenario_with(server.ready_json(), &targets, scenario, arguments, &[])
+        .wait_for_result(RUN_TIMEOUT)
 }

@@ -1,11 +1,10 @@
 //! Tests verdicts other than violations: passed, too slow, and invalid.
 
-use crate::{RunningLoadTest, assert_verdict, start_server};
+use crate::{RUN_TIMEOUT, assert_verdict, run_scenario, run_with_arguments, start_server};
 use frontdesk_loadtest::results::RunVerdict;
 use frontdesk_proto::v1::ParticipantKind;
-use frontdesk_tests::dialogue_corpus::repository_path;
 use frontdesk_tests::fault_proxy::{FaultProxy, PlannedProxyFault, ProxyFault};
-use std::process::Command;
+use frontdesk_tests::load_test::LoadTest;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -45,8 +44,7 @@ async fn healthy_server_passes_on_every_transport() {
     let server = start_server().await;
     for transport in ["ws-proto", "ws-json", "grpc"] {
         let scenario = small_scenario(transport, FUNCTION_TEST_PURPOSE);
-        let result = RunningLoadTest::start_scenario(&server, &server.gateway_address(), &scenario)
-            .wait_for_result();
+        let result = run_scenario(&server, &server.gateway_address(), &scenario);
         assert_verdict(&result, RunVerdict::Passed);
         let audit = &result.audit;
         assert_eq!(audit.conversations_read, 3, "{transport}");
@@ -58,18 +56,9 @@ async fn healthy_server_passes_on_every_transport() {
 #[tokio::test(flavor = "multi_thread")]
 async fn smoke_scenario_passes_with_one_or_several_workers() {
     let server = start_server().await;
-    let path = repository_path().join("loadtest/scenarios/smoke.toml");
+    let scenario = include_str!("../../../loadtest/scenarios/smoke.toml");
     for workers in ["1", "3"] {
-        let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-        let extra_arguments = ["--workers", workers];
-        let result = RunningLoadTest::start_scenario_file(
-            &server,
-            &server.gateway_address(),
-            &path,
-            folder,
-            &extra_arguments,
-        )
-        .wait_for_result();
+        let result = run_with_arguments(&server, scenario, &["--workers", workers]);
         assert_verdict(&result, RunVerdict::Passed);
         assert_eq!(result.worker_count.to_string(), workers);
         // The plan does not depend on the number of workers.
@@ -84,8 +73,7 @@ async fn run_through_proxy_without_fault_passes() {
     let planned_fault = PlannedProxyFault::new(ProxyFault::None, ParticipantKind::Visitor, 1);
     let proxy = FaultProxy::start_for_server(server.listen_address(), planned_fault).await;
     let scenario = small_scenario("ws-proto", FUNCTION_TEST_PURPOSE);
-    let result = RunningLoadTest::start_scenario(&server, &proxy.client_address(), &scenario)
-        .wait_for_result();
+    let result = run_scenario(&server, &proxy.client_address(), &scenario);
     assert_verdict(&result, RunVerdict::Passed);
 }
 
@@ -98,8 +86,7 @@ async fn a_slow_server_misses_its_threshold() {
     let proxy = FaultProxy::start_for_server(server.listen_address(), planned_fault).await;
     let threshold = r#"thresholds = ["receipt.p99 < 20ms", "ack.p50 < 60s"]"#;
     let scenario = small_scenario("ws-proto", &format!("{FUNCTION_TEST_PURPOSE}\n{threshold}"));
-    let result = RunningLoadTest::start_scenario(&server, &proxy.client_address(), &scenario)
-        .wait_for_result();
+    let result = run_scenario(&server, &proxy.client_address(), &scenario);
     assert_verdict(&result, RunVerdict::Failed);
     let [receipt, ack] = result.thresholds.as_slice() else { panic!("{:?}", result.thresholds) };
     assert_eq!((receipt.threshold.as_str(), receipt.met), ("receipt.p99 < 20ms", false));
@@ -113,26 +100,17 @@ async fn frozen_load_generator_makes_run_invalid() {
     let server = start_server().await;
     let planned_fault = PlannedProxyFault::new(ProxyFault::None, ParticipantKind::Visitor, 3);
     let proxy = FaultProxy::start_for_server(server.listen_address(), planned_fault).await;
-    let run = RunningLoadTest::start_scenario(
-        &server,
-        &proxy.client_address(),
-        &small_scenario("ws-proto", ""),
-    );
+    let (target, scenario) = (proxy.client_address().to_string(), small_scenario("ws-proto", ""));
+    let run = LoadTest::start_scenario(server.ready_json(), &[&target], &scenario);
     proxy.wait_for_fault().await;
-    send_signal(&run, "-STOP");
+    run.process().send_signal("STOP");
     sleep(Duration::from_secs(2)).await;
-    send_signal(&run, "-CONT");
-    let result = run.wait_for_result();
+    run.process().send_signal("CONT");
+    let result = run.wait_for_result(RUN_TIMEOUT);
     assert_eq!(result.exit_status, 5, "{:?}", result.reasons);
     assert_eq!(result.verdict, RunVerdict::Invalid);
     assert!(result.audit.violations.is_empty(), "{:?}", result.audit);
     // The reason must be that messages were sent late.
     let longest_delay_us = result.latencies["send_delay"].max_us;
     assert!(longest_delay_us >= 1_000_000, "messages were at most {longest_delay_us} µs late");
-}
-
-fn send_signal(run: &RunningLoadTest, signal: &str) {
-    let id = run.0.process().process_id().to_string();
-    let kill_status = Command::new("kill").args([signal, &id]).status();
-    assert!(kill_status.is_ok_and(|status| status.success()), "cannot signal process {id}");
 }

@@ -1,12 +1,10 @@
 //! Tests agents with full capacity and agents who disconnect.
 
-use crate::wait_for_queue_position;
+use crate::{wait_for_queue_position, wait_until_queued};
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, QueuedReason};
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
 
 /// An agent keeps its chats for 30 s without a connection. The rest is tolerance.
@@ -15,14 +13,12 @@ const AGENT_LOSS_TIMEOUT: Duration = Duration::from_secs(60);
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_never_exceeds_its_capacity() {
     let server = TestServer::start().await;
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
+    let mut agent = server.connect_staff(Transport::Grpc, &server.agent_account(0)).await;
     let capacity = agent.set_status(AgentStatus::Online).await.capacity;
     let mut visitors = Vec::new();
     for n in 0..capacity + 2 {
-        let mut visitor =
-            TestConnection::connect_visitor(&server, Transport::ALL[n as usize % 3]).await;
-        let id = visitor.start_conversation(&format!("visitor {n}")).await.conversation_id;
+        let (visitor, id) =
+            server.start_chat(Transport::ALL[n as usize % 3], &format!("visitor {n}")).await;
         visitors.push((visitor, id));
     }
     let (served, waiting) = visitors.split_at_mut(capacity as usize);
@@ -54,30 +50,22 @@ async fn agent_never_exceeds_its_capacity() {
 #[tokio::test(flavor = "multi_thread")]
 async fn conversation_of_lost_agent_returns_to_old_position() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let mut first_visitor =
-        TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let first_id = first_visitor.start_conversation("I came first").await.conversation_id;
-    let mut lost_agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let (mut first_visitor, first_id) =
+        server.start_chat(Transport::WebSocketJson, "I came first").await;
+    let mut lost_agent = server.connect_online_agent(Transport::Grpc, 0).await;
     lost_agent.wait_for_offer_and_accept(&first_id).await;
     lost_agent.set_status(AgentStatus::Busy).await;
-    let mut second_visitor =
-        TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
-    let second_id = second_visitor.start_conversation("I came second").await.conversation_id;
+    let (mut second_visitor, second_id) =
+        server.start_chat(Transport::WebSocketProtobuf, "I came second").await;
     wait_for_queue_position(&mut second_visitor, &second_id, 1).await;
 
     drop(lost_agent);
     first_visitor.set_timeout(AGENT_LOSS_TIMEOUT);
-    let requeued_event =
-        first_visitor.wait_for_event("the conversation leaves the lost agent", |e| match &e.body {
-            Some(Body::Queued(queued)) => queued.reason() == QueuedReason::AgentLost,
-            _ => false,
-        });
-    requeued_event.await;
+    wait_until_queued(&mut first_visitor, QueuedReason::AgentLost).await;
     wait_for_queue_position(&mut first_visitor, &first_id, 1).await;
     wait_for_queue_position(&mut second_visitor, &second_id, 2).await;
 
-    let mut second_agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 1).await;
+    let mut second_agent = server.connect_online_agent(Transport::WebSocketJson, 1).await;
     second_agent.wait_for_offer_and_accept(&first_id).await;
     second_agent.wait_for_offer_and_accept(&second_id).await;
     second_agent.send_message(&first_id, "Sorry for the wait.").await;
@@ -88,11 +76,9 @@ async fn conversation_of_lost_agent_returns_to_old_position() {
 async fn agent_who_reconnects_in_time_keeps_conversations() {
     let server = TestServer::start().await;
     let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut agent = server.connect_with_token(Transport::WebSocketJson, &token).await;
     agent.set_status(AgentStatus::Online).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let (mut visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     agent.wait_for_message("Hello").await;
     let cursor = agent.cursor_after_last_event(&id);
@@ -100,7 +86,7 @@ async fn agent_who_reconnects_in_time_keeps_conversations() {
     visitor.send_message(&id, "Are you there?").await;
 
     let (mut agent, welcome) =
-        TestConnection::connect_and_resume(&server, Transport::Grpc, &token, vec![cursor]).await;
+        server.connect_and_resume(Transport::Grpc, &token, vec![cursor]).await;
     let state = welcome.agent_state.expect("Welcome contains no agent state");
     assert_eq!((state.status(), state.used_slots), (AgentStatus::Online, 1));
     assert_eq!(welcome.resumed_conversations.len(), 1);

@@ -1,11 +1,12 @@
 //! Tests alarms with short time limits: for long waiting times, missing replies and absent visitors
 //! or agents.
 
+use crate::wait_until_queued;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    AgentStatus, AlarmKind, ClosedReason, ConversationPhase, Event, QueuedReason,
-    ReopenConversation, TransferConversation, transfer_conversation::Target,
+    AlarmKind, ClosedReason, ConversationPhase, Event, QueuedReason, ReopenConversation,
+    TransferConversation, transfer_conversation::Target,
 };
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::{TestConnection, message_texts};
@@ -43,7 +44,7 @@ async fn start_server_with_alarms() -> TestServer {
 }
 
 async fn connect_supervisor(server: &TestServer) -> TestConnection {
-    let mut connection = TestConnection::connect_supervisor(server, Transport::WebSocketJson).await;
+    let mut connection = server.connect_supervisor(Transport::WebSocketJson).await;
     connection.set_timeout(ALARM_TIMEOUT);
     connection
 }
@@ -59,15 +60,11 @@ fn is_closed_event(event: &Event, reason: ClosedReason) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn long_wait_triggers_each_alarm_action_once() {
     let server = start_server_with_alarms().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     visitor.set_timeout(ALARM_TIMEOUT);
     let id = visitor.start_conversation("Anybody?").await.conversation_id;
     visitor.wait_for_message("Sorry for the wait.").await;
-    let is_moved_to_sales = |event: &Event| match &event.body {
-        Some(Body::Queued(q)) => q.queue == "sales" && q.reason() == QueuedReason::Alarm,
-        _ => false,
-    };
-    visitor.wait_for_event("the conversation moves to the queue sales", is_moved_to_sales).await;
+    assert_eq!(wait_until_queued(&mut visitor, QueuedReason::Alarm).await, "sales");
     let mut supervisor = connect_supervisor(&server).await;
     let state = supervisor.subscribe_to_conversation(&id).await;
     assert_eq!((state.phase(), &*state.queue), (ConversationPhase::Waiting, "sales"));
@@ -98,17 +95,10 @@ async fn long_wait_triggers_each_alarm_action_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn conversation_of_absent_visitor_closes_and_can_reopen() {
     let server = start_server_with_alarms().await;
-    let mut agent = TestConnection::connect_staff(
-        &server,
-        Transport::WebSocketProtobuf,
-        &server.agent_account(0),
-    )
-    .await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.set_timeout(ALARM_TIMEOUT);
-    agent.set_status(AgentStatus::Online).await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("One moment").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
     let is_unanswered_alarm = |e: &Event| is_alarm_event(e, AlarmKind::Unanswered);
@@ -124,8 +114,7 @@ async fn conversation_of_absent_visitor_closes_and_can_reopen() {
         })
         .await;
 
-    let (mut returned_visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    let mut returned_visitor = server.connect_with_token(Transport::Grpc, &token).await;
     assert_eq!(
         returned_visitor.subscribe_to_conversation(&id).await.phase(),
         ConversationPhase::Closed
@@ -139,12 +128,9 @@ async fn conversation_of_absent_visitor_closes_and_can_reopen() {
 #[tokio::test(flavor = "multi_thread")]
 async fn unaccepted_transfer_returns_to_the_old_queue() {
     let server = start_server_with_alarms().await;
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     agent.set_timeout(ALARM_TIMEOUT);
-    agent.set_status(AgentStatus::Online).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("About my order").await.conversation_id;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "About my order").await;
     agent.wait_for_offer_and_accept(&id).await;
     let transfer = TransferConversation {
         conversation_id: id.clone(),

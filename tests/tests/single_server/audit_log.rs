@@ -1,12 +1,10 @@
 //! Tests the audit log of supervisors' actions, which survives a restart and cannot be changed.
 
 use frontdesk_client::Transport;
-use frontdesk_tests::deadline::with_step_timeout;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::TestConnection;
 use serde_json::{Value, json};
 use std::os::unix::fs::PermissionsExt as _;
-use std::time::Duration;
 
 fn read_audit_log(server: &TestServer, arguments: &[&str]) -> Vec<Value> {
     let answer = server.run_ctl_json(&[&["audit"], arguments].concat());
@@ -30,10 +28,8 @@ fn action_names(entries: &[Value]) -> Vec<&str> {
 #[tokio::test(flavor = "multi_thread")]
 async fn watching_and_configuring_are_logged() {
     let mut server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut agent_connection =
-        TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let (_visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
+    let mut agent_connection = server.connect_online_agent(Transport::Grpc, 0).await;
     agent_connection.wait_for_offer_and_accept(&id).await;
     assert_eq!(
         read_audit_log_without_sign_ins(&server, &[]),
@@ -41,8 +37,7 @@ async fn watching_and_configuring_are_logged() {
         "an agent's own work must not be logged"
     );
 
-    let mut supervisor =
-        TestConnection::connect_supervisor(&server, Transport::WebSocketProtobuf).await;
+    let mut supervisor = server.connect_supervisor(Transport::WebSocketProtobuf).await;
     supervisor.subscribe_to_conversation(&id).await;
     supervisor.subscribe_to_conversation(&id).await;
     supervisor.wait_for_message("Hello").await;
@@ -79,8 +74,7 @@ async fn watching_and_configuring_are_logged() {
     let table = server.run_ctl(&["audit"]);
     assert!(table.contains("watch") && table.contains(&id) && table.contains(name), "{table}");
 
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
     assert_eq!(
         read_audit_log_without_sign_ins(&server, &[]),
         entries,
@@ -127,14 +121,9 @@ async fn wait_for_audit_entries(
     action: &str,
     minimum_count: usize,
 ) -> Vec<Value> {
-    with_step_timeout(format!("{minimum_count} audit entries of {action}"), async {
-        loop {
-            let entries = read_audit_log(server, &["--action", action]);
-            if entries.len() >= minimum_count {
-                return entries;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+    wait_until(format!("{minimum_count} audit entries of {action}"), || async {
+        let entries = read_audit_log(server, &["--action", action]);
+        (entries.len() >= minimum_count).then_some(entries)
     })
     .await
 }
@@ -144,8 +133,7 @@ async fn audit_log_is_exported_line_by_line() {
     let server = TestServer::start().await;
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let file = folder.path().join("audit.jsonl").display().to_string();
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     let supervisor = server.supervisor_account();
     let token = server.sign_in(&supervisor).await.token;
     // More entries than one page contains.
@@ -189,5 +177,5 @@ async fn unbinding_an_unbound_account_does_not_sign_out() {
         [Value::Null; 0],
         "a command without effect must not be logged"
     );
-    TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    server.connect_with_token(Transport::Grpc, &token).await;
 }

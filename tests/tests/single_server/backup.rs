@@ -1,27 +1,20 @@
 //! Restores a backup of a running server and continues all conversations.
 
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{
-    AddNote, AgentStatus, Attachment, RateConversation, SetTags, StartConversation,
-};
+use frontdesk_proto::v1::{AgentStatus, Attachment, RateConversation, SetTags, StartConversation};
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
+use frontdesk_tests::test_connection::{TestConnection, new_message, new_note, new_uuid};
 use serde_json::Value;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::Duration;
 
 const UPLOADED_FILE_CONTENT: &[u8] = b"an invoice";
 
 /// Runs `frontdesk ctl` without a server.
 fn run_ctl_offline(arguments: &[&str]) -> Output {
-    Command::new(program_paths::frontdesk_program_path())
-        .arg("ctl")
-        .args(arguments)
-        .output()
-        .expect("cannot run the program")
+    program_paths::run_frontdesk(&[&["ctl"], arguments].concat())
 }
 
 fn error_text(output: &Output) -> String {
@@ -45,26 +38,13 @@ async fn create_closed_conversation(
 ) -> String {
     let id = visitor.start_conversation("Hello 你好").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
-    let gateway = server.gateway_address();
-    let file = frontdesk_client::upload_attachment(
-        &gateway,
-        visitor_token,
-        &id,
-        "invoice.txt",
-        UPLOADED_FILE_CONTENT,
-    )
-    .await;
-    let file: Attachment = file.expect("cannot upload the file");
+    let answer =
+        server.caller(visitor_token).upload_file(&id, "invoice.txt", UPLOADED_FILE_CONTENT).await;
+    let file: Attachment = answer.expect_ok().parse_json_body();
     let mut message_with_file = new_message(&id, "see the file");
     message_with_file.attachment_ids = vec![file.id];
     visitor.request_or_panic(message_with_file).await;
-    let note = AddNote {
-        conversation_id: id.clone(),
-        client_msg_id: new_uuid(),
-        text: "looks fine".into(),
-        ..AddNote::default()
-    };
-    agent.request_or_panic(note).await;
+    agent.request_or_panic(new_note(&id, "looks fine")).await;
     agent
         .request_or_panic(SetTags { conversation_id: id.clone(), tags: vec!["billing".into()] })
         .await;
@@ -84,9 +64,8 @@ async fn backup_made_under_load_restores_all_conversations() {
     let document = "queues: [{ name: general }, { name: tax, slots_per_chat: 2 }]\n";
     server.replace_document(document);
     let visitor_token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &visitor_token).await;
-    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &visitor_token).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let closed_id =
         create_closed_conversation(&server, &mut visitor, &visitor_token, &mut agent).await;
     // No agent is available, so the backup also contains a waiting conversation.
@@ -162,36 +141,20 @@ async fn backup_made_under_load_restores_all_conversations() {
     let file = closed_transcript
         .iter()
         .find_map(|e| e["event"]["message"]["attachments"][0]["id"].as_str());
-    let path = format!("/v1/attachments/{}", file.expect("the transcript has no attachment"));
-    assert_eq!(
-        restored_server.http_client().get_with_token(&new_token, &path).await.expect_ok().body,
-        UPLOADED_FILE_CONTENT
-    );
+    let file = file.expect("the transcript has no attachment");
+    let download = restored_server.caller(&new_token).download_file(file).await;
+    assert_eq!(download.expect_ok().body, UPLOADED_FILE_CONTENT);
 
     // Uses the old token and the old cursor.
-    let (mut visitor, _) = TestConnection::connect_with_token(
-        &restored_server,
-        Transport::WebSocketProtobuf,
-        &visitor_token,
-    )
-    .await;
-    let mut agent = TestConnection::connect_with_token(
-        &restored_server,
-        Transport::Grpc,
-        &restored_server.sign_in(&server.agent_account(0)).await.token,
-    )
-    .await
-    .0;
+    let mut visitor =
+        restored_server.connect_with_token(Transport::WebSocketProtobuf, &visitor_token).await;
+    let mut agent = restored_server.connect_staff(Transport::Grpc, &server.agent_account(0)).await;
     agent.set_status(AgentStatus::Online).await;
     visitor.subscribe_to_conversation(&open_id).await;
     let reply = visitor.send_message(&open_id, "after the restore").await;
     assert!(reply.seq > sent_before_backup.seq);
     agent.wait_for_offer_and_accept(&open_id).await;
-    visitor
-        .wait_for_event("an agent gets the conversation", |e| {
-            matches!(e.body, Some(Body::Assigned(_)))
-        })
-        .await;
+    visitor.wait_for_event_type("assigned").await;
 }
 
 fn corrupt_file(path: &Path) {

@@ -27,13 +27,13 @@ async fn status_with_key(server: &TestServer, key: &str) -> http::StatusCode {
 
 async fn connect_bot(server: &TestServer, key: &str) -> (TestConnection, Token) {
     let token = sign_in_with_key(server, key).await.expect("the key was refused");
-    (TestConnection::connect_with_token(server, Transport::Grpc, &token.token).await.0, token)
+    (server.connect_with_token(Transport::Grpc, &token.token).await, token)
 }
 
 async fn is_token_refused(server: &TestServer, token: &str) -> bool {
     let path = format!("/v1/conversations/{}/transcript", new_uuid());
     let is_refused = server.http_client().get_with_token(token, &path).await.status == 401;
-    let mut connection = TestConnection::connect_without_hello(server, Transport::Grpc).await;
+    let mut connection = server.connect_without_hello(Transport::Grpc).await;
     let hello = Hello { token: token.to_owned(), ..Hello::default() };
     assert_eq!(connection.request_reply(Request::Hello(hello)).await.is_err(), is_refused);
     is_refused
@@ -47,8 +47,8 @@ async fn one_command_creates_a_bot_that_visitors_recognise() {
     assert!(token.scopes().eq([ApiKeyScope::Read, ApiKeyScope::Send]));
     bot.set_status(AgentStatus::Online).await;
 
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("Where is my parcel?").await.conversation_id;
+    let (mut visitor, id) =
+        server.start_chat(Transport::WebSocketJson, "Where is my parcel?").await;
     bot.wait_for_offer_and_accept(&id).await;
     bot.send_message(&id, "On its way").await;
     let author = visitor.wait_for_message("On its way").await.by.expect("there is no author");
@@ -98,8 +98,7 @@ async fn revocation_ends_one_key_and_leaves_the_others() {
     }
     for is_restarted in [false, true] {
         if is_restarted {
-            server.kill();
-            server.start_again().await;
+            server.kill_and_restart().await;
         }
         assert_eq!(sign_in_with_key(&server, &old_key).await, Err(KEY_REFUSED.to_owned()));
         assert_eq!(status_with_key(&server, &old_key).await, 401);

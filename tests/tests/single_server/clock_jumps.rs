@@ -2,18 +2,12 @@
 
 use frontdesk_client::Transport;
 use frontdesk_tests::fake_clock::FakeClock;
-use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::TestConnection;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The process reads the fake clock's file again after a second.
 const CLOCK_CHANGE_DELAY: Duration = Duration::from_millis(2_100);
-
-async fn start_conversation(server: &TestServer) -> (TestConnection, String) {
-    let mut visitor = TestConnection::connect_visitor(server, Transport::WebSocketProtobuf).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    (visitor, id)
-}
 
 /// Sends a message, which must get the right time.
 async fn check_message_time(sender: &mut TestConnection, conversation: &str) {
@@ -31,17 +25,15 @@ async fn check_message_time(sender: &mut TestConnection, conversation: &str) {
 async fn server_recovers_from_a_run_with_a_clock_that_was_ahead() {
     let clock = FakeClock::with_error(2);
     let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
-    let (_visitor, offered_id) = start_conversation(&server).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (_visitor, offered_id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer(&offered_id).await;
     server.kill();
     clock.set_error(0);
     server.start_again().await;
 
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
-    let (_visitor, new_id) = start_conversation(&server).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (_visitor, new_id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer_and_accept(&new_id).await;
     agent.wait_for_offer_and_accept(&offered_id).await;
     check_message_time(&mut agent, &offered_id).await;
@@ -54,11 +46,10 @@ async fn short_jump_of_the_clock_changes_nothing() {
     let server = options.expect_log_event("clock.system_time_ignored").start_server().await;
     clock.set_error(2);
     tokio::time::sleep(CLOCK_CHANGE_DELAY).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
     clock.set_error(0);
     tokio::time::sleep(CLOCK_CHANGE_DELAY).await;
-    let (_visitor, id) = start_conversation(&server).await;
+    let (_visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     check_message_time(&mut agent, &id).await;
 }

@@ -1,9 +1,8 @@
 //! Tests colleagues who join an agent's conversation: by invitation, by mention or for a warm
 //! transfer.
 
-use crate::wait_for_agent_load;
+use crate::{wait_for_agent_load, wait_for_agent_state};
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::transfer_conversation::Target;
@@ -34,18 +33,22 @@ struct ConversationGuestFixture {
 impl ConversationGuestFixture {
     async fn start(transport: Transport) -> Self {
         let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-        let mut visitor = TestConnection::connect_visitor(&server, transport).await;
-        let mut agent =
-            TestConnection::connect_staff(&server, transport, &server.agent_account(0)).await;
+        let mut visitor = server.connect_visitor(transport).await;
+        let mut agent = server.connect_staff(transport, &server.agent_account(0)).await;
         let token = server.sign_in(&server.agent_account(1)).await.token;
         let (mut colleague, welcome) =
-            TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+            server.connect_and_resume(Transport::Grpc, &token, Vec::new()).await;
         let colleague_id = welcome.participant.expect("Welcome names no participant").id;
         colleague.set_status(AgentStatus::Busy).await;
         agent.set_status(AgentStatus::Online).await;
         let conversation_id = visitor.start_conversation("Hello").await.conversation_id;
         agent.wait_for_offer_and_accept(&conversation_id).await;
         Self { server, visitor, agent, colleague, colleague_id, conversation_id }
+    }
+
+    /// Connects as Bea once more.
+    async fn reload_page(&self, transport: Transport) -> TestConnection {
+        self.server.connect_staff(transport, &self.server.agent_account(1)).await
     }
 
     fn invite_request(&self) -> InviteAgent {
@@ -73,12 +76,20 @@ impl ConversationGuestFixture {
     }
 }
 
-fn is_agent_joined_event(event: &Event) -> bool {
-    matches!(event.body, Some(Body::GuestJoined(_)))
+async fn wait_for_invitation(connection: &mut TestConnection) -> InvitationPush {
+    let select = |frame: &Frame| match frame {
+        Frame::Invitation(invitation) => Some(invitation.clone()),
+        _ => None,
+    };
+    connection.wait_for_push("the invitation", select).await
 }
 
-fn is_agent_left_event(event: &Event) -> bool {
-    matches!(event.body, Some(Body::GuestLeft(_)))
+async fn wait_for_mention(connection: &mut TestConnection) -> MentionPush {
+    let select = |frame: &Frame| match frame {
+        Frame::Mention(mention) => Some(mention.clone()),
+        _ => None,
+    };
+    connection.wait_for_push("the mention", select).await
 }
 
 async fn wait_until_listed(connection: &mut TestConnection, id: &str) {
@@ -91,24 +102,16 @@ async fn wait_until_listed(connection: &mut TestConnection, id: &str) {
     }
 }
 
-async fn expect_error_code(connection: &mut TestConnection, request: Request) -> ErrorCode {
-    connection.request_reply(request).await.expect_err("the request was not refused").code()
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invited_colleague_joins_speaks_and_leaves() {
     for transport in [Transport::WebSocketJson, Transport::WebSocketProtobuf] {
         let mut fixture = ConversationGuestFixture::start(transport).await;
         let id = fixture.conversation_id.clone();
-        let join = Request::Join(fixture.join_request());
-        assert_eq!(expect_error_code(&mut fixture.colleague, join).await, ErrorCode::NotFound);
+        let join = fixture.join_request();
+        assert_eq!(fixture.colleague.request_refusal(join).await, ErrorCode::NotFound);
         fixture.agent.request_or_panic(fixture.invite_request()).await;
         fixture.agent.request_or_panic(fixture.invite_request()).await;
-        let invitation = fixture.colleague.wait_for_push("the invitation", |frame| match frame {
-            Frame::Invitation(invitation) => Some(invitation.clone()),
-            _ => None,
-        });
-        let invitation = invitation.await;
+        let invitation = wait_for_invitation(&mut fixture.colleague).await;
         assert_eq!(
             (invitation.conversation_id.as_str(), invitation.note.as_str()),
             (&*id, "You know taxes.")
@@ -116,23 +119,13 @@ async fn an_invited_colleague_joins_speaks_and_leaves() {
         assert_eq!(invitation.preview, "Hello");
 
         // She reloads the page before she answers. The server must send the request again.
-        let token = fixture.server.sign_in(&fixture.server.agent_account(1)).await.token;
-        let repeated_invitation = async {
-            let (mut reloaded_page, _) =
-                TestConnection::connect_with_token(&fixture.server, transport, &token).await;
-            let invitation =
-                reloaded_page.wait_for_push("the repeated invitation", |frame| match frame {
-                    Frame::Invitation(invitation) => Some(invitation.clone()),
-                    _ => None,
-                });
-            invitation.await
-        };
-        let repeated_invitation = repeated_invitation.await;
+        let repeated_invitation =
+            wait_for_invitation(&mut fixture.reload_page(transport).await).await;
         assert_eq!(repeated_invitation, InvitationPush { is_repeat: true, ..invitation });
 
         let state = fixture.colleague.request_or_panic(fixture.join_request()).await;
         assert_eq!((state.phase(), state.guests.len()), (ConversationPhase::Assigned, 1));
-        fixture.visitor.wait_for_event("a second agent joins", is_agent_joined_event).await;
+        fixture.visitor.wait_for_event_type("guest_joined").await;
         fixture.colleague.send_message(&id, "I am here too.").await;
         fixture.visitor.wait_for_message("I am here too.").await;
         fixture.agent.wait_for_message("I am here too.").await;
@@ -151,10 +144,10 @@ async fn an_invited_colleague_joins_speaks_and_leaves() {
 
         fixture.colleague.request_or_panic(fixture.leave_request("")).await;
         fixture.colleague.request_or_panic(fixture.leave_request("")).await;
-        fixture.visitor.wait_for_event("the guest leaves", is_agent_left_event).await;
-        let late_message = Request::Send(new_message(&id, "One more thing"));
+        fixture.visitor.wait_for_event_type("guest_left").await;
+        let late_message = new_message(&id, "One more thing");
         assert_eq!(
-            expect_error_code(&mut fixture.colleague, late_message).await,
+            fixture.colleague.request_refusal(late_message).await,
             ErrorCode::PermissionDenied
         );
         fixture.visitor.send_message(&id, "Thanks, both!").await;
@@ -177,11 +170,11 @@ async fn dismissed_guest_receives_no_more_events() {
     fixture.colleague.request_or_panic(fixture.join_request()).await;
     let dismiss = fixture.leave_request(&fixture.colleague_id);
     fixture.agent.request_or_panic(dismiss).await;
-    fixture.colleague.wait_for_event("the guest is dismissed", is_agent_left_event).await;
+    fixture.colleague.wait_for_event_type("guest_left").await;
     fixture.visitor.send_message(&id, "Just between us").await;
     fixture.agent.wait_for_message("Just between us").await;
-    let join = Request::Join(fixture.join_request());
-    assert_eq!(expect_error_code(&mut fixture.colleague, join).await, ErrorCode::NotFound);
+    let join = fixture.join_request();
+    assert_eq!(fixture.colleague.request_refusal(join).await, ErrorCode::NotFound);
     let is_private_message = |frame: &Frame| match frame {
         Frame::Event(push) => push.event.as_ref().and_then(message_text) == Some("Just between us"),
         _ => false,
@@ -204,30 +197,19 @@ async fn mentioned_colleague_is_notified_and_may_read() {
     };
     let reply = fixture.agent.request_or_panic(note.clone()).await;
     assert!(fixture.agent.request_or_panic(note.clone()).await.duplicate);
-    let mention = fixture.colleague.wait_for_push("the mention", |frame| match frame {
-        Frame::Mention(mention) => Some(mention.clone()),
-        _ => None,
-    });
-    let mention = mention.await;
+    let mention = wait_for_mention(&mut fixture.colleague).await;
     assert_eq!((mention.seq, mention.text.as_str()), (reply.seq, "@Bea is this deductible?"));
-    let token = fixture.server.sign_in(&fixture.server.agent_account(1)).await.token;
-    let (mut reloaded_page, _) =
-        TestConnection::connect_with_token(&fixture.server, Transport::WebSocketJson, &token).await;
-    let repeated_mention =
-        reloaded_page.wait_for_push("the repeated mention", |frame| match frame {
-            Frame::Mention(mention) => Some(mention.clone()),
-            _ => None,
-        });
-    assert_eq!(repeated_mention.await, MentionPush { is_repeat: true, ..mention });
+    let mut reloaded_page = fixture.reload_page(Transport::WebSocketJson).await;
+    let repeated_mention = wait_for_mention(&mut reloaded_page).await;
+    assert_eq!(repeated_mention, MentionPush { is_repeat: true, ..mention });
     fixture.colleague.subscribe_to_conversation(&id).await;
     fixture.colleague.wait_for_message("Hello").await;
     fixture.colleague.request_or_panic(fixture.join_request()).await;
     // If the visitor had received the note, the visitor's `EventChecker` would panic here.
-    fixture.visitor.wait_for_event("the colleague joins", is_agent_joined_event).await;
+    fixture.visitor.wait_for_event_type("guest_joined").await;
     let note_to_unknown_agent =
         AddNote { mention_agent_ids: vec![new_uuid()], client_msg_id: new_uuid(), ..note };
-    let request = Request::AddNote(note_to_unknown_agent);
-    assert_eq!(expect_error_code(&mut fixture.agent, request).await, ErrorCode::NotFound);
+    assert_eq!(fixture.agent.request_refusal(note_to_unknown_agent).await, ErrorCode::NotFound);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -242,15 +224,12 @@ async fn warm_transfer_keeps_both_agents() {
     assert_eq!(offer.transfer_note, "over to you");
     let state = fixture.colleague.accept_offer(&offer).await;
     assert_eq!(state.guests.len(), 1, "Alex must stay as a guest");
-    fixture
-        .visitor
-        .wait_for_event("both agents are in the conversation", is_agent_joined_event)
-        .await;
+    fixture.visitor.wait_for_event_type("guest_joined").await;
     fixture.agent.send_message(&id, "This is Bea.").await;
     fixture.colleague.wait_for_message("This is Bea.").await;
     wait_for_agent_load(&mut fixture.agent, 0).await;
     fixture.agent.request_or_panic(fixture.leave_request("")).await;
-    fixture.visitor.wait_for_event("Alex leaves", is_agent_left_event).await;
+    fixture.visitor.wait_for_event_type("guest_left").await;
     fixture.colleague.send_message(&id, "Now, where were we?").await;
     fixture.visitor.wait_for_message("Now, where were we?").await;
 }
@@ -261,24 +240,15 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
     let id = fixture.conversation_id.clone();
     let skill_target =
         |level| Target::Skill(SkillTarget { skills: [("tax".to_owned(), level)].into() });
-    let transfer = Request::Transfer(fixture.transfer_request(skill_target(3), false));
-    assert_eq!(
-        expect_error_code(&mut fixture.agent, transfer).await,
-        ErrorCode::FailedPrecondition
-    );
+    let transfer = fixture.transfer_request(skill_target(3), false);
+    assert_eq!(fixture.agent.request_refusal(transfer).await, ErrorCode::FailedPrecondition);
     let configuration = format!(
         "queues:\n  - {{ name: general }}\nagents:\n  - {{ email: {}, name: Bea, capacity: 7, \
          skills: {{ tax: 4 }} }}\n",
         fixture.server.agent_account(1).email
     );
     fixture.server.replace_document(&configuration);
-    fixture
-        .colleague
-        .wait_for_push("the colleague's new settings", |frame| match frame {
-            Frame::AgentState(state) => (state.capacity == 7).then_some(()),
-            _ => None,
-        })
-        .await;
+    wait_for_agent_state(&mut fixture.colleague, "the new capacity", |s| s.capacity == 7).await;
     fixture.colleague.set_status(AgentStatus::Online).await;
     let team = fixture.agent.request_or_panic(ListTeam::default()).await;
     assert_eq!(
@@ -290,9 +260,9 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
         fixture.colleague.request_or_panic(ListTeam::default()).await.skills.is_empty(),
         "the list must not contain one's own skills"
     );
-    let unavailable_level = Request::Transfer(fixture.transfer_request(skill_target(5), false));
+    let unavailable_level = fixture.transfer_request(skill_target(5), false);
     assert_eq!(
-        expect_error_code(&mut fixture.agent, unavailable_level).await,
+        fixture.agent.request_refusal(unavailable_level).await,
         ErrorCode::FailedPrecondition
     );
     fixture.agent.request_or_panic(fixture.transfer_request(skill_target(4), false)).await;

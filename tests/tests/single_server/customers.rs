@@ -54,7 +54,7 @@ pub(crate) async fn connect_visitor(
     previous: &str,
 ) -> (TestConnection, String) {
     let token = request_token(server, jwt, previous).await.expect("the token was refused").token;
-    (TestConnection::connect_with_token(server, Transport::WebSocketJson, &token).await.0, token)
+    (server.connect_with_token(Transport::WebSocketJson, &token).await, token)
 }
 
 async fn list_conversation_ids(connection: &mut TestConnection) -> Vec<String> {
@@ -79,7 +79,7 @@ async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
     };
     let id = laptop.request_or_panic(start).await.conversation_id;
 
-    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let state = json!(agent.wait_for_offer_and_accept(&id).await);
     let (name, email) = ("Name of ada", "ada@shop.example");
     let signed =
@@ -116,8 +116,7 @@ async fn open_anonymous_chat_moves_to_the_customer_alone() {
     };
     assert!(!anonymous.unread_frames().any(is_leak), "the old connection still receives events");
 
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
     let transcript = format!("/v1/conversations/{id}/transcript");
     let response = server.http_client().get_with_token(&anonymous_token, &transcript).await;
     assert_eq!(response.status, 404);
@@ -144,8 +143,7 @@ async fn only_a_new_jwt_extends_a_customers_token() {
     let jwt = sign_claims(&secret, &json!({ "sub": "ada", "exp": exp }));
     let token = request_token(&server, &jwt, "").await.expect("the JWT was refused");
     assert_eq!(token.expires_at.map(|at| at.seconds), Some(exp));
-    let (mut ada, _) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &token.token).await;
+    let mut ada = server.connect_with_token(Transport::Grpc, &token.token).await;
     let (_, bob_token) = connect_visitor(&server, &customer_jwt(&secret, "bob"), "").await;
     for token in [String::new(), bob_token] {
         let refusal = ada.request_reply(Request::RefreshToken(RefreshToken { token })).await;

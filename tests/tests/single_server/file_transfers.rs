@@ -4,7 +4,6 @@ use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use futures::future::join_all;
 use http::{Request, StatusCode};
 use http_body_util::Full;
@@ -28,8 +27,7 @@ impl<'a> ChattingVisitor<'a> {
     async fn start_chat(server: &'a TestServer) -> Self {
         let token = server.request_visitor_token().await;
         let (id, token) = (token.subject.expect("the token has no subject").id, token.token);
-        let (mut connection, _) =
-            TestConnection::connect_with_token(server, Transport::WebSocketJson, &token).await;
+        let mut connection = server.connect_with_token(Transport::WebSocketJson, &token).await;
         let conversation = connection.start_conversation("I have a file").await.conversation_id;
         Self { server, id, token, conversation }
     }

@@ -1,14 +1,10 @@
 //! Tests files, transcripts and the gateway's static pages over HTTP.
 
-use bytes::Bytes;
 use frontdesk_client::{Transport, UploadError};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{AgentStatus, Attachment};
-use frontdesk_tests::http_client::{TestHttpClient, TestHttpResponse};
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, new_message};
-use http::Method;
-use http::header::CONTENT_TYPE;
+use frontdesk_tests::test_connection::new_message;
 use serde_json::Value;
 
 /// The smallest valid picture: a PNG with one pixel.
@@ -19,25 +15,11 @@ const PNG_PIXEL: &[u8] = &[
     b'D', 0xae, 0x42, 0x60, 0x82,
 ];
 
-async fn upload_attachment(
-    http: TestHttpClient,
-    token: &str,
-    id: &str,
-    file_name: &str,
-    bytes: &'static [u8],
-) -> TestHttpResponse {
-    let path = format!("/v1/conversations/{id}/attachments");
-    let request =
-        http.build_request_with_token(token, Method::POST, &path).header("x-file-name", file_name);
-    http.send_request(request.header(CONTENT_TYPE, "image/png"), Bytes::from_static(bytes)).await
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn client_library_uploads_files() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let id = visitor.start_conversation("I have a file").await.conversation_id;
     let source = "127.0.7.1".parse().expect("invalid address");
     let gateway = server.gateway_address().with_source_ip(source);
@@ -45,11 +27,7 @@ async fn client_library_uploads_files() {
         frontdesk_client::upload_attachment(&gateway, &token, &id, "wörds.txt", b"in plain").await;
     let file = file.expect("cannot upload the file");
     assert_eq!((file.name.as_str(), file.media_type.as_str()), ("wörds.txt", "text/plain"));
-    let path = format!("/v1/attachments/{}", file.id);
-    assert_eq!(
-        server.http_client().get_with_token(&token, &path).await.expect_ok().body,
-        &b"in plain"[..]
-    );
+    assert_eq!(server.caller(&token).download_file(&file.id).await.expect_ok().body, "in plain");
 
     let stranger = server.request_visitor_token().await.token;
     let refused =
@@ -61,17 +39,14 @@ async fn client_library_uploads_files() {
 async fn agent_receives_file_from_visitor() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("I have a picture").await.conversation_id;
     let agent_token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &agent_token).await;
+    let mut agent = server.connect_with_token(Transport::Grpc, &agent_token).await;
     agent.set_status(AgentStatus::Online).await;
     agent.wait_for_offer_and_accept(&id).await;
 
-    let answer =
-        upload_attachment(server.http_client(), &token, &id, "pixel%20%C3%A9.png", PNG_PIXEL).await;
+    let answer = server.caller(&token).upload_file(&id, "pixel%20%C3%A9.png", PNG_PIXEL).await;
     let file: Attachment = answer.expect_ok().parse_json_body();
     assert_eq!(file.name, "pixel é.png");
     assert_eq!((file.media_type.as_str(), file.size as usize), ("image/png", PNG_PIXEL.len()));
@@ -97,8 +72,7 @@ async fn agent_receives_file_from_visitor() {
     let stranger = server.request_visitor_token().await.token;
     assert_eq!(server.http_client().get_with_token(&stranger, &path).await.status, 404);
     assert_eq!(server.http_client().get(&path).await.status, 401);
-    let foreign_upload =
-        upload_attachment(server.http_client(), &stranger, &id, "x.png", PNG_PIXEL).await;
+    let foreign_upload = server.caller(&stranger).upload_file(&id, "x.png", PNG_PIXEL).await;
     assert_eq!(foreign_upload.status, 404);
 }
 
@@ -106,8 +80,7 @@ async fn agent_receives_file_from_visitor() {
 async fn transcript_is_available_as_json_and_text() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("Ein erstes Wort — 你好").await.conversation_id;
     visitor.send_message(&id, "line one\nline two").await;
     let path = |format| format!("/v1/conversations/{id}/transcript?format={format}");
@@ -129,7 +102,7 @@ async fn gateway_serves_health_api_description_and_pages() {
     let http = server.http_client();
     assert_eq!(http.get("/livez").await.status, 200);
     assert_eq!(http.get("/readyz").await.status, 200);
-    let visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let visitor = server.connect_visitor(Transport::WebSocketJson).await;
     assert_eq!(http.get("/metrics").await.status, 404, "clients must not read metrics");
     let metrics = server.operator_http_client().get("/metrics").await.expect_ok().body_text();
     assert!(metrics.lines().any(|l| l.starts_with("frontdesk_")), "{metrics}");

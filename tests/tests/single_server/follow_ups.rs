@@ -70,8 +70,7 @@ async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
     let secret = link_end.split(['&', '"']).next().unwrap_or_default().to_owned();
     let opened = server.stranger().call(OpenConversationLinkRequest { secret }).await;
     let token = opened.token.expect("the answer has no token").token;
-    let (mut reader, _) =
-        TestConnection::connect_with_token(server, Transport::WebSocketJson, &token).await;
+    let mut reader = server.connect_with_token(Transport::WebSocketJson, &token).await;
     reader.subscribe_to_conversation(&opened.conversation_id).await;
     reader
 }
@@ -80,13 +79,12 @@ async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
 async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     let clock = FakeClock::with_error(0);
     let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let before_rule = start_chat_with_address(&mut visitor, "early@customer.example").await;
     visitor.close_conversation(&before_rule).await;
     server.apply_document(RATE_US_TOMORROW);
     let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     agent.close_conversation(&id).await;
     server.kill();
@@ -118,7 +116,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     let fields = format!("url: '{}', only_from_rules: true", receiver.url());
     add_webhook(&server, "crm", &fields);
     server.apply_document(RETURNING_CUSTOMERS);
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let mut ids = Vec::new();
     for _ in 0..2 {
         let id = visitor.start_conversation("Hello").await.conversation_id;
@@ -139,8 +137,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     assert!(fired.closed_at.is_some() && receiver.accepted_events(&ids[0]).is_empty());
 
     let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     visitor.send_message(&id, "My lamp flickers").await;
     let (conversation_id, name) = (id.clone(), "your turn".to_owned());

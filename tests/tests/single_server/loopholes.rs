@@ -1,8 +1,7 @@
 //! Tests that clients cannot get around a limit or a permission by an indirect request.
 
-use frontdesk_client::{Transport, TypedRequest};
+use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
     AddNote, AgentStatus, Cursor, ErrorCode, ListConversations, ProvideContact, ReopenConversation,
@@ -10,23 +9,18 @@ use frontdesk_proto::v1::{
 };
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::{TestConnection, new_note};
 use serde_json::json;
 
 const TRANSPORT: Transport = Transport::WebSocketJson;
 const QUEUES: &str = "calendars: [{ name: never, zone: UTC, holidays: { 2099-01-01: ['09:00-10:00'] } }]\n\
                       queues: [{ name: general }, { name: closed, hours: never }]\n";
 
-async fn refusal_code(connection: &mut TestConnection, request: impl TypedRequest) -> ErrorCode {
-    let reply = connection.request_reply(request.into_request()).await;
-    reply.expect_err("the request was accepted").code()
-}
-
 /// Starts a chat that ends at once with a request for contact details.
 async fn start_unserved_chat(visitor: &mut TestConnection) -> String {
     let start = StartConversation { queue: "closed".into(), ..Default::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
-    visitor.wait_for_event("the end", |event| matches!(event.body, Some(Body::Closed(_)))).await;
+    visitor.wait_for_event_type("closed").await;
     id
 }
 
@@ -38,13 +32,13 @@ fn contact_details(conversation: &str) -> ProvideContact {
 async fn contact_details_do_not_open_a_sixth_chat() {
     let server = TestServer::start().await;
     server.replace_document(QUEUES);
-    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let mut visitor = server.connect_visitor(TRANSPORT).await;
     let closed = start_unserved_chat(&mut visitor).await;
     let mut open = String::new();
     for _ in 0..5 {
         open = visitor.start_conversation("Hello").await.conversation_id;
     }
-    let refusal = refusal_code(&mut visitor, contact_details(&closed)).await;
+    let refusal = visitor.request_refusal(contact_details(&closed)).await;
     assert_eq!(refusal, ErrorCode::FailedPrecondition);
     visitor.request_or_panic(contact_details(&open)).await;
     visitor.close_conversation(&open).await;
@@ -55,7 +49,7 @@ async fn contact_details_do_not_open_a_sixth_chat() {
 async fn anonymous_visitor_cannot_reopen_on_a_site_for_customers() {
     let server = TestServer::start().await;
     server.replace_document(QUEUES);
-    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let mut visitor = server.connect_visitor(TRANSPORT).await;
     let id = start_unserved_chat(&mut visitor).await;
     server.replace_document(&format!("{QUEUES}identity: {{ allow_anonymous: false }}"));
     let body = json!({ "siteKey": server.ready_message().site_key });
@@ -64,9 +58,9 @@ async fn anonymous_visitor_cannot_reopen_on_a_site_for_customers() {
         (!response.status.is_success()).then_some(())
     })
     .await;
-    assert_eq!(refusal_code(&mut visitor, contact_details(&id)).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_refusal(contact_details(&id)).await, ErrorCode::PermissionDenied);
     let reopen = ReopenConversation { conversation_id: id };
-    assert_eq!(refusal_code(&mut visitor, reopen).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_refusal(reopen).await, ErrorCode::PermissionDenied);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -77,16 +71,16 @@ async fn large_attributes_do_not_end_the_connection_that_lists_them() {
     let agent =
         format!("{{ email: {}, name: Ann, capacity: 100, queues: [general] }}", account.email);
     server.replace_document(&format!("{QUEUES}agents: [{agent}]"));
-    let mut agent = TestConnection::connect_staff(&server, Transport::Grpc, &account).await;
+    let mut agent = server.connect_staff(Transport::Grpc, &account).await;
     agent.set_status(AgentStatus::Online).await;
     for _ in 0..CHAT_COUNT {
         // JSON needs six bytes for each of these characters.
         let attributes = (0..8).map(|n| (format!("k{n}"), "\u{1}".repeat(1_020))).collect();
-        let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+        let mut visitor = server.connect_visitor(TRANSPORT).await;
         let chat = visitor.start_conversation_with_attributes("Hello", attributes).await;
         agent.wait_for_offer_and_accept(&chat.conversation_id).await;
     }
-    let mut console = TestConnection::connect_staff(&server, TRANSPORT, &account).await;
+    let mut console = server.connect_staff(TRANSPORT, &account).await;
     let listed = console.request_or_panic(ListConversations::default()).await.conversations;
     assert_eq!((listed.len(), listed[0].attributes.len()), (CHAT_COUNT, 8));
 }
@@ -94,19 +88,12 @@ async fn large_attributes_do_not_end_the_connection_that_lists_them() {
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_mentions_nobody_before_accepting_the_offer() {
     let server = TestServer::start().await;
-    let mut agent =
-        TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(0)).await;
+    let mut agent = server.connect_staff(TRANSPORT, &server.agent_account(0)).await;
     let own_id = agent.set_status(AgentStatus::Online).await.agent.expect("no agent").id;
-    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let (_visitor, id) = server.start_chat(TRANSPORT, "Hello").await;
     let offer = agent.wait_for_offer(&id).await;
-    let note = AddNote {
-        conversation_id: id,
-        client_msg_id: new_uuid(),
-        text: "Mine".into(),
-        mention_agent_ids: vec![own_id],
-    };
-    assert_eq!(refusal_code(&mut agent, note.clone()).await, ErrorCode::PermissionDenied);
+    let note = AddNote { mention_agent_ids: vec![own_id], ..new_note(&id, "Mine") };
+    assert_eq!(agent.request_refusal(note.clone()).await, ErrorCode::PermissionDenied);
     agent.accept_offer(&offer).await;
     agent.request_or_panic(note).await;
 }
@@ -114,9 +101,8 @@ async fn agent_mentions_nobody_before_accepting_the_offer() {
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_subscriber_receives_no_hints() {
     let server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut stranger = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let (mut visitor, id) = server.start_chat(TRANSPORT, "Hello").await;
+    let mut stranger = server.connect_visitor(TRANSPORT).await;
     let cursor = Some(Cursor { conversation_id: id.clone(), ..Cursor::default() });
     for round in 0..20 {
         let mut requests = Vec::new();

@@ -46,8 +46,9 @@ mod visitor_facts;
 mod webhooks;
 mod whole_conversation;
 
+use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentState, OfferRemovedPush, QueuePosition};
+use frontdesk_proto::v1::{AgentState, OfferRemovedPush, QueuePosition, QueuedReason};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 
@@ -71,14 +72,34 @@ async fn wait_for_queue_position(
         .await
 }
 
+/// Waits until the conversation enters a queue for this reason. Returns the queue.
+async fn wait_until_queued(connection: &mut TestConnection, reason: QueuedReason) -> String {
+    let select_queue = |frame: &Frame| match frame {
+        Frame::Event(push) => match push.event.as_ref()?.body.as_ref()? {
+            Body::Queued(queued) if queued.reason() == reason => Some(queued.queue.clone()),
+            _ => None,
+        },
+        _ => None,
+    };
+    connection.wait_for_push(&format!("a queue because of {reason:?}"), select_queue).await
+}
+
+async fn wait_for_agent_state(
+    connection: &mut TestConnection,
+    description: &str,
+    is_wanted: impl Fn(&AgentState) -> bool,
+) -> AgentState {
+    let select_state = |frame: &Frame| match frame {
+        Frame::AgentState(state) if is_wanted(state) => Some(state.clone()),
+        _ => None,
+    };
+    connection.wait_for_push(description, select_state).await
+}
+
 /// Waits until the agent has this load.
 async fn wait_for_agent_load(connection: &mut TestConnection, load: u32) -> AgentState {
-    connection
-        .wait_for_push(&format!("the agent's load is {load}"), |frame| match frame {
-            Frame::AgentState(state) if state.used_slots == load => Some(state.clone()),
-            _ => None,
-        })
-        .await
+    let description = format!("the agent's load is {load}");
+    wait_for_agent_state(connection, &description, |state| state.used_slots == load).await
 }
 
 /// Waits until an offer of this conversation has ended.

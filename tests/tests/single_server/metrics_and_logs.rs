@@ -3,58 +3,51 @@
 
 use bytes::Bytes;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::AddNote;
 use frontdesk_telemetry::metric_catalog::{self, MetricKind};
-use frontdesk_tests::http_client::TestHttpClient;
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::log_warnings;
-use frontdesk_tests::program_paths;
+use frontdesk_tests::process::expect_success;
+use frontdesk_tests::program_paths::run_frontdesk;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_note;
 use http::Method;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::net::{SocketAddr, TcpListener};
-use std::process::Command;
 
 const ADMIN_TOKEN: &str = "an-admin-token-of-a-test";
 /// Texts and names that appear only in this test's conversation.
 const PERSONAL_TEXTS: [&str; 4] =
     ["Quokka-in-a-message", "Quokka-in-a-note", "Quokka-in-a-plan", "Quokka-x"];
 
-struct MonitoredServer {
-    server: TestServer,
-    health_address: SocketAddr,
+async fn start_monitored_server() -> TestServer {
+    let options = ServerOptions::default()
+        .with_setting("log.level", "trace")
+        .with_setting("telemetry.admin_token", ADMIN_TOKEN)
+        // Raft logs its election at the start; the default level hides that.
+        .expect_log_event(" WARN openraft::");
+    options.start_server().await
 }
 
-impl MonitoredServer {
-    async fn start(log_level: &str) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("cannot bind a free port");
-        let health_address = listener.local_addr().expect("cannot read the listener's address");
-        drop(listener);
-        let options = ServerOptions::default()
-            .with_setting("log.level", log_level)
-            .with_setting("cluster.health_listen", health_address)
-            .with_setting("telemetry.admin_token", ADMIN_TOKEN)
-            // Raft logs its election at the start; the default level hides that.
-            .expect_log_event(" WARN openraft::");
-        Self { server: options.start_server().await, health_address }
-    }
+fn health_address(server: &TestServer) -> String {
+    server.ready_message().health.expect("the server has no health address").to_string()
+}
 
-    fn operator_http_client(&self) -> TestHttpClient {
-        TestHttpClient::new(self.health_address)
-    }
+/// Runs `frontdesk ctl` for the server's health address, which must succeed.
+fn run_admin_ctl(server: &TestServer, arguments: &[&str]) -> String {
+    let access = ["--health-address", &health_address(server), "--admin-token", ADMIN_TOKEN];
+    expect_success(run_frontdesk(&[&["ctl"], arguments, &access].concat()))
+}
 
-    /// Whether the log so far contains this text.
-    fn has_logged(&self, text: &str) -> bool {
-        self.server.process().output_lines().iter().any(|line| line.contains(text))
-    }
+async fn get_admin_page(server: &TestServer, path: &str) -> TestHttpResponse {
+    server.operator_http_client().get_with_token(ADMIN_TOKEN, path).await
 }
 
 /// Runs a conversation between a visitor and an agent, with a note.
 async fn run_conversation(server: &TestServer) -> String {
     let transport = Transport::WebSocketJson;
-    let mut visitor = TestConnection::connect_visitor(server, transport).await;
-    let mut agent = TestConnection::connect_online_agent(server, transport, 0).await;
+    let mut visitor = server.connect_visitor(transport).await;
+    let mut agent = server.connect_online_agent(transport, 0).await;
     let attributes = BTreeMap::from([("plan".to_owned(), PERSONAL_TEXTS[2].to_owned())]);
     let id = visitor
         .start_conversation_with_attributes(PERSONAL_TEXTS[0], attributes)
@@ -63,13 +56,7 @@ async fn run_conversation(server: &TestServer) -> String {
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, PERSONAL_TEXTS[0]).await;
     visitor.wait_for_message(PERSONAL_TEXTS[0]).await;
-    let note = AddNote {
-        conversation_id: id.clone(),
-        client_msg_id: new_uuid(),
-        text: PERSONAL_TEXTS[1].into(),
-        ..AddNote::default()
-    };
-    agent.request_or_panic(note).await;
+    agent.request_or_panic(new_note(&id, PERSONAL_TEXTS[1])).await;
     id
 }
 
@@ -92,21 +79,21 @@ fn unexpected_warnings_are_detected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn telemetry_is_complete_and_contains_no_personal_data() {
-    let monitored = MonitoredServer::start("trace").await;
-    let id = run_conversation(&monitored.server).await;
+    let server = start_monitored_server().await;
+    let id = run_conversation(&server).await;
     let wrong_credentials =
         json!({ "site": "demo", "email": "quokka-x@example.org", "password": PERSONAL_TEXTS[3] });
-    monitored.server.http_client().post_json("/v1/auth:signIn", &wrong_credentials).await;
+    server.http_client().post_json("/v1/auth:signIn", &wrong_credentials).await;
 
-    let page = monitored.operator_http_client().get("/metrics").await.expect_ok().body_text();
+    let page = server.operator_http_client().get("/metrics").await.expect_ok().body_text();
     check_series_are_in_catalog(&page);
-    check_admin_token_is_required(&monitored).await;
-    check_debug_pages(&monitored, &id).await;
-    check_browser_access_is_read_only(&monitored).await;
-    check_ctl_shows_debug_pages(&monitored);
-    check_log_level_changes_and_reverts(&monitored).await;
+    check_admin_token_is_required(&server).await;
+    check_debug_pages(&server, &id).await;
+    check_browser_access_is_read_only(&server).await;
+    check_ctl_shows_debug_pages(&server);
+    check_log_level_changes_and_reverts(&server).await;
     // The check above has waited for later lines, so the log of the conversation is complete.
-    check_log_has_no_personal_data(&monitored);
+    check_log_has_no_personal_data(&server);
 }
 
 fn check_series_are_in_catalog(page: &str) {
@@ -147,9 +134,9 @@ fn check_series_are_in_catalog(page: &str) {
     }
 }
 
-fn check_log_has_no_personal_data(monitored: &MonitoredServer) {
-    let process = monitored.server.process();
-    let (lines, staff) = (process.output_lines(), monitored.server.ready_message().agents.clone());
+fn check_log_has_no_personal_data(server: &TestServer) {
+    let process = server.process();
+    let (lines, staff) = (process.output_lines(), server.ready_message().agents.clone());
     let log_lines: Vec<_> = lines.iter().filter(|line| line.starts_with("err ")).collect();
     let mut personal_texts: Vec<String> =
         PERSONAL_TEXTS.iter().map(|text| text.to_string()).collect();
@@ -177,8 +164,8 @@ fn check_log_has_no_personal_data(monitored: &MonitoredServer) {
     );
 }
 
-async fn check_admin_token_is_required(monitored: &MonitoredServer) {
-    let http = monitored.operator_http_client();
+async fn check_admin_token_is_required(server: &TestServer) {
+    let http = server.operator_http_client();
     for path in ["/admin/log", "/debug", "/debug/mailboxes", "/debug/slow-commits", "/debug/tasks"]
     {
         assert_eq!(http.get(path).await.status, 401, "{path}");
@@ -187,21 +174,16 @@ async fn check_admin_token_is_required(monitored: &MonitoredServer) {
         http.get_with_token(ADMIN_TOKEN, path).await.expect_ok();
         // The address for clients does not serve these pages.
         assert_eq!(
-            monitored.server.http_client().get_with_token(ADMIN_TOKEN, path).await.status,
+            server.http_client().get_with_token(ADMIN_TOKEN, path).await.status,
             404,
             "{path}"
         );
     }
 }
 
-async fn check_debug_pages(monitored: &MonitoredServer, conversation_id: &str) {
+async fn check_debug_pages(server: &TestServer, conversation_id: &str) {
     let read_page = async |name: &str| -> Value {
-        monitored
-            .operator_http_client()
-            .get_with_token(ADMIN_TOKEN, &format!("/debug{name}"))
-            .await
-            .expect_ok()
-            .parse_json_body()
+        get_admin_page(server, &format!("/debug{name}")).await.expect_ok().parse_json_body()
     };
     let page_names = [
         "bus",
@@ -230,7 +212,7 @@ async fn check_debug_pages(monitored: &MonitoredServer, conversation_id: &str) {
     let mut commits = slow.as_array().expect("not a JSON list").iter();
     assert!(commits.any(|commit| commit["conversation"] == conversation_id), "{slow}");
     check_task_names(&read_page("/tasks").await);
-    frontdesk_tests::deadline::wait_until("no client is connected", || async {
+    wait_until("no client is connected", || async {
         (read_page("/connections").await == json!([])).then_some(())
     })
     .await;
@@ -243,17 +225,10 @@ async fn check_debug_pages(monitored: &MonitoredServer, conversation_id: &str) {
         "{bus}"
     );
     assert!(read_page("/threads").await.as_array().expect("not a JSON list").len() > 5);
-    let text = monitored
-        .operator_http_client()
-        .get_with_token(ADMIN_TOKEN, "/debug/slow-commits?format=text")
-        .await
-        .expect_ok()
-        .body_text();
+    let text =
+        get_admin_page(server, "/debug/slow-commits?format=text").await.expect_ok().body_text();
     assert!(text.starts_with("conversation\tshard\tcommit_micros"), "{text}");
-    assert_eq!(
-        monitored.operator_http_client().get_with_token(ADMIN_TOKEN, "/debug/nothing").await.status,
-        404
-    );
+    assert_eq!(get_admin_page(server, "/debug/nothing").await.status, 404);
 }
 
 fn check_task_names(tasks: &Value) {
@@ -273,10 +248,10 @@ fn check_task_names(tasks: &Value) {
 }
 
 /// Uses the pages like a browser: with the token as the password, HTML answers and no changes.
-async fn check_browser_access_is_read_only(monitored: &MonitoredServer) {
+async fn check_browser_access_is_read_only(server: &TestServer) {
     use base64::Engine as _;
     let credentials = base64::engine::general_purpose::STANDARD.encode(format!("me:{ADMIN_TOKEN}"));
-    let (http, authorization) = (monitored.operator_http_client(), format!("Basic {credentials}"));
+    let (http, authorization) = (server.operator_http_client(), format!("Basic {credentials}"));
     let new_request = |method: Method, path: &str| {
         let request =
             http.build_request(method, path).header("authorization", authorization.as_str());
@@ -311,32 +286,14 @@ async fn check_browser_access_is_read_only(monitored: &MonitoredServer) {
     assert_eq!(refused_change.status, 401);
 }
 
-fn check_ctl_shows_debug_pages(monitored: &MonitoredServer) {
-    let health_address = monitored.health_address.to_string();
-    let run_ctl = |arguments: &[&str]| {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
-        command.arg("ctl").args(arguments).args([
-            "--health-address",
-            &health_address,
-            "--admin-token",
-            ADMIN_TOKEN,
-        ]);
-        let output = command.output().expect("cannot run the program");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stdout).expect("the output is not UTF-8")
-    };
+fn check_ctl_shows_debug_pages(server: &TestServer) {
+    let health_address = health_address(server);
+    let run_ctl = |arguments: &[&str]| run_admin_ctl(server, arguments);
     assert!(run_ctl(&["debug"]).contains("\ntasks\n"));
     let table = run_ctl(&["debug", "tasks"]);
     assert!(table.starts_with("NAME ") && table.contains("\nsessions.shard "), "{table}");
-    let raft_pages: Value = serde_json::from_str(&run_ctl(&[
-        "-o",
-        "json",
-        "debug",
-        "raft",
-        "--health-address",
-        &health_address,
-    ]))
-    .expect("the output is not JSON");
+    let raft_pages = run_ctl(&["-o", "json", "debug", "raft", "--health-address", &health_address]);
+    let raft_pages: Value = serde_json::from_str(&raft_pages).expect("the output is not JSON");
     assert_eq!(raft_pages.as_array().map(Vec::len), Some(2));
     assert_eq!(
         (&raft_pages[1]["process"], &raft_pages[1]["rows"][0]["is_leader"]),
@@ -344,44 +301,26 @@ fn check_ctl_shows_debug_pages(monitored: &MonitoredServer) {
     );
 }
 
-async fn check_log_level_changes_and_reverts(monitored: &MonitoredServer) {
+async fn check_log_level_changes_and_reverts(server: &TestServer) {
     let run_ctl = |arguments: &[&str]| {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
-        command.args([
-            "ctl",
-            "--output",
-            "json",
-            "log-level",
-            "--health-address",
-            &monitored.health_address.to_string(),
-        ]);
-        command.args(["--admin-token", ADMIN_TOKEN]).args(arguments);
-        let output = command.output().expect("cannot run the program");
-        let error_text = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(output.status.success(), "{error_text}");
-        serde_json::from_slice::<Value>(&output.stdout).expect("the output is not JSON")
+        let output = run_admin_ctl(server, &[&["-o", "json", "log-level"], arguments].concat());
+        serde_json::from_str::<Value>(&output).expect("the output is not JSON")
     };
     let changed_level = run_ctl(&["warn", "--duration", "2s"]);
     assert_eq!(
         (&changed_level["level"], &changed_level["configured"]),
         (&json!("warn"), &json!("trace"))
     );
-    frontdesk_tests::deadline::wait_until(
-        "the log level returns to the configured one",
-        || async {
-            let level: Value = monitored
-                .operator_http_client()
-                .get_with_token(ADMIN_TOKEN, "/admin/log")
-                .await
-                .parse_json_body();
-            (level["level"] == "trace").then_some(())
-        },
-    )
+    wait_until("the log level returns to the configured one", || async {
+        let level: Value = get_admin_page(server, "/admin/log").await.parse_json_body();
+        (level["level"] == "trace").then_some(())
+    })
     .await;
     assert_eq!(run_ctl(&["info", "--duration", "1h"])["level"], "info");
     assert_eq!(run_ctl(&["default"])["level"], "trace");
-    frontdesk_tests::deadline::wait_until("the change is in the log", || async {
-        monitored.has_logged("log level changed temporarily").then_some(())
+    wait_until("the change is in the log", || async {
+        let lines = server.process().output_lines();
+        lines.into_iter().find(|line| line.contains("log level changed temporarily"))
     })
     .await;
 }

@@ -6,6 +6,5 @@ use frontdesk_tests::server::TestServer;
 #[tokio::test(flavor = "multi_thread")]
 async fn limit_holds_for_parallel_starts_and_reopenings() {
     let server = TestServer::start().await;
-    let token = server.request_visitor_token().await.token;
-    check_open_conversation_limit(&[server.gateway_address()], &token).await;
+    check_open_conversation_limit(std::slice::from_ref(&*server)).await;
 }

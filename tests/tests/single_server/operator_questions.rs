@@ -1,26 +1,23 @@
 //! Tests `frontdesk ctl top` and `frontdesk ctl conversation show`.
 
 use frontdesk_client::Transport;
+use frontdesk_tests::process::free_addresses;
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::ServerOptions;
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_uuid;
 use serde_json::{Value, json};
-use std::net::TcpListener;
-use std::process::{Command, Output};
+use std::process::Output;
 
 const ADMIN_TOKEN: &str = "an-admin-token-of-a-test";
 
 fn run_ctl(health_address: &str, arguments: &[&str]) -> Output {
-    let mut command = Command::new(program_paths::frontdesk_program_path());
-    command.arg("ctl").args(arguments);
-    command.args(["--health-address", health_address, "--admin-token", ADMIN_TOKEN]);
-    command.output().expect("cannot run the program")
+    let access = ["--health-address", health_address, "--admin-token", ADMIN_TOKEN];
+    program_paths::run_frontdesk(&[&["ctl"], arguments, &access].concat())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ctl_finds_the_busiest_chat_and_shows_what_it_waits_for() {
-    let free_port = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-    let health_address = free_port.expect("cannot bind a free port").to_string();
+    let health_address = free_addresses(1).remove(0);
     let options = ServerOptions::default()
         .with_setting("cluster.health_listen", &health_address)
         .with_setting("telemetry.admin_token", ADMIN_TOKEN);
@@ -29,8 +26,7 @@ async fn ctl_finds_the_busiest_chat_and_shows_what_it_waits_for() {
         let output = run_ctl(&health_address, &[&["-o", "json"], arguments].concat());
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
     };
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let quiet_chat = visitor.start_conversation("Hello").await.conversation_id;
+    let (mut visitor, quiet_chat) = server.start_chat(Transport::WebSocketJson, "Hello").await;
     let busy_chat = visitor.start_conversation("Hello").await.conversation_id;
     for chat in [&quiet_chat, &busy_chat, &busy_chat, &busy_chat] {
         visitor.send_message(chat, "Anybody there?").await;

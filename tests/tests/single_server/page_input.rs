@@ -6,8 +6,6 @@ use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{AgentStatus, StartConversation, TransferConversation};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
-use http::Method;
 
 const TRANSPORT: Transport = Transport::WebSocketJson;
 
@@ -16,7 +14,7 @@ async fn chat_starts_despite_mistakes_and_stores_no_secret_of_the_address() {
     let options = ServerOptions::default().expect_log_event("gateway.page_input_corrected");
     let server = options.start_server().await;
     server.replace_document("page_parameters: [sku]\nqueues: [{ name: general }]\n");
-    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
+    let mut visitor = server.connect_visitor(TRANSPORT).await;
     let start = StartConversation {
         queue: "sales".into(),
         attributes: [("cart".to_owned(), "x".repeat(1_100))].into(),
@@ -50,15 +48,12 @@ async fn site_restricts_kinds_of_files_and_the_refusal_names_them() {
     let document = "file_extensions: [PDF, heic]\nqueues: [{ name: general }]\n";
     server.replace_document(document);
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, welcome) =
-        TestConnection::connect_with_token(&server, TRANSPORT, &token).await;
+    let (mut visitor, welcome) = server.connect_and_resume(TRANSPORT, &token, Vec::new()).await;
     assert_eq!(welcome.file_extensions, ["pdf", "heic"]);
     let id = visitor.start_conversation("Look").await.conversation_id;
-    let (http, path) = (server.http_client(), format!("/v1/conversations/{id}/attachments"));
     for (name, status) in [("photo.HEIC", 201), ("bill.pdf.exe", 415), ("pdf", 415)] {
-        let request = http.build_request_with_token(&token, Method::POST, &path);
         let bytes = b"\0\0\0\x18ftypheic\0\0\0\0mif1heic".as_slice();
-        let answer = http.send_request(request.header("x-file-name", name), bytes.into()).await;
+        let answer = server.caller(&token).upload_file(&id, name, bytes).await;
         assert_eq!(answer.status, status, "{name}");
         assert_eq!(answer.body_text().contains("pdf, heic"), status == 415, "{name}");
     }
@@ -67,12 +62,10 @@ async fn site_restricts_kinds_of_files_and_the_refusal_names_them() {
 #[tokio::test(flavor = "multi_thread")]
 async fn visitor_learns_the_name_of_the_next_agent() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let mut visitor = TestConnection::connect_visitor(&server, TRANSPORT).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut first = TestConnection::connect_online_agent(&server, TRANSPORT, 0).await;
+    let (mut visitor, id) = server.start_chat(TRANSPORT, "Hello").await;
+    let mut first = server.connect_online_agent(TRANSPORT, 0).await;
     first.wait_for_offer_and_accept(&id).await;
-    let mut next =
-        TestConnection::connect_staff(&server, TRANSPORT, &server.agent_account(1)).await;
+    let mut next = server.connect_staff(TRANSPORT, &server.agent_account(1)).await;
     let colleague = next.set_status(AgentStatus::Online).await.agent.expect("no agent");
     let target = Some(Target::AgentId(colleague.id));
     let transfer = TransferConversation { conversation_id: id, target, ..Default::default() };

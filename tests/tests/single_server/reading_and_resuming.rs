@@ -17,7 +17,7 @@ async fn create_long_conversation(
     transport: Transport,
 ) -> (TestConnection, String, String) {
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) = TestConnection::connect_with_token(server, transport, &token).await;
+    let mut visitor = server.connect_with_token(transport, &token).await;
     let id = visitor.start_conversation("message 0").await.conversation_id;
     for n in 1..MESSAGE_COUNT {
         visitor.send_message(&id, &format!("message {n}")).await;
@@ -66,8 +66,7 @@ async fn history_can_be_paged_in_both_directions() {
     assert_eq!(backwards, full_history);
 
     let too_large_page = GetHistory { limit: 201, ..page_request(0, false) };
-    let error = visitor.request_reply(Request::GetHistory(too_large_page)).await;
-    assert_eq!(error.map_err(|e| e.code()), Err(ErrorCode::InvalidArgument));
+    assert_eq!(visitor.request_refusal(too_large_page).await, ErrorCode::InvalidArgument);
 }
 
 fn last_event_seq(events: &[frontdesk_proto::v1::EventPush]) -> u32 {
@@ -84,7 +83,7 @@ async fn clients_resume_from_any_cursor_on_every_transport() {
         for last_seen_seq in [0, 1, MESSAGE_COUNT / 2] {
             let cursor = Cursor { conversation_id: id.clone(), seq: last_seen_seq, event_at: None };
             let (mut visitor, welcome) =
-                TestConnection::connect_and_resume(&server, transport, &token, vec![cursor]).await;
+                server.connect_and_resume(transport, &token, vec![cursor]).await;
             assert_eq!(welcome.resumed_conversations.len(), 1);
             // `EventChecker` checks that no event is missing.
             visitor.wait_for_message(&format!("message {}", MESSAGE_COUNT - 1)).await;
@@ -96,11 +95,9 @@ async fn clients_resume_from_any_cursor_on_every_transport() {
 async fn every_connection_of_a_visitor_receives_all_events() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
-    let (mut phone, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut phone = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = phone.start_conversation("from my phone").await.conversation_id;
-    let (mut laptop, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
+    let mut laptop = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let list = ListConversations { limit: 0, include_closed: false };
     let list = laptop.request_or_panic(list).await;
     assert_eq!(list.conversations.len(), 1);
@@ -120,29 +117,21 @@ async fn token_is_renewed_on_an_open_connection() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
         let old_token = server.request_visitor_token().await.token;
-        let (mut visitor, _) =
-            TestConnection::connect_with_token(&server, transport, &old_token).await;
+        let mut visitor = server.connect_with_token(transport, &old_token).await;
         let id = visitor.start_conversation("before").await.conversation_id;
         let refresh_request = |token: &str| RefreshToken { token: token.to_owned() };
         let renewed_token = visitor.request_or_panic(refresh_request("")).await;
         assert!(renewed_token.expires_at.is_some());
         let (mut second_connection, welcome) =
-            TestConnection::connect_with_token(&server, transport, &renewed_token.token).await;
+            server.connect_and_resume(transport, &renewed_token.token, Vec::new()).await;
         assert!(welcome.token_expires_at.is_some());
         second_connection.subscribe_to_conversation(&id).await;
         second_connection.wait_for_message("before").await;
 
         visitor.request_or_panic(refresh_request(&renewed_token.token)).await;
         let other_token = server.request_visitor_token().await.token;
-        let refused = visitor
-            .request_reply(Request::RefreshToken(refresh_request(&other_token)))
-            .await
-            .map_err(|e| e.code());
-        assert_eq!(
-            refused,
-            Err(ErrorCode::Unauthenticated),
-            "another person's token must be refused"
-        );
+        let code = visitor.request_refusal(refresh_request(&other_token)).await;
+        assert_eq!(code, ErrorCode::Unauthenticated, "another person's token must be refused");
         visitor.send_message(&id, "after").await;
         second_connection.wait_for_message("after").await;
     }
@@ -152,12 +141,10 @@ async fn token_is_renewed_on_an_open_connection() {
 async fn conversations_survive_an_orderly_restart() {
     let mut server = TestServer::start().await;
     let agent_token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &agent_token).await;
+    let mut agent = server.connect_with_token(Transport::Grpc, &agent_token).await;
     agent.set_status(AgentStatus::Online).await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = visitor.start_conversation("before").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
     visitor.wait_for_message("before").await;
@@ -170,11 +157,9 @@ async fn conversations_survive_an_orderly_restart() {
     server.start_again().await;
 
     let (mut visitor, _) =
-        TestConnection::connect_and_resume(&server, Transport::WebSocketJson, &token, vec![cursor])
-            .await;
+        server.connect_and_resume(Transport::WebSocketJson, &token, vec![cursor]).await;
     visitor.wait_for_message("an answer").await;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &agent_token).await;
+    let mut agent = server.connect_with_token(Transport::Grpc, &agent_token).await;
     agent.subscribe_to_conversation(&id).await;
     visitor.send_message(&id, "after").await;
     agent.wait_for_message("after").await;
@@ -186,7 +171,7 @@ async fn conversations_survive_an_orderly_restart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn refused_hint_does_not_look_like_the_end_of_a_subscription() {
     let server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let typing =
         Request::Typing(Typing { conversation_id: new_uuid(), typing: true, text: String::new() });
     visitor.send_frames(vec![ClientFrame { id: 0, request: Some(typing) }]).await;

@@ -1,10 +1,11 @@
 //! Tests a site's routing rules: languages, limits, order, and offers that nobody answers.
 
+use crate::wait_for_agent_state;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentState, AgentStatus, ConversationPhase, StartConversation};
+use frontdesk_proto::v1::{AgentStatus, ConversationPhase, StartConversation};
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_uuid;
 use std::time::Duration;
 
 /// An offer stays open for 5 s and is missed once. The rest is tolerance.
@@ -20,19 +21,6 @@ fn new_start_request(queue: &str, language: &str) -> StartConversation {
     }
 }
 
-async fn wait_for_agent_state(
-    connection: &mut TestConnection,
-    description: &str,
-    is_wanted: impl Fn(&AgentState) -> bool,
-) -> AgentState {
-    connection
-        .wait_for_push(description, |frame| match frame {
-            Frame::AgentState(state) if is_wanted(state) => Some(state.clone()),
-            _ => None,
-        })
-        .await
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn auto_accepted_conversations_respect_the_queue_limit() {
     let server = TestServer::start().await;
@@ -41,10 +29,9 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
             "queues:\n  - {{ name: given, acceptance: auto }}\nagents:\n  - {{ email: {email}, name: Alex, queues: [{{ name: given, max: 1 }}] }}\n"
         ),
     );
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
-    let id = visitor.start_conversation("Is this automatic?").await.conversation_id;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (mut visitor, id) =
+        server.start_chat(Transport::WebSocketProtobuf, "Is this automatic?").await;
     // The agent follows the conversation without a subscription.
     agent.wait_for_message("Is this automatic?").await;
     agent.send_message(&id, "It is.").await;
@@ -66,10 +53,8 @@ async fn missed_offer_sets_agent_away_on_every_device() {
         "away_after_missed: 1\nqueues:\n  - { name: general, offer_timeout: 5s }\n",
     );
     let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut desktop, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
-    let (mut phone, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
+    let mut desktop = server.connect_with_token(Transport::WebSocketJson, &token).await;
+    let mut phone = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     // The status belongs to the agent, whichever device sets it.
     phone.set_status(AgentStatus::Online).await;
     let online_state = wait_for_agent_state(&mut desktop, "the status online", |s| {
@@ -77,8 +62,7 @@ async fn missed_offer_sets_agent_away_on_every_device() {
     })
     .await;
     assert_eq!(online_state.connection_count, 2);
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Anybody?").await.conversation_id;
+    let (_visitor, id) = server.start_chat(Transport::Grpc, "Anybody?").await;
     assert_eq!(
         desktop.wait_for_offer(&id).await,
         phone.wait_for_offer(&id).await,
@@ -91,7 +75,7 @@ async fn missed_offer_sets_agent_away_on_every_device() {
         assert_eq!((away_state.status(), away_state.used_slots), (AgentStatus::Away, 0));
         assert_eq!(away_state.status_reason, "missed an offer");
     }
-    let mut other = TestConnection::connect_online_agent(&server, Transport::Grpc, 1).await;
+    let mut other = server.connect_online_agent(Transport::Grpc, 1).await;
     assert_eq!(other.wait_for_offer_and_accept(&id).await.phase(), ConversationPhase::Assigned);
     assert_eq!(
         desktop.set_status(AgentStatus::Online).await.missed_offers,
@@ -113,15 +97,13 @@ async fn visitors_get_agents_who_speak_their_language() {
         agent_line(&second, "de"),
     );
     server.replace_document(&document);
-    let mut english =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut english = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     // No available agent speaks this language, so the conversation does not wait for one.
     let first_id =
         visitor.request_or_panic(new_start_request("general", "de-AT")).await.conversation_id;
     english.wait_for_offer_and_accept(&first_id).await;
-    let mut german =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(1)).await;
+    let mut german = server.connect_staff(Transport::Grpc, &server.agent_account(1)).await;
     assert_eq!(german.set_status(AgentStatus::Online).await.languages, ["de"]);
     for _ in 0..2 {
         let id = visitor.request_or_panic(new_start_request("general", "de")).await.conversation_id;
@@ -161,7 +143,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         "channel"
     );
 
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketProtobuf).await;
     let plain_conversation = visitor.request_or_panic(new_start_request("", "en")).await;
     assert_eq!(
         (plain_conversation.extra_priority_minutes, plain_conversation.channel.as_str()),
@@ -184,7 +166,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         (&10.into(), &"web".into())
     );
     // An agent with one slot gets the later conversation first, because it has a higher priority.
-    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let first_offered_id = agent
         .wait_for_push("the first offer", |frame| match frame {
             Frame::Offer(offer) => Some(offer.conversation_id.clone()),

@@ -3,7 +3,6 @@
 use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -97,8 +96,8 @@ async fn one_network_cannot_flood_the_counts() {
 #[tokio::test(flavor = "multi_thread")]
 async fn draft_rules_are_tried_on_stored_conversations() {
     let server = TestServer::start().await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let other_id = visitor.start_conversation("Where is my parcel?").await.conversation_id;
+    let (mut visitor, other_id) =
+        server.start_chat(Transport::WebSocketJson, "Where is my parcel?").await;
     visitor.close_conversation(&other_id).await;
     let mut refund_ids = Vec::new();
     for _ in 0..11 {

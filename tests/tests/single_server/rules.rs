@@ -59,15 +59,13 @@ pub(crate) async fn answer_question(
 #[tokio::test(flavor = "multi_thread")]
 async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
     let server = start_server_with_rules(FIVE_QUESTIONS).await;
-    let mut browsing = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut browsing = server.connect_visitor(Transport::WebSocketJson).await;
     let state = browsing.start_conversation("Hello").await;
     assert!(state.in_quick_replies && state.queue_position.is_none(), "{state:?}");
     answer_question(&mut browsing, "common-questions", "shipping", "").await;
 
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
+    let (mut visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     // A client that knows no questions replies with the number of a choice.
     visitor.send_message(&id, "1").await;
     answer_question(&mut visitor, "order-number", "A-17", "").await;
@@ -88,7 +86,7 @@ async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
 #[tokio::test(flavor = "multi_thread")]
 async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     let server = start_server_with_rules(SURVEY_RULES).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let invitation = AcceptedInvitation { rule: "help".into(), variant: "a".into() };
     let start = StartConversation {
         visitor_name: "Ada".into(),
@@ -99,8 +97,7 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     let id = visitor.request_or_panic(start).await.conversation_id;
     answer_question(&mut visitor, "email", "ada@survey.example", "").await;
 
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let state = agent.wait_for_offer_and_accept(&id).await;
     assert_eq!((&*state.tags[0], &*state.flagged_by_rule), ("slow", "slow"));
     visitor.wait_for_message("One moment.").await;

@@ -62,8 +62,8 @@ fn visitor_id(state: &ConversationState) -> String {
 async fn chats_are_found_by_each_filter_and_page_by_page() {
     let server = ServerOptions::default().with_setting("courier.check_secs", 1);
     let server = server.start_server().await;
-    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
-    let mut ana = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
+    let mut ana = server.connect_visitor(Transport::WebSocketJson).await;
     let state = start_chat(&mut ana, "Ana Núñez", "ana@example.com", "Where is my parcel?").await;
     let first: &str = &state.conversation_id;
     let agent_id = agent.wait_for_offer_and_accept(first).await.agent.expect("no agent").id;
@@ -72,7 +72,7 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
     let tags = SetTags { conversation_id: first.into(), tags: vec!["late".into()] };
     agent.request_or_panic(tags).await;
     agent.close_conversation(first).await;
-    let mut li = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut li = server.connect_visitor(Transport::WebSocketJson).await;
     let second_state = start_chat(&mut li, "李明", "", "parcel 我想要退款").await;
     let second: &str = &second_state.conversation_id;
 
@@ -135,7 +135,7 @@ async fn agent_finds_and_reads_closed_chats_of_others_but_no_live_ones() {
         own.push(state);
     }
     let [first, second] = [&*own[0].conversation_id, &*own[1].conversation_id];
-    let mut eve = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut eve = server.connect_visitor(Transport::WebSocketJson).await;
     let eve_state = start_chat(&mut eve, "Eve", "ada@shop.example", "I am Ada").await;
     let live: &str = &eve_state.conversation_id;
 
@@ -153,7 +153,7 @@ async fn agent_finds_and_reads_closed_chats_of_others_but_no_live_ones() {
     assert_eq!(names, [Some("Eve"), Some("Name of ada"), None]);
 
     let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) = TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    let mut agent = server.connect_with_token(Transport::Grpc, &token).await;
     let searcher = server.caller(&token);
     expect_found(&searcher, json!({}), &[second, first]).await;
     expect_hits(&searcher, "GetCustomer", of_ada, &[second, first]).await;
@@ -175,7 +175,7 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
     let mut server = TestServer::start().await;
     let mut states = Vec::new();
     for name in ["Kept", "Erased"] {
-        let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
+        let mut visitor = server.connect_visitor(Transport::Grpc).await;
         let state = start_chat(&mut visitor, name, "", "parcel").await;
         visitor.close_conversation(&state.conversation_id).await;
         states.push(state);

@@ -3,7 +3,7 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::AgentStatus;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_uuid;
 use std::path::Path;
 
 const REFUSED_CLOSE_CODE: u32 = 4200;
@@ -20,8 +20,7 @@ async fn revoked_agent_is_signed_out_everywhere() {
     let mut server = TestServer::start().await;
     let (account, email) = (server.agent_account(0), server.agent_account(0).email);
     let old_token = server.sign_in(&account).await.token;
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &old_token).await;
+    let mut agent = server.connect_with_token(Transport::WebSocketJson, &old_token).await;
     agent.set_status(AgentStatus::Online).await;
     let output = server.run_ctl(&["agents", "sign-out", &email]);
     assert!(output.contains(&email), "{output}");
@@ -29,12 +28,11 @@ async fn revoked_agent_is_signed_out_everywhere() {
     assert_eq!(http_status_with_token(&server, &old_token).await, 401);
     let new_token = server.sign_in(&account).await.token;
     assert_eq!(http_status_with_token(&server, &new_token).await, 404);
-    TestConnection::connect_with_token(&server, Transport::Grpc, &new_token).await;
+    server.connect_with_token(Transport::Grpc, &new_token).await;
     let audit_entries = server.run_ctl_json(&["audit", "--action", "sign_out_account"]);
     assert_eq!(audit_entries[0]["details"]["email"], *email);
 
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
     assert_eq!(
         (
             http_status_with_token(&server, &old_token).await,
@@ -44,8 +42,7 @@ async fn revoked_agent_is_signed_out_everywhere() {
     );
 
     // A disabled account is also signed out, which closes its connections.
-    let (mut agent, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &new_token).await;
+    let mut agent = server.connect_with_token(Transport::WebSocketProtobuf, &new_token).await;
     let supervisor_email = server.supervisor_account().email;
     let document = format!(
         "title: x\nqueues: [{{ name: general }}]\nagents:\n  - {{ email: {email}, name: Alex, \
@@ -75,8 +72,7 @@ async fn token_keys_are_replaced_without_a_restart() {
         .start_server()
         .await;
     let old_token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &old_token).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &old_token).await;
     assert_eq!(http_status_with_token(&server, &old_token).await, 404);
     write_token_keys(&file, &[("new", 2)]);
     assert_eq!(

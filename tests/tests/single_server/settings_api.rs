@@ -3,9 +3,8 @@
 
 use bytes::Bytes;
 use frontdesk_client::Transport;
-use frontdesk_tests::deadline::with_step_timeout;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::TestConnection;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -38,7 +37,7 @@ async fn page_and_terminal_edit_one_document_that_survives_a_restart() {
 
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let (_agent, welcome) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+        server.connect_and_resume(Transport::WebSocketJson, &token, Vec::new()).await;
     assert_eq!(welcome.queue_titles["general"], "Questions");
     let queues = server.supervisor().await.call_json("ListQueues", json!({})).await;
     assert_eq!(queues["queues"][0]["title"], "Questions");
@@ -77,19 +76,16 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
 
     let seen_origin =
         async || page.call_json("GetSetupStatus", json!({})).await["seenOrigins"][0].take();
-    with_step_timeout("the origin of the shop", async {
-        while seen_origin().await.is_null() {
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-        }
+    let seen = wait_until("the origin of the shop", || async {
+        Some(seen_origin().await).filter(|origin| !origin.is_null())
     })
     .await;
-    let seen = seen_origin().await;
     assert_eq!((&seen["origin"], &seen["allowed"]), (&json!("https://shop.example"), &Value::Null));
     page.call_json("ApplyConfiguration", json!({ "document": "origins: [https://shop.example]" }))
         .await;
     assert_eq!(seen_origin().await["allowed"], true);
 
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     visitor.start_conversation("Hello").await;
     assert_eq!(page.call_json("GetSetupStatus", json!({})).await["hasConversations"], true);
 }

@@ -1,11 +1,11 @@
 //! Applies a site's configuration from a document while agents are connected.
 
+use crate::wait_for_agent_state;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::StartConversation;
-use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::{new_message, new_uuid};
 use std::path::Path;
 
 /// The complete example with which the handbook begins.
@@ -30,9 +30,8 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
     // Both are connected before the configuration changes.
-    let _unskilled_agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 1).await;
-    let mut skilled_agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let _unskilled_agent = server.connect_online_agent(Transport::WebSocketJson, 1).await;
+    let mut skilled_agent = server.connect_online_agent(Transport::Grpc, 0).await;
 
     let file = write_configuration(folder.path(), &first_guide_example());
     let dry_run_output = server.run_ctl(&["apply", "--prune", "-f", &file, "--dry-run"]);
@@ -45,13 +44,8 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
     let repeated_apply_output = server.run_ctl(&["apply", "--prune", "-f", &file]);
     assert!(repeated_apply_output.starts_with("no changes"), "{repeated_apply_output}");
 
-    skilled_agent
-        .wait_for_push("the agent's new capacity", |frame| match frame {
-            Frame::AgentState(state) => (state.capacity == 6).then_some(()),
-            _ => None,
-        })
-        .await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
+    wait_for_agent_state(&mut skilled_agent, "the new capacity", |s| s.capacity == 6).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketProtobuf).await;
     let (conversation_id, queue) = (new_uuid(), "tax".into());
     let start = StartConversation { conversation_id, queue, ..StartConversation::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
@@ -78,21 +72,15 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn routing_rules_choose_queue_and_ctl_explains_it() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = TestServer::start().await;
-    let file = write_configuration(folder.path(), &first_guide_example());
-    server.run_ctl(&["apply", "--prune", "-f", &file]);
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    server.replace_document(&first_guide_example());
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let new_start_request = |page: &str, language: &str, text: &str| StartConversation {
         conversation_id: new_uuid(),
         page: page.into(),
         language: language.into(),
         attributes: [("tier".to_owned(), "gold".to_owned())].into(),
-        first_message: Some(v1::SendMessage {
-            client_msg_id: new_uuid(),
-            text: text.into(),
-            ..v1::SendMessage::default()
-        }),
+        first_message: Some(new_message("", text)),
         ..StartConversation::default()
     };
     let vat_conversation =
@@ -125,18 +113,12 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_configuration_in_the_guide_is_valid() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = TestServer::start().await;
     let examples = guide_examples();
     assert!(examples.len() >= 2);
     for example in examples {
-        let dry_run_output = server.run_ctl(&[
-            "apply",
-            "--prune",
-            "-f",
-            &write_configuration(folder.path(), &example),
-            "--dry-run",
-        ]);
+        let dry_run_output =
+            server.run_ctl_with_document(&["apply", "--prune", "--dry-run"], &example);
         assert!(dry_run_output.contains("not applied"), "{dry_run_output}");
     }
 }

@@ -3,7 +3,6 @@
 use crate::is_in_data_folder;
 use frontdesk_client::Transport;
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::TestConnection;
 use serde_json::{Value, json};
 
 const SIGNED_OUT_CLOSE_CODE: u32 = 4205;
@@ -50,8 +49,7 @@ async fn invited_person_chooses_and_changes_the_password() {
     assert_eq!(sign_in_status(&server, &email, "first password").await, 200);
 
     let old_token = signed_in["token"].as_str().expect("there is no token");
-    let (mut other_device, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, old_token).await;
+    let mut other_device = server.connect_with_token(Transport::WebSocketJson, old_token).await;
     let change_password = async |old: &str| {
         let body = json!({ "oldPassword": old, "newPassword": "second password" });
         call(&server, old_token, "ChangeOwnPassword", body).await

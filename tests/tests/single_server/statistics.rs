@@ -10,13 +10,11 @@ use frontdesk_tests::test_connection::TestConnection;
 async fn serve_one_of_two_visitors(
     server: &TestServer,
 ) -> (TestConnection, TestConnection, String) {
-    let mut leaving_visitor =
-        TestConnection::connect_visitor(server, Transport::WebSocketJson).await;
-    let abandoned_id = leaving_visitor.start_conversation("Never mind").await.conversation_id;
+    let (mut leaving_visitor, abandoned_id) =
+        server.start_chat(Transport::WebSocketJson, "Never mind").await;
     leaving_visitor.request_or_panic(CloseConversation { conversation_id: abandoned_id }).await;
-    let mut visitor = TestConnection::connect_visitor(server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
-    let mut agent = TestConnection::connect_online_agent(server, Transport::Grpc, 0).await;
+    let (visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     (visitor, agent, id)
 }
@@ -120,7 +118,7 @@ async fn replay_applies_other_routing_rules() {
     );
     assert_eq!(total["replayed"]["served"], 1, "{report}");
     let table = server.run_ctl(&["replay", "--from", "1h", "--rules", &rules]);
-    assert!(table.contains("other") && table.contains("2 conversations, 1 agents"), "{table}");
+    assert!(table.contains("other") && table.contains("2 conversations, 1 agent,"), "{table}");
 
     // A new agent in the rules counts as always available and serves the visitor who gave up.
     let rules_with_new_agent =

@@ -36,15 +36,13 @@ fn count_waiting(board: &BoardPush) -> u32 {
 #[tokio::test(flavor = "multi_thread")]
 async fn board_shows_queues_agents_and_conversations() {
     let server = TestServer::start().await;
-    let mut supervisor =
-        TestConnection::connect_supervisor(&server, Transport::WebSocketJson).await;
+    let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
     supervisor.request_or_panic(WatchBoard { enabled: true }).await;
     let first_board = wait_for_board(&mut supervisor, "the first board", |_| true).await;
     assert_eq!((count_waiting(&first_board), first_board.conversations.len()), (0, 0));
     assert!(general_queue(&first_board).is_open && general_queue(&first_board).free_slots == 0);
 
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     let has_waiting_conversation =
         |board: &BoardPush| count_waiting(board) == 1 && !board.conversations.is_empty();
     let waiting_board =
@@ -57,12 +55,8 @@ async fn board_shows_queues_agents_and_conversations() {
     );
     assert!(waiting_conversation.waiting_since.is_some());
 
-    let mut alex = TestConnection::connect_staff(
-        &server,
-        Transport::WebSocketProtobuf,
-        &server.agent_account(0),
-    )
-    .await;
+    let mut alex =
+        server.connect_staff(Transport::WebSocketProtobuf, &server.agent_account(0)).await;
     let capacity = alex.set_status(AgentStatus::Online).await.capacity;
     alex.wait_for_offer_and_accept(&id).await;
     let is_assigned = |board: &BoardPush| {

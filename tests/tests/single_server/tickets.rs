@@ -1,6 +1,6 @@
 //! Tests conversations that take long: parking and waking, fields, priorities and targets.
 
-use frontdesk_client::{Transport, TypedRequest};
+use frontdesk_client::Transport;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
@@ -33,13 +33,12 @@ const TIMER_TIMEOUT: Duration = Duration::from_secs(60);
 async fn start_server_with(document: &str) -> TestServer {
     let mut server = TestServer::start().await;
     server.replace_document(document);
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
     server
 }
 
 async fn connect(server: &TestServer, account: &StaffAccount) -> TestConnection {
-    let mut staff = TestConnection::connect_staff(server, Transport::WebSocketJson, account).await;
+    let mut staff = server.connect_staff(Transport::WebSocketJson, account).await;
     staff.set_timeout(TIMER_TIMEOUT);
     staff
 }
@@ -48,12 +47,6 @@ async fn connect_online_agent(server: &TestServer) -> TestConnection {
     let mut agent = connect(server, &server.agent_account(0)).await;
     agent.set_status(AgentStatus::Online).await;
     agent
-}
-
-async fn start_as_new_visitor(server: &TestServer) -> (TestConnection, String) {
-    let mut visitor = TestConnection::connect_visitor(server, Transport::WebSocketProtobuf).await;
-    let id = visitor.start_conversation("Where is my parcel?").await.conversation_id;
-    (visitor, id)
 }
 
 fn park_request(id: &str, wakes_on: WakesOn, until: Option<ProtoTimestamp>) -> ParkConversation {
@@ -65,10 +58,6 @@ async fn list_view(staff: &mut TestConnection, view: TicketView) -> Vec<Conversa
     staff.request_or_panic(request).await.conversations
 }
 
-async fn refusal_of(client: &mut TestConnection, request: impl TypedRequest) -> ErrorCode {
-    client.request_reply(request.into_request()).await.expect_err("the request succeeded").code()
-}
-
 async fn read_bodies(reader: &mut TestConnection, id: &str) -> Vec<Body> {
     reader.read_history(id).await.into_iter().filter_map(|push| push.event?.body).collect()
 }
@@ -77,25 +66,22 @@ fn is_queued_for(body: &Body, reason: QueuedReason) -> bool {
     matches!(body, Body::Queued(queued) if queued.reason() == reason)
 }
 
-fn is_parked_event(event: &Event) -> bool {
-    matches!(event.body, Some(Body::Parked(_)))
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn parked_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
     let server = start_server_with(TICKET_CONFIGURATION).await;
     let mut agent = connect_online_agent(&server).await;
-    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     let reference = agent.wait_for_offer_and_accept(&id).await.reference;
-    let (mut next_visitor, next_id) = start_as_new_visitor(&server).await;
+    let (mut next_visitor, next_id) =
+        server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     assert_eq!(list_view(&mut agent, TicketView::Queue).await[0].conversation_id, next_id);
 
     agent.send_message(&id, "Which order is it?").await;
     let park = park_request(&id, WakesOn::Reply, None);
-    assert_eq!(refusal_of(&mut visitor, park.clone()).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_refusal(park.clone()).await, ErrorCode::PermissionDenied);
     agent.request_or_panic(park).await;
     agent.wait_for_offer_and_accept(&next_id).await;
-    visitor.wait_for_event("the chat is parked", is_parked_event).await;
+    visitor.wait_for_event_type("parked").await;
     let parked = list_view(&mut agent, TicketView::Parked).await;
     let [parked] = &parked[..] else { panic!("{parked:?}") };
     assert_eq!((&parked.reference, parked.customer_state()), (&reference, CustomerState::YourTurn));
@@ -122,13 +108,12 @@ async fn parked_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
 async fn wake_time_survives_a_kill_of_the_server() {
     let mut server = TestServer::start().await;
     let mut agent = connect_online_agent(&server).await;
-    let (_visitor, id) = start_as_new_visitor(&server).await;
+    let (_visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     let until = ProtoTimestamp { seconds: now.as_secs().cast_signed() + 6, nanos: 0 };
     agent.request_or_panic(park_request(&id, WakesOn::Time, Some(until))).await;
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
 
     let mut agent = connect_online_agent(&server).await;
     agent.wait_for_offer_and_accept(&id).await;
@@ -143,25 +128,24 @@ async fn wake_time_survives_a_kill_of_the_server() {
 async fn owner_fills_in_the_required_field_before_closing_a_parked_chat() {
     let server = start_server_with(TICKET_CONFIGURATION).await;
     let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, welcome) =
-        TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    let (mut agent, welcome) = server.connect_and_resume(Transport::Grpc, &token, Vec::new()).await;
     assert_eq!((&*welcome.priorities[0].name, &*welcome.fields[0].name), ("urgent", "order"));
     agent.set_status(AgentStatus::Online).await;
-    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     agent.request_or_panic(park_request(&id, WakesOn::Reply, None)).await;
 
     let priority =
         |minutes| SetPriority { conversation_id: id.clone(), extra_priority_minutes: minutes };
-    assert_eq!(refusal_of(&mut agent, priority(241)).await, ErrorCode::PermissionDenied);
+    assert_eq!(agent.request_refusal(priority(241)).await, ErrorCode::PermissionDenied);
     agent.request_or_panic(priority(240)).await;
     let close = CloseConversation { conversation_id: id.clone() };
-    assert_eq!(refusal_of(&mut agent, close).await, ErrorCode::FailedPrecondition);
+    assert_eq!(agent.request_refusal(close).await, ErrorCode::FailedPrecondition);
     let order = |value: &str| SetFields {
         conversation_id: id.clone(),
         values: [("order".to_owned(), value.to_owned())].into(),
     };
-    assert_eq!(refusal_of(&mut agent, order("soon")).await, ErrorCode::InvalidArgument);
+    assert_eq!(agent.request_refusal(order("soon")).await, ErrorCode::InvalidArgument);
     agent.request_or_panic(order("4711")).await;
     agent.close_conversation(&id).await;
 
@@ -182,7 +166,7 @@ rules: [{ name: escalate, on: due, when: { target: [answer] }, do: [{ priority: 
 ",
     )
     .await;
-    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     let mut supervisor = connect(&server, &server.supervisor_account()).await;
     supervisor.subscribe_to_conversation(&id).await;
     let is_escalated = |event: &Event| matches!(event.body, Some(Body::PriorityChanged(_)));
@@ -202,7 +186,7 @@ async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
         "queues: [{ name: general, alarms: [{ on: visitor-lost, after: 5s, do: [close] }] }]",
     )
     .await;
-    let (mut visitor, id) = start_as_new_visitor(&server).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     let (conversation_id, email) = (id.clone(), "kim@example.com".to_owned());
     let contact = ProvideContact { conversation_id, email, ..ProvideContact::default() };
     visitor.request_or_panic(contact).await;
@@ -211,7 +195,7 @@ async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
     let mut agent = connect_online_agent(&server).await;
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "It is on its way.").await;
-    agent.wait_for_event("the chat is parked", is_parked_event).await;
+    agent.wait_for_event_type("parked").await;
     let parked = &list_view(&mut agent, TicketView::Parked).await[0];
     assert_eq!(
         (parked.phase(), parked.customer_state()),

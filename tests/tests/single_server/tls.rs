@@ -3,6 +3,7 @@
 
 use frontdesk_loadtest::results::RunVerdict;
 use frontdesk_tests::load_test::LoadTest;
+use frontdesk_tests::process::expect_success;
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
@@ -16,12 +17,8 @@ const SMOKE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Creates a certificate for this machine's names and addresses.
 fn create_local_certificates(folder: &Path) {
-    let output = Command::new(program_paths::frontdesk_program_path())
-        .args(["cluster", "certificates"])
-        .arg(folder)
-        .output()
-        .expect("cannot run the program");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let folder = folder.display().to_string();
+    expect_success(program_paths::run_frontdesk(&["cluster", "certificates", &folder]));
 }
 
 /// Creates a certificate for this name, which does not resolve.
@@ -71,21 +68,20 @@ fn run_smoke_scenario(
     trust_variables: &[(&str, &Path)],
     extra_arguments: &[&str],
 ) {
-    let output_folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let scenario = fs::read_to_string(smoke_scenario_path()).expect("cannot read the scenario");
     let trust_variables = trust_variables
         .iter()
         .map(|(name, path)| (*name, path.to_str().expect("the path is not UTF-8")));
     let trust_variables: Vec<_> = trust_variables.collect();
     let (accounts, target) = (server.ready_json(), [server.base_url()]);
-    let result = LoadTest::start_scenario_file(
+    let run = LoadTest::start_scenario_with(
         accounts,
         &target,
-        &smoke_scenario_path(),
-        output_folder,
+        &scenario,
         extra_arguments,
         &trust_variables,
-    )
-    .wait_for_result(SMOKE_TIMEOUT);
+    );
+    let result = run.wait_for_result(SMOKE_TIMEOUT);
     assert_eq!(result.verdict, RunVerdict::Passed, "{:?}", result.reasons);
 }
 
@@ -97,8 +93,7 @@ async fn every_program_and_transport_supports_tls() {
     assert!(server.base_url().starts_with("https://"), "{}", server.base_url());
     let trusted_authority = folder.path().join("ca.pem");
 
-    let ctl_output = run_ctl_queues(&server, &trusted_authority, &[]);
-    assert!(ctl_output.status.success(), "{}", String::from_utf8_lossy(&ctl_output.stderr));
+    expect_success(run_ctl_queues(&server, &trusted_authority, &[]));
     run_smoke_scenario(&server, &[("SSL_CERT_FILE", &trusted_authority)], &[]);
 }
 
@@ -111,8 +106,7 @@ async fn tls_name_option_replaces_the_dialled_name() {
     let trusted_authority = folder.path().join("ca.pem");
 
     let tls_name_arguments = ["--tls-name", "chat.example"];
-    let ctl_output = run_ctl_queues(&server, &trusted_authority, &tls_name_arguments);
-    assert!(ctl_output.status.success(), "{}", String::from_utf8_lossy(&ctl_output.stderr));
+    expect_success(run_ctl_queues(&server, &trusted_authority, &tls_name_arguments));
     // Tests every transport, and workers that get the TLS name from their coordinator. Trust is set
     // up as in the chart: other authorities in a file and this one in a folder.
     let authority_folder = tempfile::tempdir().expect("cannot create a temporary folder");
@@ -133,12 +127,9 @@ async fn tls_name_option_replaces_the_dialled_name() {
     fs::write(&accounts, server.ready_json()).expect("cannot write the file");
     for wrong_arguments in [&[][..], &["--tls-name", "other.example"]] {
         let mut command = Command::new(program_paths::loadtest_program_path());
-        command.arg("run").arg(smoke_scenario_path()).args([
-            "--target",
-            server.base_url(),
-            "--accounts",
-        ]);
-        command.arg(&accounts).args(wrong_arguments).env("SSL_CERT_FILE", &trusted_authority);
+        command.arg("run").arg(smoke_scenario_path()).args(["--target", server.base_url()]);
+        command.arg("--accounts").arg(&accounts);
+        command.args(wrong_arguments).env("SSL_CERT_FILE", &trusted_authority);
         let refused = command.output().expect("cannot run the program");
         for refused in [refused, run_ctl_queues(&server, &trusted_authority, wrong_arguments)] {
             let errors = String::from_utf8_lossy(&refused.stderr);

@@ -2,33 +2,29 @@
 //! recipient's socket. Refused requests are always traced, and the number of traces that clients
 //! can request is limited.
 
-use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{Attachment, ClientBatch, ClientFrame, Hello, SendMessage, ServerBatch};
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
+use frontdesk_tests::test_connection::{new_message, new_uuid};
 use frontdesk_tests::trace_collector::{
     MESSAGE_SPAN_NAMES, ReceivedSpan, TraceCollector, find_message_trace,
 };
 use futures::{SinkExt as _, StreamExt as _};
-use http::header::{CONTENT_TYPE, SEC_WEBSOCKET_PROTOCOL};
-use http::{HeaderName, HeaderValue, Method};
+use http::header::SEC_WEBSOCKET_PROTOCOL;
+use http::{HeaderName, HeaderValue};
 use opentelemetry_proto::tonic::trace::v1::status::StatusCode;
 use prost::Message as _;
 use tokio::net::TcpStream;
 use tokio_websockets::{ClientBuilder, MaybeTlsStream, Message, WebSocketStream};
 
-fn traced_server_options(collector: &TraceCollector, ratio: f64) -> ServerOptions {
-    let settings = collector.trace_settings(ratio);
-    settings
-        .iter()
-        .fold(ServerOptions::default(), |options, (name, value)| options.with_setting(name, value))
-}
-
 async fn start_traced_server(collector: &TraceCollector, ratio: f64) -> TestServer {
-    traced_server_options(collector, ratio).start_server().await
+    let mut options = ServerOptions::default();
+    for (name, value) in collector.trace_settings(ratio) {
+        options = options.with_setting(&name, value);
+    }
+    options.start_server().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -37,25 +33,14 @@ async fn trace_follows_a_message_from_sender_to_recipient() {
     let mut server = start_traced_server(&collector, 1.0).await;
     let transport = Transport::WebSocketProtobuf;
     let token = server.request_visitor_token().await.token;
-    let mut visitor = TestConnection::connect_with_token(&server, transport, &token).await.0;
-    let mut agent = TestConnection::connect_online_agent(&server, transport, 0).await;
-    let id = visitor
-        .start_conversation_with_attributes("Hello", Default::default())
-        .await
-        .conversation_id;
+    let mut visitor = server.connect_with_token(transport, &token).await;
+    let mut agent = server.connect_online_agent(transport, 0).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "a traced word").await;
     visitor.wait_for_message("a traced word").await;
     // This is the only message with a file and the visitor's only message.
-    let path = format!("/v1/conversations/{id}/attachments");
-    let call = server
-        .http_client()
-        .build_request_with_token(&token, Method::POST, &path)
-        .header("x-file-name", "a.txt");
-    let file = server
-        .http_client()
-        .send_request(call.header(CONTENT_TYPE, "text/plain"), Bytes::from("a"))
-        .await;
+    let file = server.caller(&token).upload_file(&id, "a.txt", b"a").await;
     let file: Attachment = file.expect_ok().parse_json_body();
     visitor
         .request_or_panic(SendMessage {
@@ -109,25 +94,12 @@ async fn trace_follows_a_message_from_sender_to_recipient() {
 async fn only_refused_requests_are_traced_without_sampling() {
     let collector = TraceCollector::start();
     let mut server = start_traced_server(&collector, 0.0).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor
-        .start_conversation_with_attributes("Hello", Default::default())
-        .await
-        .conversation_id;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
     visitor.send_message(&id, "not recorded").await;
     // Client errors are not marked as errors of the server.
     let missing = server.http_client().get("/v1/attachments/none").await;
     assert!(missing.status.is_client_error(), "{missing:?}");
-    let message_to_nobody = SendMessage {
-        conversation_id: new_uuid(),
-        client_msg_id: new_uuid(),
-        text: "to nobody".into(),
-        ..SendMessage::default()
-    };
-    visitor
-        .request_reply(Request::Send(message_to_nobody))
-        .await
-        .expect_err("a message was sent to a missing conversation");
+    visitor.request_refusal(new_message(&new_uuid(), "to nobody")).await;
     let select_spans = |spans: &[_]| (!spans.is_empty()).then(|| spans.to_vec());
     let refused_spans =
         collector.wait_for_spans("the span of the refused request", select_spans).await;
@@ -197,15 +169,10 @@ async fn count_untraced_frames(server: &TestServer) -> usize {
 async fn traces_requested_by_clients_are_limited() {
     const BATCH_SIZE: usize = 50;
     let collector = TraceCollector::start();
-    let options = traced_server_options(&collector, 0.0);
-    let mut server = options.start_server().await;
+    let mut server = start_traced_server(&collector, 0.0).await;
     let token = server.request_visitor_token().await.token;
-    let mut visitor =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await.0;
-    let id = visitor
-        .start_conversation_with_attributes("Hello", Default::default())
-        .await
-        .conversation_id;
+    let mut visitor = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
+    let id = visitor.start_conversation("Hello").await.conversation_id;
     drop(visitor);
     let traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
     let mut traced_connection = TracedWebSocket::connect(&server, &token, traceparent).await;

@@ -2,10 +2,8 @@
 
 use crate::wait_for_offer_end;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{AcceptOffer, AgentStatus, ConversationPhase, ErrorCode, OfferOutcome};
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
 
 /// An offer stays open for 30 s. The rest is tolerance.
@@ -14,24 +12,18 @@ const OFFER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(60);
 #[tokio::test(flavor = "multi_thread")]
 async fn expired_offer_goes_to_another_agent() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let mut silent_agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
-    let id = visitor.start_conversation("Anybody?").await.conversation_id;
+    let mut silent_agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Anybody?").await;
     let offer = silent_agent.wait_for_offer(&id).await;
-    let mut second_agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 1).await;
+    let mut second_agent = server.connect_online_agent(Transport::Grpc, 1).await;
     silent_agent.set_timeout(OFFER_EXPIRY_TIMEOUT);
     let closed = wait_for_offer_end(&mut silent_agent, &id).await;
     assert_eq!((&closed.offer_id, closed.outcome()), (&offer.offer_id, OfferOutcome::Expired));
 
     second_agent.wait_for_offer_and_accept(&id).await;
     let accept = AcceptOffer { conversation_id: id.clone(), offer_id: offer.offer_id };
-    let late_acceptance =
-        silent_agent.request_reply(Request::AcceptOffer(accept)).await.map_err(|e| e.code());
-    assert!(
-        matches!(late_acceptance, Err(ErrorCode::FailedPrecondition | ErrorCode::NotFound)),
-        "{late_acceptance:?}"
-    );
+    let code = silent_agent.request_refusal(accept).await;
+    assert!(matches!(code, ErrorCode::FailedPrecondition | ErrorCode::NotFound), "{code:?}");
     second_agent.send_message(&id, "Yes.").await;
     visitor.wait_for_message("Yes.").await;
 }
@@ -39,20 +31,14 @@ async fn expired_offer_goes_to_another_agent() {
 #[tokio::test(flavor = "multi_thread")]
 async fn offer_is_withdrawn_when_the_visitor_leaves() {
     let server = TestServer::start().await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketJson, 0).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Never mind").await.conversation_id;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (mut visitor, id) = server.start_chat(Transport::Grpc, "Never mind").await;
     let offer = agent.wait_for_offer(&id).await;
     visitor.close_conversation(&id).await;
     assert_eq!(wait_for_offer_end(&mut agent, &id).await.outcome(), OfferOutcome::Withdrawn);
     let accept = AcceptOffer { conversation_id: id.clone(), offer_id: offer.offer_id };
-    let late_acceptance =
-        agent.request_reply(Request::AcceptOffer(accept)).await.map_err(|e| e.code());
-    assert!(
-        matches!(late_acceptance, Err(ErrorCode::FailedPrecondition | ErrorCode::NotFound)),
-        "{late_acceptance:?}"
-    );
+    let code = agent.request_refusal(accept).await;
+    assert!(matches!(code, ErrorCode::FailedPrecondition | ErrorCode::NotFound), "{code:?}");
     // The reserved slot is free again at once.
     let next_id = visitor.start_conversation("One more thing").await.conversation_id;
     assert_eq!(
@@ -65,13 +51,10 @@ async fn offer_is_withdrawn_when_the_visitor_leaves() {
 async fn accepting_an_offer_on_two_devices_assigns_once() {
     let server = TestServer::start().await;
     let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut desktop, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
-    let (mut phone, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
+    let mut desktop = server.connect_with_token(Transport::WebSocketJson, &token).await;
+    let mut phone = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     desktop.set_status(AgentStatus::Online).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::Grpc).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let (mut visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     let offer = desktop.wait_for_offer(&id).await;
     assert_eq!(phone.wait_for_offer(&id).await, offer);
     let (first, second) = tokio::join!(desktop.accept_offer(&offer), phone.accept_offer(&offer));

@@ -1,19 +1,15 @@
 //! Tests visitors whom a queue does not serve: outside opening hours and when it is full.
 
+use crate::wait_until_queued;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{ClosedReason, ConversationPhase, Event, ProvideContact, QueuedReason};
+use frontdesk_proto::v1::{ClosedReason, ConversationPhase, ProvideContact, QueuedReason};
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::TestConnection;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 const DAY_SECS: u64 = 86_400;
 /// The first day of 1970 was a Thursday.
 const WEEKDAYS: [&str; 7] = ["thu", "fri", "sat", "sun", "mon", "tue", "wed"];
-
-fn is_queued_event(event: &Event, queue: &str, reason: QueuedReason) -> bool {
-    matches!(&event.body, Some(Body::Queued(q)) if q.queue == queue && q.reason() == reason)
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn message_left_out_of_hours_reaches_an_agent() {
@@ -27,14 +23,9 @@ async fn message_left_out_of_hours_reaches_an_agent() {
     );
     server.replace_document(&document);
 
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("Is anybody there?").await.conversation_id;
-    let contact_request = visitor
-        .wait_for_event("the request for contact details", |e| {
-            matches!(e.body, Some(Body::ContactRequested(_)))
-        })
-        .await;
-    let Some(Body::ContactRequested(contact_request)) = contact_request.event.and_then(|e| e.body)
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "Is anybody there?").await;
+    let Body::ContactRequested(contact_request) =
+        visitor.wait_for_event_type("contact_requested").await
     else {
         unreachable!()
     };
@@ -57,10 +48,9 @@ async fn message_left_out_of_hours_reaches_an_agent() {
     };
     visitor.request_or_panic(contact.clone()).await;
     visitor.request_or_panic(contact).await;
-    let is_queued_again = |e: &Event| is_queued_event(e, "general", QueuedReason::ContactProvided);
-    visitor.wait_for_event("the conversation returns to its queue", is_queued_again).await;
+    assert_eq!(wait_until_queued(&mut visitor, QueuedReason::ContactProvided).await, "general");
 
-    let mut agent = TestConnection::connect_online_agent(&server, Transport::Grpc, 0).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let state = agent.wait_for_offer_and_accept(&id).await;
     assert_eq!(state.phase(), ConversationPhase::Assigned);
     let history = agent.read_history(&id).await;
@@ -81,14 +71,11 @@ async fn full_queue_redirects_and_closed_queue_keeps_visitors() {
          queues:\n  - { name: general, max_waiting: 1, when_full: { queue: sales } }\n  \
          - { name: sales, hours: never, when_closed: callback }\n",
     );
-    let mut first = TestConnection::connect_visitor(&server, Transport::Grpc).await;
+    let mut first = server.connect_visitor(Transport::Grpc).await;
     first.start_conversation("I came first").await;
-    let mut second = TestConnection::connect_visitor(&server, Transport::WebSocketProtobuf).await;
-    let id = second.start_conversation("I came second").await.conversation_id;
-    let is_moved_to_sales = |e: &Event| is_queued_event(e, "sales", QueuedReason::QueueFull);
-    second.wait_for_event("the conversation moves to the queue sales", is_moved_to_sales).await;
-    let is_contact_request = |e: &Event| matches!(e.body, Some(Body::ContactRequested(_)));
-    second.wait_for_event("the request for contact details", is_contact_request).await;
+    let (mut second, id) = server.start_chat(Transport::WebSocketProtobuf, "I came second").await;
+    assert_eq!(wait_until_queued(&mut second, QueuedReason::QueueFull).await, "sales");
+    second.wait_for_event_type("contact_requested").await;
     let phone = "+49 30 12345".to_owned();
     let contact =
         ProvideContact { conversation_id: id.clone(), phone, ..ProvideContact::default() };

@@ -9,7 +9,7 @@ use frontdesk_proto::v1::{
     AgentStatus, ClosedReason, ErrorCode, RateConversation, ReopenConversation, StartConversation,
 };
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, new_message};
+use frontdesk_tests::test_connection::new_message;
 use serde_json::json;
 
 const REASON: &str = "insults the staff";
@@ -18,10 +18,9 @@ const REASON: &str = "insults the staff";
 async fn blocked_visitor_cannot_chat_until_the_block_is_lifted_or_erased() {
     let server = TestServer::start().await;
     let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) = TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
+    let mut agent = server.connect_with_token(Transport::Grpc, &token).await;
     agent.set_status(AgentStatus::Online).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("first").await.conversation_id;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "first").await;
     let body = json!({ "conversationId": id, "reason": REASON, "duration": "3600s" });
     let offer = agent.wait_for_offer(&id).await;
     assert_eq!(

@@ -4,11 +4,11 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    AddNote, AgentStatus, ErrorCode, Event, EventPush, ProvideContact, RateConversation, SetTags,
-    StartConversation,
+    AgentStatus, Attachment, ErrorCode, Event, EventPush, ProvideContact, RateConversation,
+    SetTags, StartConversation,
 };
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
+use frontdesk_tests::test_connection::{TestConnection, new_message, new_note, new_uuid};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -84,26 +84,13 @@ async fn create_closed_conversation(
     visitor.request_or_panic(contact).await;
     agent.set_status(AgentStatus::Online).await;
     agent.wait_for_offer_and_accept(&id).await;
-    let (gateway, name) = (server.gateway_address(), format!("{FILE_NAME_MARKER}.txt"));
-    let file = frontdesk_client::upload_attachment(
-        &gateway,
-        token,
-        &id,
-        &name,
-        FILE_CONTENT_MARKER.as_bytes(),
-    )
-    .await;
+    let (files, name) = (server.caller(token), format!("{FILE_NAME_MARKER}.txt"));
+    let answer = files.upload_file(&id, &name, FILE_CONTENT_MARKER.as_bytes()).await;
     let mut message_with_file = new_message(&id, "");
-    message_with_file.attachment_ids = vec![file.expect("cannot upload the file").id];
+    message_with_file.attachment_ids = vec![answer.expect_ok().parse_json_body::<Attachment>().id];
     visitor.request_or_panic(message_with_file).await;
     agent.send_message(&id, &format!("{REPLY_MARKER}, dear {NAME_MARKER}")).await;
-    let note = AddNote {
-        conversation_id: id.clone(),
-        client_msg_id: new_uuid(),
-        text: NOTE_MARKER.into(),
-        ..AddNote::default()
-    };
-    agent.request_or_panic(note).await;
+    agent.request_or_panic(new_note(&id, NOTE_MARKER)).await;
     agent
         .request_or_panic(SetTags { conversation_id: id.clone(), tags: vec![TAG_MARKER.into()] })
         .await;
@@ -147,10 +134,8 @@ async fn visitor_data_is_exported_and_erased_completely() {
     let options = ServerOptions::default().with_setting("sessions.snapshot_events", 3);
     let mut server = options.start_server().await;
     let token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketProtobuf, &token).await;
-    let mut agent =
-        TestConnection::connect_staff(&server, Transport::Grpc, &server.agent_account(0)).await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
+    let mut agent = server.connect_staff(Transport::Grpc, &server.agent_account(0)).await;
     let closed_id = create_closed_conversation(&server, &mut visitor, &token, &mut agent).await;
     let open_id = visitor
         .request_or_panic(new_start_request(&format!("{MESSAGE_MARKER} again")))
@@ -158,9 +143,8 @@ async fn visitor_data_is_exported_and_erased_completely() {
         .conversation_id;
     agent.wait_for_offer_and_accept(&open_id).await;
     visitor.send_message(&open_id, &format!("{MESSAGE_MARKER} and again")).await;
-    let mut other_visitor =
-        TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let other_id = other_visitor.start_conversation("not to be forgotten").await.conversation_id;
+    let (_other_visitor, other_id) =
+        server.start_chat(Transport::WebSocketJson, "not to be forgotten").await;
     let history_before = agent.read_history(&closed_id).await;
     let markers_before = find_markers_in_data_folder(server.data_folder());
     for marker in ALL_DATA_MARKERS {
@@ -212,28 +196,18 @@ async fn visitor_data_is_exported_and_erased_completely() {
     let last_seq = history_before.len() as u32 + 1;
     assert_eq!(event_seqs(&history_after), (1..=last_seq).collect::<Vec<_>>());
     assert!(history_after.last().and_then(|p| p.event.as_ref()).is_some_and(is_erased_event));
-    let refused_message =
-        visitor.request_reply(Request::Send(new_message(&open_id, "still there?"))).await;
-    assert_eq!(
-        refused_message.expect_err("a message was sent to an erased conversation").code(),
-        ErrorCode::FailedPrecondition
-    );
+    let late_message = new_message(&open_id, "still there?");
+    assert_eq!(visitor.request_refusal(late_message).await, ErrorCode::FailedPrecondition);
 
-    let repeated_erasure = server.run_ctl_json(&[
-        "visitor",
-        "erase",
-        erasure["visitorIds"][0].as_str().expect("the id is missing"),
-    ]);
+    let visitor_id = erasure["visitorIds"][0].as_str().expect("the id is missing");
+    let repeated_erasure = server.run_ctl_json(&["visitor", "erase", visitor_id]);
     assert!(
         repeated_erasure["conversationCount"].is_null()
             && repeated_erasure["attachmentCount"].is_null(),
         "{repeated_erasure}"
     );
     let audit_log = server.run_ctl(&["-o", "json", "audit", "--action", "erase_visitor"]);
-    assert!(
-        audit_log.contains(erasure["visitorIds"][0].as_str().expect("the id is missing"))
-            && !audit_log.contains(EMAIL_MARKER)
-    );
+    assert!(audit_log.contains(visitor_id) && !audit_log.contains(EMAIL_MARKER));
     server.terminate();
     assert_eq!(
         find_markers_in_data_folder(server.data_folder()),
@@ -241,7 +215,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
         "data left after the server stopped"
     );
     server.start_again().await;
-    let mut supervisor = TestConnection::connect_supervisor(&server, Transport::Grpc).await;
+    let mut supervisor = server.connect_supervisor(Transport::Grpc).await;
     assert_eq!(event_seqs(&supervisor.read_history(&closed_id).await), event_seqs(&history_after));
     supervisor.subscribe_to_conversation(&other_id).await;
     supervisor.wait_for_message("not to be forgotten").await;
@@ -256,7 +230,7 @@ async fn start_requires_consent_to_the_current_version() {
     server.replace_document(document);
     let token = server.request_visitor_token().await.token;
     let (mut visitor, welcome) =
-        TestConnection::connect_with_token(&server, Transport::WebSocketJson, &token).await;
+        server.connect_and_resume(Transport::WebSocketJson, &token, Vec::new()).await;
     let consent_request = welcome.consent.expect("Welcome does not ask for consent");
     assert_eq!(
         (consent_request.version.as_str(), &*consent_request.text["en"]),

@@ -24,8 +24,7 @@ async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
     let (http, transport) = (server.http_client(), Transport::WebSocketJson);
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let visitor_token = server.request_visitor_token().await.token;
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, transport, &visitor_token).await;
+    let mut visitor = server.connect_with_token(transport, &visitor_token).await;
     let start = StartConversation { time_zone: "Asia/Kolkata".into(), ..Default::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
     wait_until("one visitor waits", || async {
@@ -33,18 +32,16 @@ async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
     })
     .await;
 
-    let (mut agent, _) = TestConnection::connect_with_token(&server, transport, &token).await;
+    let mut agent = server.connect_with_token(transport, &token).await;
     agent.set_status(AgentStatus::Online).await;
     assert_eq!(agent.wait_for_offer_and_accept(&id).await.visitor_left_at, None);
     let started = agent.read_history(&id).await.remove(0).event.and_then(|event| event.body);
     assert!(matches!(started, Some(Body::Started(started)) if started.time_zone == "Asia/Kolkata"));
     drop(visitor);
     wait_until_visitor_has_left(&mut agent, true).await;
-    let (mut other_device, _) =
-        TestConnection::connect_with_token(&server, transport, &token).await;
+    let mut other_device = server.connect_with_token(transport, &token).await;
     assert!(other_device.subscribe_to_conversation(&id).await.visitor_left_at.is_some());
-    let (mut visitor, _) =
-        TestConnection::connect_with_token(&server, transport, &visitor_token).await;
+    let mut visitor = server.connect_with_token(transport, &visitor_token).await;
     visitor.subscribe_to_conversation(&id).await;
     wait_until_visitor_has_left(&mut agent, false).await;
 
@@ -73,11 +70,8 @@ async fn type_text(
 #[tokio::test(flavor = "multi_thread")]
 async fn staff_sees_unsent_text_only_if_the_site_allows_it() {
     let server = TestServer::start().await;
-    let token = server.sign_in(&server.agent_account(0)).await.token;
-    let (mut agent, _) = TestConnection::connect_with_token(&server, Transport::Grpc, &token).await;
-    agent.set_status(AgentStatus::Online).await;
-    let mut visitor = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
-    let id = visitor.start_conversation("Hello").await.conversation_id;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "");
 

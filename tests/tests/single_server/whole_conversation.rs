@@ -2,18 +2,18 @@
 //! reopening. It includes two agents, a declined offer, transfers in both directions, a file and a
 //! note.
 
-use crate::{wait_for_agent_load, wait_for_offer_end, wait_for_queue_position};
+use crate::{wait_for_agent_load, wait_for_offer_end, wait_for_queue_position, wait_until_queued};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
-    AddNote, AgentStatus, ConversationPhase, DeclineOffer, ListTeam, MarkRead, OfferOutcome,
-    QueuedReason, RateConversation, ReopenConversation, SetTags, TransferConversation, Typing,
+    AgentStatus, ConversationPhase, DeclineOffer, ListTeam, MarkRead, OfferOutcome, QueuedReason,
+    RateConversation, ReopenConversation, SetTags, TransferConversation, Typing,
 };
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, message_texts, new_uuid};
+use frontdesk_tests::test_connection::{TestConnection, message_texts, new_note};
 use std::collections::BTreeMap;
 
 /// All participants.
@@ -29,12 +29,11 @@ struct WholeConversationFixture {
 impl WholeConversationFixture {
     async fn start(transport: Transport) -> Self {
         let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-        let mut visitor = TestConnection::connect_visitor(&server, transport).await;
-        let first_agent =
-            TestConnection::connect_staff(&server, transport, &server.agent_account(0)).await;
+        let mut visitor = server.connect_visitor(transport).await;
+        let first_agent = server.connect_staff(transport, &server.agent_account(0)).await;
         let token = server.sign_in(&server.agent_account(1)).await;
         let (second_agent, welcome) =
-            TestConnection::connect_with_token(&server, transport, &token.token).await;
+            server.connect_and_resume(transport, &token.token, Vec::new()).await;
         let attributes = BTreeMap::from([("plan".to_owned(), "gold".to_owned())]);
         let state = visitor
             .start_conversation_with_attributes("Hello, is anybody there?", attributes)
@@ -107,10 +106,7 @@ async fn decline_and_accept_offer(fixture: &mut WholeConversationFixture) {
     assert_eq!(state.phase(), ConversationPhase::Assigned);
     assert_eq!(state.attributes["plan"], "gold");
     fixture.second_agent.wait_for_message("Hello, is anybody there?").await;
-    fixture
-        .visitor
-        .wait_for_event("the assignment", |e| matches!(e.body, Some(Body::Assigned(_))))
-        .await;
+    fixture.visitor.wait_for_event_type("assigned").await;
 }
 
 async fn exchange_messages_and_notes(fixture: &mut WholeConversationFixture) {
@@ -130,28 +126,17 @@ async fn exchange_messages_and_notes(fixture: &mut WholeConversationFixture) {
     });
     assert_eq!(read.await, sent.seq);
 
-    let note = AddNote {
-        conversation_id: id.clone(),
-        client_msg_id: new_uuid(),
-        text: "A regular, be nice.".into(),
-        ..AddNote::default()
-    };
+    let note = new_note(&id, "A regular, be nice.");
     let first = fixture.second_agent.request_or_panic(note.clone()).await;
     let again = fixture.second_agent.request_or_panic(note).await;
     assert!(!first.duplicate && again.duplicate && first.seq == again.seq);
-    fixture
-        .second_agent
-        .wait_for_event("the agent's own note", |e| matches!(e.body, Some(Body::Note(_))))
-        .await;
+    fixture.second_agent.wait_for_event_type("note").await;
 
     let tags = vec!["urgent".to_owned(), "billing".to_owned()];
     fixture.second_agent.request_or_panic(SetTags { conversation_id: id.clone(), tags }).await;
-    let tags_event = fixture
-        .second_agent
-        .wait_for_event("the tags", |e| matches!(e.body, Some(Body::TagsChanged(_))))
-        .await;
-    let Some(Body::TagsChanged(changed)) = tags_event.event.and_then(|e| e.body) else {
-        return;
+    let Body::TagsChanged(changed) = fixture.second_agent.wait_for_event_type("tags_changed").await
+    else {
+        unreachable!()
     };
     assert_eq!(changed.tags, ["billing", "urgent"], "tags must be sorted");
 
@@ -173,19 +158,12 @@ async fn transfer_to_queue(fixture: &mut WholeConversationFixture) {
     fixture.second_agent.set_status(AgentStatus::Away).await;
     send_transfer(&mut fixture.second_agent, &id, Target::Queue("sales".into()), "wants to buy")
         .await;
-    let queued = fixture.visitor.wait_for_event("the new queue", |e| match &e.body {
-        Some(Body::Queued(queued)) => queued.reason() == QueuedReason::Transferred,
-        _ => false,
-    });
-    queued.await;
+    wait_until_queued(&mut fixture.visitor, QueuedReason::Transferred).await;
     let offer = fixture.first_agent.wait_for_offer(&id).await;
     assert_eq!((offer.queue.as_str(), offer.transfer_note.as_str()), ("sales", "wants to buy"));
     let state = fixture.first_agent.accept_offer(&offer).await;
     assert_eq!(state.tags, ["billing", "urgent"]);
-    fixture
-        .first_agent
-        .wait_for_event("the earlier note", |e| matches!(e.body, Some(Body::Note(_))))
-        .await;
+    fixture.first_agent.wait_for_event_type("note").await;
     fixture.first_agent.send_message(&id, "Hello from sales.").await;
     fixture.visitor.wait_for_message("Hello from sales.").await;
 }
@@ -221,7 +199,7 @@ async fn close_and_rate(fixture: &mut WholeConversationFixture) {
     let id = fixture.conversation_id();
     fixture.second_agent.close_conversation(&id).await;
     fixture.second_agent.close_conversation(&id).await;
-    fixture.visitor.wait_for_event("the end", |e| matches!(e.body, Some(Body::Closed(_)))).await;
+    fixture.visitor.wait_for_event_type("closed").await;
     let new_rating = |score| RateConversation {
         conversation_id: id.clone(),
         score,

@@ -84,7 +84,7 @@ async fn bot_needs_the_scope_of_a_request_and_the_rights_of_an_agent() {
     let id = fixture.caller_conversation(role, place).await;
     for scope in all_key_scopes() {
         let token = fixture.sign_in_with_key(&fixture.create_key(scope).await).await;
-        let mut bot = TestConnection::connect_without_hello(&fixture.server, Transport::Grpc).await;
+        let mut bot = fixture.server.connect_without_hello(Transport::Grpc).await;
         let welcome = bot.request_reply(Request::Hello(Hello { token, ..Hello::default() })).await;
         let may_connect = matches!(scope, ApiKeyScope::Read | ApiKeyScope::Send);
         assert_eq!(

@@ -10,9 +10,8 @@ mod methods;
 mod permission_fixture;
 mod permission_table;
 
-use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{ApiKeyScope, Error, ErrorCode};
-use frontdesk_tests::test_connection::new_uuid;
+use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 
 /// The caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -67,18 +66,25 @@ impl AccessResult {
     }
 }
 
-/// All requests about a conversation for which the table expects this answer.
-pub(crate) fn requests_with_access(
+/// Sends every request about a conversation for which the table expects this refusal.
+pub(crate) async fn expect_refusals(
+    connection: &mut TestConnection,
+    (role, scope): (CallerRole, ConversationScope),
     access: AccessResult,
-    role: CallerRole,
-    scope: ConversationScope,
     id: &str,
-) -> Vec<Request> {
-    let rules = permission_table::request_rules()
-        .filter(|rule| rule.expected_access(role, scope) == access);
-    let requests: Vec<Request> = rules.map(|rule| rule.sample_request(id, &new_uuid())).collect();
-    assert!(!requests.is_empty(), "the table has no request with this access");
-    requests
+) {
+    let code = if access == AccessResult::Denied {
+        ErrorCode::PermissionDenied
+    } else {
+        ErrorCode::NotFound
+    };
+    let rules: Vec<_> = permission_table::request_rules()
+        .filter(|rule| rule.expected_access(role, scope) == access)
+        .collect();
+    assert!(!rules.is_empty(), "the table has no request with this access");
+    for rule in rules {
+        crate::expect_refusal(connection, rule.sample_request(id, &new_uuid()), code).await;
+    }
 }
 
 fn all_key_scopes() -> impl Iterator<Item = ApiKeyScope> {

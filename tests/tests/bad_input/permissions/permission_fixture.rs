@@ -128,8 +128,7 @@ impl PermissionFixture {
     ) -> &mut TestConnection {
         if !self.connections.contains_key(&(role, scope)) {
             let token = self.caller_token(role, scope).to_owned();
-            let (mut connection, _) =
-                TestConnection::connect_with_token(&self.server, Transport::Grpc, &token).await;
+            let mut connection = self.server.connect_with_token(Transport::Grpc, &token).await;
             if scope == ConversationScope::Own && role != CallerRole::Visitor {
                 connection.set_status(AgentStatus::Online).await;
             }
@@ -159,8 +158,7 @@ impl PermissionFixture {
         } else {
             // Uses a new visitor, because each may have only a few open conversations.
             let token = self.first_site.request_visitor_token().await.token;
-            let (mut visitor, _) =
-                TestConnection::connect_with_token(&self.server, Transport::Grpc, &token).await;
+            let mut visitor = self.server.connect_with_token(Transport::Grpc, &token).await;
             let id = visitor.start_conversation("hello").await.conversation_id;
             self.visitor_tokens.insert(id.clone(), token);
             id

@@ -6,8 +6,9 @@ use frontdesk_client::ClientSession;
 use frontdesk_proto::v1::{RateConversation, SendMessage, SetTags, StartConversation};
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::gateway::TestGateway;
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use uuid::Uuid;
@@ -24,7 +25,7 @@ pub(super) struct AcknowledgedMessages(Arc<Mutex<MessagesByConversation>>);
 
 impl AcknowledgedMessages {
     pub(super) fn lock_messages(&self) -> MutexGuard<'_, MessagesByConversation> {
-        self.0.lock().expect("a task panicked while it held the lock")
+        self.0.lock()
     }
 
     pub(super) fn message_count(&self) -> usize {

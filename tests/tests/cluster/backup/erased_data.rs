@@ -2,10 +2,9 @@
 
 use super::cluster_access::download_transcript;
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::documented_commands;
+use frontdesk_tests::documented_commands::{find_documented_command, run_in_shell};
 use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::second_cluster::{SecondCluster, read_setting};
-use serde_json::Value;
 use std::path::Path;
 use std::process::Command;
 
@@ -24,18 +23,16 @@ pub(super) async fn check_erased_visitor_is_nowhere(
     let dump_tables = |name: &str| {
         let path = folder.join(name);
         let line = format!("pg_dump --data-only --file={name} \"$URL\"");
-        documented_commands::run_in_shell(&line, folder, &[("URL", url)]);
+        run_in_shell(&line, folder, &[("URL", url)]);
         path
     };
-    let conversation: Value =
-        serde_json::from_str(&access.run_ctl(&["-o", "json", "show", conversation_id]))
-            .expect("the answer is not JSON");
+    let conversation = access.run_ctl_json(&["show", conversation_id]);
     let visitor =
         conversation["conversation"]["visitor"]["id"].as_str().expect("the id is missing");
     assert_eq!(files_with_mark(&dump_tables("before.sql")).len(), 1);
-    documented_commands::run_in_shell("psql \"$URL\" --command ANALYZE", folder, &[("URL", url)]);
+    run_in_shell("psql \"$URL\" --command ANALYZE", folder, &[("URL", url)]);
     let erased = access.run_ctl(&["visitor", "erase", visitor]);
-    assert!(erased.contains("1 conversations and 1 files"), "{erased}");
+    assert!(erased.contains("1 conversation and 1 file"), "{erased}");
     assert!(erased.contains("VACUUM FULL"), "the output does not mention VACUUM FULL: {erased}");
     assert_eq!(
         files_with_mark(&dump_tables("after.sql")),
@@ -63,20 +60,13 @@ pub(super) async fn check_erased_visitor_is_nowhere(
         let port = read_setting(settings, "port");
         let line = "redis-cli -p \"$PORT\" --no-auth-warning -a \"$PASSWORD\" DBSIZE";
         let password = read_setting(settings, "password");
-        let key_count = documented_commands::run_in_shell(
-            line,
-            folder,
-            &[("PORT", &port), ("PASSWORD", &password)],
-        );
+        let key_count = run_in_shell(line, folder, &[("PORT", &port), ("PASSWORD", &password)]);
         assert_eq!(key_count.trim(), "0", "Redis must not store any keys");
     }
 
-    let line = documented_commands::find_documented_command(
-        "guides/privacy.md",
-        "psql \"$URL\" --command 'VACUUM FULL",
-    );
-    documented_commands::run_in_shell(&line, folder, &[("URL", url)]);
-    let oid = documented_commands::run_in_shell(
+    let line = find_documented_command("guides/privacy.md", "psql \"$URL\" --command 'VACUUM FULL");
+    run_in_shell(&line, folder, &[("URL", url)]);
+    let oid = run_in_shell(
         "psql \"$URL\" -Atc CHECKPOINT -c 'SELECT oid FROM pg_database WHERE datname = current_database()' | tail -1",
         folder,
         &[("URL", url)],

@@ -15,7 +15,7 @@ use erased_data::check_erased_visitor_is_nowhere;
 use frontdesk_proto::v1::{AgentStatus, event::Body};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
-use frontdesk_tests::documented_commands;
+use frontdesk_tests::documented_commands::{find_documented_command, run_in_shell};
 use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::second_cluster::{SecondCluster, read_setting};
 use serde_json::Value;
@@ -32,13 +32,9 @@ const MIN_MESSAGES_BEFORE_DUMP: usize = 12;
 /// The problems that `frontdesk doctor` reports.
 fn doctor_failures(restored: &SecondCluster) -> BTreeMap<String, String> {
     let output = restored.run_frontdesk(&["doctor", "-o", "json"]);
-    let findings: Value =
+    let findings: Vec<Value> =
         serde_json::from_slice(&output.stdout).expect("doctor did not print a JSON list");
-    let failed = findings
-        .as_array()
-        .expect("doctor did not print a JSON list")
-        .iter()
-        .filter(|f| f["verdict"] == "fail");
+    let failed = findings.iter().filter(|f| f["verdict"] == "fail");
     let text_value = |value: &Value| value.as_str().expect("the output is not text").to_owned();
     failed.map(|finding| (text_value(&finding["check"]), text_value(&finding["detail"]))).collect()
 }
@@ -88,8 +84,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
     let (database_url, restored_url) = create_restored_database(&cluster, folder.path());
     let (dump_url, dump_folder) = (database_url.clone(), folder.path().to_owned());
     let dump = tokio::task::spawn_blocking(move || {
-        let line = documented_commands::find_documented_command(BACKUP_PAGE, "pg_dump ");
-        documented_commands::run_in_shell(&line, &dump_folder, &[("URL", &dump_url)]);
+        let line = find_documented_command(BACKUP_PAGE, "pg_dump ");
+        run_in_shell(&line, &dump_folder, &[("URL", &dump_url)]);
     });
     dump.await.expect("the task that runs pg_dump panicked");
     assert!(
@@ -100,10 +96,10 @@ async fn dump_under_load_restores_for_new_presence_group() {
     for talking_visitor in talking_visitors {
         talking_visitor.await.expect("a visitor's task panicked");
     }
-    let restore = documented_commands::find_documented_command(BACKUP_PAGE, "pg_restore ");
-    documented_commands::run_in_shell(&restore, folder.path(), &[("NEW_URL", &restored_url)]);
+    let restore = find_documented_command(BACKUP_PAGE, "pg_restore ");
+    run_in_shell(&restore, folder.path(), &[("NEW_URL", &restored_url)]);
     let run_sql = |sql: &str| {
-        documented_commands::run_in_shell(
+        run_in_shell(
             "psql -Atc \"$SQL\" \"$NEW_URL\"",
             folder.path(),
             &[("SQL", sql), ("NEW_URL", &restored_url)],
@@ -115,8 +111,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
     run_sql("INSERT INTO shards SELECT n, 100000 + n FROM generate_series(0, 255) n");
     let restored = SecondCluster::start(cluster.ready_message(), &restored_url).await;
     check_outdated_epochs_are_reported(&restored).await;
-    let line = documented_commands::find_documented_command(BACKUP_PAGE, "psql \"$NEW_URL\"");
-    documented_commands::run_in_shell(&line, folder.path(), &[("NEW_URL", &restored_url)]);
+    let line = find_documented_command(BACKUP_PAGE, "psql \"$NEW_URL\"");
+    run_in_shell(&line, folder.path(), &[("NEW_URL", &restored_url)]);
     wait_until("doctor reports no problem after the epochs are deleted", || async {
         doctor_failures(&restored).is_empty().then_some(())
     })
@@ -175,7 +171,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
 fn create_restored_database(cluster: &TestCluster, folder: &Path) -> (String, String) {
     let url = read_setting(&cluster.ready_message().settings, "url");
     let create_command = "psql \"$URL\" --command 'CREATE DATABASE restored'";
-    documented_commands::run_in_shell(create_command, folder, &[("URL", &url)]);
+    run_in_shell(create_command, folder, &[("URL", &url)]);
     let new_url =
         format!("{}/restored", url.rsplit_once('/').expect("the URL names no database").0);
     (url, new_url)
@@ -207,7 +203,7 @@ fn check_printed_backup_command_works(restored: &SecondCluster, folder: &Path) {
         .nth(1)
         .unwrap_or_else(|| panic!("the message prints no command: {message}"));
     assert!(command.starts_with("pg_dump "), "{command}");
-    documented_commands::run_in_shell(command, folder, &[("PGPASSWORD", &password)]);
+    run_in_shell(command, folder, &[("PGPASSWORD", &password)]);
     assert!(folder.join("a copy.dump").is_file());
 }
 

@@ -30,7 +30,7 @@ impl<'a> Supervisor<'a> {
     }
 
     async fn connect(&self) -> TestConnection {
-        TestConnection::connect_with_token(self.server, Transport::Grpc, &self.token).await.0
+        self.server.connect_with_token(Transport::Grpc, &self.token).await
     }
 
     async fn list_conversations(&self) -> Vec<ConversationState> {

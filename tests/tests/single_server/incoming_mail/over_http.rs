@@ -6,7 +6,7 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::{SenderCheck, StartConversation};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
+use frontdesk_tests::test_connection::{new_message, new_uuid};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -115,7 +115,7 @@ async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversat
     let server =
         ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
     let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
-    let mut stranger = TestConnection::connect_visitor(&server, Transport::WebSocketJson).await;
+    let mut stranger = server.connect_visitor(Transport::WebSocketJson).await;
     let start = StartConversation {
         // The lowest 50 bits of this id read as ORDER-10042.
         conversation_id: format!("{}8000-186bb0100082", &new_uuid()[..19]),

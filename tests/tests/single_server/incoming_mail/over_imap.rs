@@ -8,7 +8,6 @@ use frontdesk_proto::v1::{
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::TestConnection;
 use std::fs;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -53,7 +52,7 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let server = start_reading_server(options_for_mailbox(&mail)).await;
     let supervisor = Supervisor::sign_in(&server).await;
     let account = server.agent_account(0);
-    let mut agent = TestConnection::connect_staff(&server, Transport::Grpc, &account).await;
+    let mut agent = server.connect_staff(Transport::Grpc, &account).await;
     agent.set_status(AgentStatus::Online).await;
     send_to_support(&mail, ADA, "Subject: Shoes\n", "Do you have them?").await;
     let id = supervisor.wait_for_conversation("Do you have them?").await.conversation_id;
@@ -98,8 +97,7 @@ async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
     let mail = MailServer::start().await;
     let server = start_reading_server(options_for_mailbox(&mail)).await;
     let supervisor = Supervisor::sign_in(&server).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     send_to_support(&mail, ADA, "", "My order").await;
     let id = supervisor.wait_for_conversation("My order").await.conversation_id;
     agent.wait_for_offer_and_accept(&id).await;

@@ -5,7 +5,6 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::Event;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_tests::server::ServerOptions;
-use frontdesk_tests::test_connection::TestConnection;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
@@ -13,8 +12,7 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     let ready: serde_json::Value = serde_json::from_str(server.ready_json()).expect("invalid JSON");
     let url = ready["mailbox"].as_str().expect("the server has no mailbox");
     let (_, key) = url.split_once("?key=").expect("the link has no key");
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (_visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
     agent.send_message(&id, "Tomorrow <script>alert(1)</script>").await;
     wait_for_status(&mut agent, "answers", "sent").await;

@@ -29,8 +29,7 @@ rules:
 async fn start_server_with_document(options: ServerOptions, document: &str) -> TestServer {
     let mut server = options.with_setting("courier.check_secs", 1).start_server().await;
     server.apply_document(document);
-    server.kill();
-    server.start_again().await;
+    server.kill_and_restart().await;
     server
 }
 
@@ -41,7 +40,7 @@ async fn start_chat(
     address: &str,
     language: &str,
 ) -> (TestConnection, String) {
-    let mut visitor = TestConnection::connect_visitor(server, Transport::WebSocketJson).await;
+    let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let start = StartConversation {
         conversation_id: new_uuid(),
         attributes: [("email".to_owned(), address.to_owned())].into(),

@@ -30,8 +30,7 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let mail = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
     let server = start_server_with_document(options, DOCUMENT).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
     let other_id = visitor.start_conversation("a private matter").await.conversation_id;
     agent.send_message(&id, "It arrives tomorrow.").await;
@@ -44,8 +43,7 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
 
     let cursor = |id: &str| Cursor { conversation_id: id.into(), ..Cursor::default() };
     let cursors = vec![cursor(&id), cursor(&other_id)];
-    let (mut portal, welcome) =
-        TestConnection::connect_and_resume(&server, WEB_SOCKET, token, cursors).await;
+    let (mut portal, welcome) = server.connect_and_resume(WEB_SOCKET, token, cursors).await;
     let resumed: Vec<_> =
         welcome.resumed_conversations.iter().map(|c| &c.conversation_id).collect();
     assert_eq!(resumed, [&id]);
@@ -92,14 +90,13 @@ async fn link_answers_questions_but_cannot_change_the_address() {
     let mail = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
     let server = start_server_with_document(options, QUESTIONS).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
     agent.send_message(&id, "It arrives tomorrow.").await;
     let received = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
     let (_, opened) = open_link(&server, received.word_after("/portal/#")).await;
     let token = opened["token"]["token"].as_str().expect("the answer has no token");
-    let (mut portal, _) = TestConnection::connect_with_token(&server, WEB_SOCKET, token).await;
+    let mut portal = server.connect_with_token(WEB_SOCKET, token).await;
     portal.subscribe_to_conversation(&id).await;
     let (conversation_id, client_msg_id) = (id.clone(), new_uuid());
     agent.request_or_panic(RunMacro { conversation_id, client_msg_id, name: "form".into() }).await;

@@ -3,10 +3,10 @@
 use super::{DOCUMENT, ReadMail, start_chat, start_server_with_document, wait_for_status};
 use crate::staff_accounts::call;
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AddNote, MailTranscript, MarkRead, ReopenConversation};
+use frontdesk_proto::v1::{MailTranscript, MarkRead, ReopenConversation};
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::ServerOptions;
-use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_tests::test_connection::new_note;
 use serde_json::json;
 
 fn options_for_server(mail: &MailServer) -> ServerOptions {
@@ -15,23 +15,16 @@ fn options_for_server(mail: &MailServer) -> ServerOptions {
         .expect_log_event("mail.not_sent")
 }
 
-async fn add_secret_note(agent: &mut TestConnection, id: &str) {
-    let (conversation_id, text) = (id.to_owned(), "secret note".to_owned());
-    let note = AddNote { conversation_id, client_msg_id: new_uuid(), text, ..AddNote::default() };
-    agent.request_or_panic(note).await;
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     let mut mail = MailServer::start().await;
     let mut server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "de-AT").await;
     mail.stop_smtp().await;
     let read_seq = agent.send_message(&id, "Einen Moment.").await.seq;
     visitor.request_or_panic(MarkRead { conversation_id: id.clone(), seq: read_seq }).await;
-    add_secret_note(&mut agent, &id).await;
+    agent.request_or_panic(new_note(&id, "secret note")).await;
     let seq = agent.send_message(&id, "Es kommt <i>übermorgen</i>.").await.seq;
     while wait_for_status(&mut agent, "answers", "delayed").await["seq"] != seq.to_string() {}
 
@@ -50,8 +43,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     assert_eq!(opened["conversationId"], *id);
 
     // A later mail proves that the first one was not repeated.
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.subscribe_to_conversation(&id).await;
     agent.request_or_panic(MailTranscript { conversation_id: id, email: String::new() }).await;
     wait_for_status(&mut agent, "transcript", "sent").await;
@@ -65,8 +57,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
 async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     let mail = MailServer::start().await;
     let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "unknown@customer.test", "").await;
     agent.send_message(&id, "Hello").await;
     let failed = wait_for_status(&mut agent, "answers", "failed").await;
@@ -98,8 +89,7 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
 async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
     let mail = MailServer::start().await;
     let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
-    let mut agent =
-        TestConnection::connect_online_agent(&server, Transport::WebSocketProtobuf, 0).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
     visitor.close_conversation(&id).await;
     let offer = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
