@@ -24,9 +24,8 @@ use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_core::site::opening_hours::NamedTimeZone;
 use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_from_proto};
 use frontdesk_proto::v1::{self, event::Body as EventBody};
-use frontdesk_rpc::{ApiError, EventPage, EventPageEntry, EventPageQuery};
+use frontdesk_rpc::{ApiError, EventPageEntry, EventPageQuery};
 use futures::stream;
-use serde::Deserialize;
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -39,30 +38,42 @@ enum TranscriptFormat {
     Text,
 }
 
-#[derive(Debug, Deserialize)]
-pub(crate) struct TranscriptQuery {
-    format: Option<String>,
-    time_zone: Option<String>,
+/// Like the calls of the API, this refuses an unknown or repeated parameter by its name.
+fn parse_query(
+    parameters: Vec<(String, String)>,
+) -> Result<(TranscriptFormat, NamedTimeZone), ApiError> {
+    let (mut format, mut time_zone) = (None, None);
+    for (name, value) in parameters {
+        let earlier = match name.as_str() {
+            "format" => format.replace(value),
+            "time_zone" => time_zone.replace(value),
+            _ => return Err(ApiError::invalid_field(&name, "is neither format nor time_zone")),
+        };
+        if earlier.is_some() {
+            return Err(ApiError::invalid_field(&name, "is given twice"));
+        }
+    }
+    let format = match format.as_deref() {
+        None | Some("json") => TranscriptFormat::Json,
+        Some("text") => TranscriptFormat::Text,
+        Some(_) => return Err(ApiError::InvalidArgument("format is json or text".into())),
+    };
+    let unknown =
+        || ApiError::InvalidArgument("time_zone needs a name such as Europe/Berlin".into());
+    let time_zone = NamedTimeZone::from_name(time_zone.as_deref().unwrap_or("UTC"));
+    Ok((format, time_zone.ok_or_else(unknown)?))
 }
 
 pub(crate) async fn serve_transcript(
     State(shared): State<Arc<PagesState>>,
     Path(id): Path<String>,
-    Query(query): Query<TranscriptQuery>,
+    Query(query): Query<Vec<(String, String)>>,
     Extension(peer): Extension<PeerAddress>,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
     let (principal, scope) =
         authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
-    let format = match query.format.as_deref() {
-        None | Some("json") => TranscriptFormat::Json,
-        Some("text") => TranscriptFormat::Text,
-        Some(_) => return Err(ApiError::InvalidArgument("format is json or text".into()).into()),
-    };
-    let time_zone = NamedTimeZone::from_name(query.time_zone.as_deref().unwrap_or("UTC"))
-        .ok_or_else(|| {
-            ApiError::InvalidArgument("time_zone needs a name such as Europe/Berlin".into())
-        })?;
+    let (format, time_zone) = parse_query(query)?;
     let conversation: ConversationId = id.parse()?;
     scope.check_conversation(conversation)?;
     let call =
@@ -147,7 +158,9 @@ impl TranscriptWriter {
         if self.unwritten_events.is_empty()
             && let Some(after) = self.next_page_after
         {
-            let page = self.load_history_page(after).await?;
+            let reader = Some(&self.principal);
+            let query = EventPageQuery::forwards(self.conversation, reader, after, MAX_PAGE_EVENTS);
+            let page = read_page_within_budget(&self.shared, &self.requester, query).await?;
             self.next_page_after = page.events.last().map(|e| e.seq).filter(|_| page.has_more);
             self.unwritten_events = page.events.into();
         }
@@ -163,17 +176,6 @@ impl TranscriptWriter {
             out.push_str("]}");
         }
         Ok((out.into(), None))
-    }
-
-    async fn load_history_page(&self, after: Seq) -> Result<EventPage, ApiError> {
-        let query = EventPageQuery {
-            conversation: self.conversation,
-            principal: Some(self.principal.clone()),
-            exclusive_start: after,
-            limit: MAX_PAGE_EVENTS,
-            backwards: false,
-        };
-        read_page_within_budget(&self.shared, &self.requester, query).await
     }
 
     fn write_transcript_start(

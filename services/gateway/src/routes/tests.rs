@@ -3,14 +3,15 @@
 use super::routes_of_all_rooms;
 use crate::openapi_document;
 use crate::settings::DemoSettings;
-use crate::testing::{AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, SITE_KEY, test_agent_id};
+use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY, test_agent_id};
 use crate::testing::{HttpAnswer, request_transcript_status, send_get, send_request};
 use axum::body::Body;
 use axum::http::{Method, StatusCode, header};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
-use frontdesk_proto::v1::{self, client_frame::Request as Ask, server_frame::Frame};
+use frontdesk_proto::v1::{self, client_frame::Request as Ask};
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -22,6 +23,11 @@ async fn request_visitor_token(
     let body = serde_json::json!({ "siteKey": SITE_KEY, "previousToken": previous });
     send_request(fixture, Method::POST, "/v1/auth:issueVisitorToken", headers, body.to_string())
         .await
+}
+
+async fn start_with_demo() -> GatewayFixture {
+    let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
+    GatewayFixture::start_with_settings(|s| s.demo = demo).await
 }
 
 /// Creates a visitor with an open conversation. Returns the token and the conversation's id.
@@ -187,10 +193,7 @@ async fn uploaded_file_is_served_as_a_download() {
     let downloaded = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(downloaded.status, StatusCode::OK);
     assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::READ_CONVERSATION);
-    fixture.calls.inject(
-        "record_audit_entry",
-        Fault::Refuse(frontdesk_rpc::ApiError::Internal("no log".into())),
-    );
+    fixture.refuse_call("record_audit_entry", ApiError::Internal("no log".into()));
     let refused = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);
 
@@ -224,19 +227,12 @@ async fn transcript_is_complete_and_private() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.new_visitor_token();
     let mut client = fixture.connect(token.clone()).await;
-    let Frame::Conversation(state) =
-        client.send_and_wait(Ask::Start(v1::StartConversation::default())).await
-    else {
-        panic!("not started")
-    };
-    let id = state.conversation_id;
+    let id = client.start_conversation().await;
     let send = v1::SendMessage {
         conversation_id: id.clone(),
         client_msg_id: "m".into(),
         text: "grüße 你好".into(),
-        attachment_ids: Vec::new(),
-        previous_client_msg_id: String::new(),
-        answer: None,
+        ..Default::default()
     };
     client.send_and_wait(Ask::Send(send)).await;
     let path = format!("/v1/conversations/{id}/transcript");
@@ -259,6 +255,22 @@ async fn transcript_is_complete_and_private() {
 }
 
 #[tokio::test]
+async fn transcript_refuses_unknown_and_repeated_parameters_by_name() {
+    let fixture = GatewayFixture::start().await;
+    let (bearer, id) = start_conversation(&fixture).await;
+    let get = async |query: &str| {
+        let path = format!("/v1/conversations/{id}/transcript?{query}");
+        send_get(&fixture, &path, &[("authorization", &bearer)]).await
+    };
+    assert_eq!(get("format=text&time_zone=Asia%2FKolkata").await.status, StatusCode::OK);
+    for (query, field) in [("fromat=text", "fromat"), ("format=text&format=json", "format")] {
+        let answer = get(query).await;
+        assert_eq!(answer.status, StatusCode::BAD_REQUEST, "{query}");
+        assert_eq!(answer.json()["problems"][0]["field"], field, "{query}");
+    }
+}
+
+#[tokio::test]
 async fn operator_routes_and_root_answer() {
     let fixture = GatewayFixture::start().await;
     for path in ["/livez", "/readyz", "/openapi.json", "/schemas/site.json"] {
@@ -269,8 +281,7 @@ async fn operator_routes_and_root_answer() {
     assert_eq!(send_get(&fixture, "/nothing", &[]).await.status, StatusCode::NOT_FOUND);
     assert_eq!(send_get(&fixture, "/v1/ws", &[]).await.status, StatusCode::UPGRADE_REQUIRED);
 
-    let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
-    let fixture = GatewayFixture::start_with_settings(|s| s.demo = demo).await;
+    let fixture = start_with_demo().await;
     assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "demo/");
     let config = send_get(&fixture, "/demo/config.json", &[]).await;
     assert_eq!(config.json()["siteKey"], SITE_KEY);
@@ -297,10 +308,7 @@ async fn wrong_address_is_a_page_for_browsers_and_json_for_programs() {
 
 #[tokio::test]
 async fn pages_have_strict_csp_and_revalidate() {
-    let fixture = GatewayFixture::start_with_settings(|s| {
-        s.demo = Some(DemoSettings { site_key: SITE_KEY.into() })
-    })
-    .await;
+    let fixture = start_with_demo().await;
     for path in frontdesk_web::web_file_paths().map(|p| format!("/{p}")).collect::<Vec<_>>() {
         let page = send_get(&fixture, &path, &[]).await;
         assert_eq!(page.status, StatusCode::OK, "{path}");
@@ -318,8 +326,7 @@ async fn pages_have_strict_csp_and_revalidate() {
 
 #[tokio::test]
 async fn every_answer_has_security_headers() {
-    let demo = Some(DemoSettings { site_key: SITE_KEY.into() });
-    let fixture = GatewayFixture::start_with_settings(|s| s.demo = demo).await;
+    let fixture = start_with_demo().await;
     let routes = routes_of_all_rooms(&fixture.gateway.shared)
         .endpoints
         .into_iter()
@@ -361,14 +368,10 @@ async fn only_allowed_pages_may_call_api_routes() {
         }
         assert!(path.starts_with("/v1/"), "other origins can read {path}");
         open_paths.push(path.clone());
-        assert!(
-            preflight.header("access-control-allow-methods").contains(method.as_str()),
-            "{path}"
-        );
-        assert!(
-            preflight.header("access-control-allow-headers").contains("authorization"),
-            "{path}"
-        );
+        let methods = preflight.header("access-control-allow-methods");
+        assert!(methods.contains(method.as_str()), "{path}");
+        let headers = preflight.header("access-control-allow-headers");
+        assert!(headers.contains("authorization"), "{path}");
         assert_eq!(preflight.header("access-control-allow-credentials"), "", "{path}");
         // Any page may read the look of the widget and its images. Frames have their own refusal.
         let is_public = ["/v1/widget/", "/v1/images/"].iter().any(|start| path.starts_with(start));
