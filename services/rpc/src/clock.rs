@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use frontdesk_core::cluster::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_telemetry::metric_catalog;
 use parking_lot::RwLock;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -108,7 +109,7 @@ impl SteadyClock {
             );
         }
         let offset = read_system_time().as_secs_f64() - self.time_since_epoch().as_secs_f64();
-        ::metrics::gauge!("frontdesk_clock_offset_seconds").set(offset);
+        metric_catalog::CLOCK_OFFSET_SECONDS.set(offset);
         let differs = offset.abs() > MAX_CLOCK_DRIFT.as_secs_f64();
         if !self.system_clock_differs.swap(differs, Ordering::Relaxed) && differs {
             tracing::warn!(

@@ -31,7 +31,7 @@ pub use cluster::{
     ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, ClusterView, ProcessClient,
     VoterClient, VoterClocks,
 };
-pub use commands::{CommandDispatcherTask, RemoteSessions};
+pub use commands::RemoteSessions;
 pub use deadline::with_deadline;
 pub use direct_deliveries::DirectDeliverySender;
 pub use fair_channel::{FairReceiver, FairSender, fair_channel};
@@ -40,6 +40,5 @@ pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
 pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use remote::{
-    QueueChangesTask, RemoteConversationObserver, RemoteCourier, RemoteDesk, RemotePresence,
-    RemoteQueueing, RemoteRouting,
+    RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing, RemoteRouting,
 };

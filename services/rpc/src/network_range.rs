@@ -1,14 +1,14 @@
 //! Ranges of network addresses in settings.
 
+use derive_more::Display;
 use ipnet::IpNet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
 /// One address or a range: `10.0.0.7`, `10.0.0.0/8`, `fd00::/8`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
 #[serde(try_from = "String", into = "String")]
 pub struct NetworkRange(IpNet);
 
@@ -67,12 +67,6 @@ impl TryFrom<String> for NetworkRange {
 impl From<NetworkRange> for String {
     fn from(network: NetworkRange) -> Self {
         network.to_string()
-    }
-}
-
-impl fmt::Display for NetworkRange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
     }
 }
 

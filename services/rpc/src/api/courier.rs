@@ -2,7 +2,7 @@
 
 use super::{IncomingMail, OutgoingMail, Search, Webhooks};
 use crate::calls::{CallRoute, CallTarget, role_calls};
-use crate::remote::RemoteCourier;
+use crate::cluster::ClusterClient;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::NodeRole;
@@ -45,7 +45,7 @@ pub(super) fn courier_singleton_route() -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Courier", RemoteCourier;
+    "frontdesk.internal.v1.Courier", ClusterClient;
     pub trait Courier {
         /// Lets the site's subscribers see new events soon. A notice may be lost.
         async fn notice_new_heads(&site: SiteId, notices: Vec<HeadNotice>) -> ()

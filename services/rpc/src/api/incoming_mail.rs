@@ -2,7 +2,7 @@
 
 use super::courier::courier_owner_route;
 use crate::calls::role_calls;
-use crate::remote::RemoteCourier;
+use crate::cluster::ClusterClient;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -14,7 +14,8 @@ use std::time::Duration;
 pub const RECEIVE_MAIL_DEADLINE: Duration = Duration::from_secs(120);
 
 /// A mail as its sender wrote it, of at most `MAX_MAIL_BYTES`.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("RawMail {{ size: {}, .. }}", bytes.len())]
 pub struct RawMail {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
     pub bytes: Vec<u8>,
@@ -48,15 +49,10 @@ impl RawMail {
     }
 }
 
-impl std::fmt::Debug for RawMail {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("RawMail").field("size", &self.bytes.len()).finish_non_exhaustive()
-    }
-}
-
-/// The final result of receiving a mail.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// The final result of receiving a mail. Its names appear in metrics and in the HTTP API.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum MailReceipt {
     Started(ConversationId),
     Continued(ConversationId),
@@ -70,22 +66,8 @@ pub enum MailReceipt {
     Refused(String),
 }
 
-impl MailReceipt {
-    /// The name in metrics and in the HTTP API.
-    pub const fn outcome_name(&self) -> &'static str {
-        match self {
-            Self::Started(_) => "started",
-            Self::Continued(_) => "continued",
-            Self::Duplicate => "duplicate",
-            Self::Bounce => "bounce",
-            Self::Robot => "robot",
-            Self::Refused(_) => "refused",
-        }
-    }
-}
-
 role_calls! {
-    "frontdesk.internal.v1.IncomingMail", RemoteCourier;
+    "frontdesk.internal.v1.IncomingMail", ClusterClient;
     pub trait IncomingMail {
         /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_mail(&site: SiteId, mail: RawMail) -> MailReceipt

@@ -2,14 +2,14 @@
 //! to. A link to a mistyped address therefore ends when the visitor corrects the address. The
 //! database holds the hash of the whole secret, so nobody can replace the check value.
 
+use super::encode_hex;
 use ring::digest::{SHA256, digest};
 
 const CHECK_VALUE_CHARS: usize = 16;
 
 pub fn build_link_secret(random_part: &str, mail_address: &str) -> String {
     let hash = digest(&SHA256, format!("{random_part} {}", mail_address.to_lowercase()).as_bytes());
-    let check_bytes = hash.as_ref().iter().take(CHECK_VALUE_CHARS / 2);
-    check_bytes.fold(random_part.to_owned(), |secret, byte| format!("{secret}{byte:02x}"))
+    format!("{random_part}{}", encode_hex(&hash.as_ref()[..CHECK_VALUE_CHARS / 2]))
 }
 
 pub fn is_link_for_address(secret: &str, mail_address: &str) -> bool {

@@ -22,7 +22,8 @@ pub struct PasswordLinkWithAccount {
     pub account: AgentAccount,
 }
 
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("PasswordLinkUse {{ origin: {origin:?}, .. }}")]
 pub struct PasswordLinkUse {
     pub token_hash: LinkTokenHash,
     /// Must never be logged.
@@ -30,10 +31,4 @@ pub struct PasswordLinkUse {
     /// `None` keeps the name.
     pub name: Option<String>,
     pub origin: SignInTimeAndAddress,
-}
-
-impl std::fmt::Debug for PasswordLinkUse {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("PasswordLinkUse").field("origin", &self.origin).finish_non_exhaustive()
-    }
 }

@@ -106,11 +106,8 @@ impl<P: PresenceBackend> Presence for P {
     ) -> Result<AgentView, ApiError> {
         let NewAgentConnection { site, agent, profile, gateway, connection } = request;
         let key = AgentKey { site, agent };
-        propose_and_return_agent(
-            self,
-            PresenceAction::Connect { key, profile, gateway, connection },
-        )
-        .await
+        let action = PresenceAction::Connect { key, profile, gateway, connection };
+        propose_and_return_agent(self, action).await
     }
 
     async fn remove_agent_connection(
@@ -121,11 +118,8 @@ impl<P: PresenceBackend> Presence for P {
         connection: ConnectionId,
     ) -> Result<(), ApiError> {
         let (key, gateway) = (agent_key(site, agent), gateway.clone());
-        propose_ignoring_unknown_agent(
-            self,
-            PresenceAction::Disconnect { key, gateway, connection },
-        )
-        .await
+        let action = PresenceAction::Disconnect { key, gateway, connection };
+        propose_ignoring_unknown_agent(self, action).await
     }
 
     async fn set_agent_status(
@@ -140,24 +134,14 @@ impl<P: PresenceBackend> Presence for P {
     }
 
     async fn reserve_capacity(&self, request: ReserveRequest) -> Result<(), ApiError> {
-        let ReserveRequest {
-            site,
-            agent,
-            conversation,
-            slots: weight,
-            expires_at,
-            queue_claim: claim,
-        } = request;
-        let key = AgentKey { site, agent };
-        self.propose_action_or_fail(PresenceAction::Reserve {
-            key,
-            conversation,
-            weight,
-            expires_at,
-            queue_limit: claim,
-        })
-        .await
-        .map(|_| ())
+        let action = PresenceAction::Reserve {
+            key: AgentKey { site: request.site, agent: request.agent },
+            conversation: request.conversation,
+            weight: request.slots,
+            expires_at: request.expires_at,
+            queue_limit: request.queue_claim,
+        };
+        self.propose_action_or_fail(action).await.map(drop)
     }
 
     async fn confirm_reservation(
@@ -166,12 +150,8 @@ impl<P: PresenceBackend> Presence for P {
         agent: AgentId,
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
-        self.propose_action_or_fail(PresenceAction::Confirm {
-            key: agent_key(site, agent),
-            conversation,
-        })
-        .await
-        .map(|_| ())
+        let action = PresenceAction::Confirm { key: agent_key(site, agent), conversation };
+        self.propose_action_or_fail(action).await.map(drop)
     }
 
     async fn release_reservation(
@@ -182,11 +162,9 @@ impl<P: PresenceBackend> Presence for P {
         wrap_up: Millis,
     ) -> Result<(), ApiError> {
         let (key, missed) = (agent_key(site, agent), None);
-        propose_ignoring_unknown_agent(
-            self,
-            PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed },
-        )
-        .await
+        let action =
+            PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed };
+        propose_ignoring_unknown_agent(self, action).await
     }
 
     async fn record_missed_offer(
@@ -197,11 +175,9 @@ impl<P: PresenceBackend> Presence for P {
         away_after: u32,
     ) -> Result<(), ApiError> {
         let (key, wrap_up, missed) = (agent_key(site, agent), Millis::ZERO, Some(away_after));
-        propose_ignoring_unknown_agent(
-            self,
-            PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed },
-        )
-        .await
+        let action =
+            PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed };
+        propose_ignoring_unknown_agent(self, action).await
     }
 
     async fn find_agent(

@@ -1,6 +1,6 @@
 //! Calls that every process answers, whichever roles it has.
 
-use crate::calls::{CallRoute, CallTarget, role_calls};
+use crate::calls::{CallRoute, role_calls};
 use crate::cluster::ProcessClient;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::FoundingProgress;
@@ -31,22 +31,20 @@ pub struct ProcessInfo {
 
 const PROCESS_CALL_DEADLINE: Duration = Duration::from_secs(3);
 
+fn process_route() -> CallRoute {
+    CallRoute::to_connected_process().with_deadline(PROCESS_CALL_DEADLINE)
+}
+
 role_calls! {
     "frontdesk.internal.v1.Process", ProcessClient;
     pub trait ProcessCalls {
-        async fn read_process_info() -> ProcessInfo
-            => CallRoute::from_target(CallTarget::ConnectedProcess)
-                .with_deadline(PROCESS_CALL_DEADLINE);
+        async fn read_process_info() -> ProcessInfo => process_route();
 
         /// Asks a publisher to send deliveries directly to a gateway for a while, because the
         /// gateway receives nothing through the broker.
-        async fn request_direct_delivery(&gateway: NodeId) -> ()
-            => CallRoute::from_target(CallTarget::ConnectedProcess)
-                .with_deadline(PROCESS_CALL_DEADLINE);
+        async fn request_direct_delivery(&gateway: NodeId) -> () => process_route();
 
         /// Progress of founding the presence group. Also answered before this process has a voter.
-        async fn read_founding_progress() -> FoundingProgress
-            => CallRoute::from_target(CallTarget::ConnectedProcess)
-                .with_deadline(PROCESS_CALL_DEADLINE);
+        async fn read_founding_progress() -> FoundingProgress => process_route();
     }
 }

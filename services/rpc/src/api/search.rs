@@ -2,7 +2,7 @@
 
 use super::courier::courier_owner_route;
 use crate::calls::{CallRoute, role_calls};
-use crate::remote::RemoteCourier;
+use crate::cluster::ClusterClient;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::search::{IndexPosition, SearchFilter};
@@ -25,7 +25,7 @@ fn search_route(site: &SiteId) -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Search", RemoteCourier;
+    "frontdesk.internal.v1.Search", ClusterClient;
     pub trait Search {
         async fn search_conversations(
             &reader: Principal,

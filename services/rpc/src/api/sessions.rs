@@ -106,6 +106,28 @@ pub struct EventPageQuery {
     pub backwards: bool,
 }
 
+impl EventPageQuery {
+    /// Selects the events that follow `after`.
+    pub fn forwards(
+        conversation: ConversationId,
+        principal: Option<&Principal>,
+        after: Seq,
+        limit: u32,
+    ) -> Self {
+        let principal = principal.cloned();
+        Self { conversation, principal, exclusive_start: after, limit, backwards: false }
+    }
+
+    /// Selects the event `seq`. If the reader may not see it, the page has a later event or none.
+    pub fn single_event(
+        conversation: ConversationId,
+        principal: Option<&Principal>,
+        seq: Seq,
+    ) -> Self {
+        Self::forwards(conversation, principal, Seq::new(seq.get().saturating_sub(1)), 1)
+    }
+}
+
 #[derive(Debug, Clone)]
 pub struct EventPageEntry {
     pub seq: Seq,

@@ -15,7 +15,8 @@ pub struct SignInTimeAndAddress {
 }
 
 /// A sign-in with a password. The texts are as the person typed them.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("PasswordSignIn {{ origin: {origin:?}, .. }}")]
 pub struct PasswordSignIn {
     pub site: String,
     pub email: String,
@@ -26,15 +27,10 @@ pub struct PasswordSignIn {
     pub origin: SignInTimeAndAddress,
 }
 
-impl std::fmt::Debug for PasswordSignIn {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("PasswordSignIn").field("origin", &self.origin).finish_non_exhaustive()
-    }
-}
-
 /// A person whom an identity provider has verified, with the result of the operator's sign-in
 /// rules.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("ProviderSignIn {{ site: {site:?}, .. }}")]
 pub struct ProviderSignIn {
     pub site: SiteId,
     /// Identifies the person even if the e-mail address changes.
@@ -50,10 +46,4 @@ pub struct ProviderSignIn {
     pub at: Timestamp,
     /// The client's network address.
     pub client_address: String,
-}
-
-impl std::fmt::Debug for ProviderSignIn {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ProviderSignIn").field("site", &self.site).finish_non_exhaustive()
-    }
 }

@@ -2,7 +2,7 @@
 
 use super::PresenceChange;
 use crate::ClusterView;
-use crate::calls::{CallRoute, CallTarget, role_calls};
+use crate::calls::{CallRoute, role_calls};
 use crate::cluster::VoterClient;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{
@@ -113,36 +113,33 @@ role_calls! {
         /// Asks the group to carry out an action. Repeating it with the same request id has no
         /// further effect.
         async fn propose_action(request: RequestId, action: PresenceAction) -> PresenceReply
-            => CallRoute::from_target(CallTarget::ConnectedProcess).with_deadline(PROPOSE_DEADLINE);
+            => CallRoute::to_connected_process().with_deadline(PROPOSE_DEADLINE);
 
         /// Linearizable.
         async fn find_agent_view(&key: AgentKey) -> Option<AgentView>
-            => CallRoute::from_target(CallTarget::ConnectedProcess);
+            => CallRoute::to_connected_process();
 
         /// The agents of a site; `None` selects all sites. Linearizable.
         async fn list_agent_views(site: Option<SiteId>) -> Vec<Arc<AgentView>>
-            => CallRoute::from_target(CallTarget::ConnectedProcess)
-                .with_deadline(LIST_AGENTS_DEADLINE);
+            => CallRoute::to_connected_process().with_deadline(LIST_AGENTS_DEADLINE);
 
         /// Reports that a node is alive. Returns false if the group does not know the node.
         async fn report_heartbeat(&node: NodeId) -> bool
-            => CallRoute::from_target(CallTarget::ConnectedProcess)
-                .with_deadline(HEARTBEAT_DEADLINE);
+            => CallRoute::to_connected_process().with_deadline(HEARTBEAT_DEADLINE);
 
         /// Nodes and the placement of shards. Linearizable.
         async fn read_cluster_view() -> ClusterView
-            => CallRoute::from_target(CallTarget::ConnectedProcess);
+            => CallRoute::to_connected_process();
 
         async fn read_group_status() -> PresenceGroupStatus
-            => CallRoute::from_target(CallTarget::ConnectedProcess);
+            => CallRoute::to_connected_process();
 
         /// The clock of the voter's own machine.
         async fn read_system_time() -> Timestamp
-            => CallRoute::from_target(CallTarget::ConnectedProcess);
+            => CallRoute::to_connected_process();
 
         /// Changes the group's members. Returns the id of the affected voter.
         async fn change_voters(change: MembershipChange) -> VoterId
-            => CallRoute::from_target(CallTarget::ConnectedProcess)
-                .with_deadline(CHANGE_VOTERS_DEADLINE);
+            => CallRoute::to_connected_process().with_deadline(CHANGE_VOTERS_DEADLINE);
     }
 }

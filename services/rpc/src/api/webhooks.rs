@@ -3,7 +3,7 @@
 
 use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
-use crate::remote::RemoteCourier;
+use crate::cluster::ClusterClient;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::WebhookConfig;
@@ -26,7 +26,7 @@ pub struct WebhookBacklog {
 const WEBHOOK_CALL_DEADLINE: Duration = Duration::from_secs(30);
 
 role_calls! {
-    "frontdesk.internal.v1.Webhooks", RemoteCourier;
+    "frontdesk.internal.v1.Webhooks", ClusterClient;
     pub trait Webhooks {
         /// One backlog for each webhook, in the same order.
         async fn read_webhook_backlogs(&site: SiteId, webhooks: Vec<WebhookId>)

@@ -39,6 +39,10 @@ impl CallRoute {
         Self { target, deadline: DEFAULT_CALL_DEADLINE, changed_site: None }
     }
 
+    pub(crate) fn to_connected_process() -> Self {
+        Self::from_target(CallTarget::ConnectedProcess)
+    }
+
     pub(crate) fn to_site_owner(role: NodeRole, site_id: &SiteId) -> Self {
         Self::from_target(CallTarget::ShardOwner(role, ShardId::of_site(site_id)))
     }

@@ -44,16 +44,12 @@ pub struct ClusterSettings {
     pub voter_addresses: Vec<Arc<str>>,
 }
 
-/// The tasks that follow the presence group and keep this process a member.
-pub struct ClusterTasks {
-    tasks: Vec<JoinHandle<()>>,
-}
+/// The background tasks of a client. They run until `stop_tasks`.
+pub struct ClusterTasks(pub(crate) Vec<JoinHandle<()>>);
 
 impl ClusterTasks {
-    /// Stops the tasks. Unless the process has left, the group removes it after the heartbeat
-    /// timeout.
     pub async fn stop_tasks(self) {
-        for task in self.tasks {
+        for task in self.0 {
             task.abort();
             // The task was aborted, so an error is expected.
             let _ = task.await;
@@ -73,7 +69,8 @@ pub struct ClusterClient {
 
 impl ClusterClient {
     /// Starts to follow the presence group. A process with roles also joins the cluster, and
-    /// follows the voters' clocks.
+    /// follows the voters' clocks. If the tasks stop before it has left, the group removes it after
+    /// the heartbeat timeout.
     pub fn start_client(
         settings: ClusterSettings,
         channels: Arc<ChannelPool>,
@@ -111,7 +108,7 @@ impl ClusterClient {
             tasks.push(tasks::spawn("cluster.clock", voter_clocks.follow_voter_clocks()));
         }
         let cluster = Self { own_node, clock, channels, voter_client, view, agent_changes, joined };
-        (Arc::new(cluster), ClusterTasks { tasks })
+        (Arc::new(cluster), ClusterTasks(tasks))
     }
 
     pub fn own_node_id(&self) -> &NodeId {

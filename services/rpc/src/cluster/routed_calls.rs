@@ -9,6 +9,7 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::ApiError;
 use futures::future::join_all;
 use rand::RngExt as _;
+use serde::de::DeserializeOwned;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
@@ -43,17 +44,19 @@ impl ClusterClient {
     }
 
     /// Sends a call to the processes that its route selects.
-    pub(crate) async fn send_call(
+    pub(crate) async fn send_call<T: DeserializeOwned>(
         &self,
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> Result<Bytes, ApiError> {
+    ) -> Result<T, ApiError> {
         let CallRoute { target, deadline, .. } = route;
         if let CallTarget::EveryNode(role) = target {
-            return self.send_call_to_every_node(role, method, request, deadline).await;
+            return decode_json(
+                &self.send_call_to_every_node(role, method, request, deadline).await?,
+            );
         }
-        retry_call(deadline, |left| {
+        let answer = retry_call(deadline, |left| {
             let channel = match target {
                 CallTarget::ShardOwner(role, shard) => self.channel_to_shard_owner(role, shard),
                 CallTarget::AnyNode(role) | CallTarget::EveryNode(role) => {
@@ -65,8 +68,8 @@ impl ClusterClient {
             };
             let request = request.clone();
             async move { call_once(channel?, method, request, left).await }
-        })
-        .await
+        });
+        decode_json(&answer.await?)
     }
 
     async fn send_call_to_every_node(

@@ -30,6 +30,12 @@ struct OpenLink {
     _stop: DropGuard,
 }
 
+impl OpenLink {
+    fn route_under(&self, epoch: Epoch) -> OwnerRoute {
+        OwnerRoute { epoch, link_id: self.id, call_sender: self.handles.call_sender.clone() }
+    }
+}
+
 struct Dispatcher {
     cluster: Arc<ClusterClient>,
     shard_queues: Arc<ShardQueues>,
@@ -144,11 +150,7 @@ impl Dispatcher {
         let epoch = placement.epoch;
         if let Some(open) = self.links.get(&owner.id) {
             if !open.handles.call_sender.is_closed() {
-                return Some(OwnerRoute {
-                    epoch,
-                    link_id: open.id,
-                    call_sender: open.handles.call_sender.clone(),
-                });
+                return Some(open.route_under(epoch));
             }
             if now < open.opened_at + REOPEN_PAUSE {
                 return None;
@@ -161,9 +163,7 @@ impl Dispatcher {
         let (handles, task) =
             link::create_link(id, channel, self.shard_queues.clone(), stop.clone());
         tasks::spawn_in_set(&mut self.link_tasks, "gateway.owner_link", task);
-        let link = handles.call_sender.clone();
         let open = OpenLink { id, handles, opened_at: now, _stop: stop.drop_guard() };
-        self.links.insert(owner.id.clone(), open);
-        Some(OwnerRoute { epoch, link_id: id, call_sender: link })
+        Some(self.links.entry(owner.id.clone()).insert_entry(open).get().route_under(epoch))
     }
 }

@@ -15,11 +15,11 @@ mod shard_queue;
 
 pub(crate) use link_server::command_service;
 
-use crate::calls::{CallRoute, CallTraceLabels, RpcMethod, decode_json, send_traced_call};
+use crate::calls::{CallRoute, CallTraceLabels, RpcMethod, send_traced_call};
 use crate::cluster::retry_call;
 use crate::{
-    ApiError, ClusterClient, CommandEnvelope, CommandReplyFuture, ConversationOwner, EventPage,
-    EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    ApiError, ClusterClient, ClusterTasks, CommandEnvelope, CommandReplyFuture, ConversationOwner,
+    EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -37,7 +37,6 @@ use shard_queue::ShardQueues;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, oneshot};
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 /// The names of a `read_event_page` call in traces.
@@ -59,32 +58,18 @@ pub struct RemoteSessions {
     owner_changes: broadcast::Sender<ShardId>,
 }
 
-/// The task that runs the shard queues and links.
-pub struct CommandDispatcherTask(JoinHandle<()>);
-
-impl CommandDispatcherTask {
-    /// Stops the task and all links. Waiting commands are answered with `Unavailable`.
-    pub async fn stop_dispatcher(self) {
-        self.0.abort();
-        // The task was aborted, so an error is expected.
-        let _ = self.0.await;
-    }
-}
-
 impl RemoteSessions {
-    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, CommandDispatcherTask) {
+    /// Stopping the tasks ends all links, and answers waiting commands with `Unavailable`.
+    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, ClusterTasks) {
         let shard_queues = Arc::new(ShardQueues::default());
         let (owner_changes, _) = broadcast::channel(OWNER_CHANGE_CAPACITY);
-        // `CommandDispatcherTask` owns this task.
-        let task = tasks::spawn(
-            "gateway.dispatcher",
-            dispatcher::run_dispatcher(
-                cluster.clone(),
-                shard_queues.clone(),
-                owner_changes.clone(),
-            ),
+        let dispatching = dispatcher::run_dispatcher(
+            cluster.clone(),
+            shard_queues.clone(),
+            owner_changes.clone(),
         );
-        (Arc::new(Self { cluster, shard_queues, owner_changes }), CommandDispatcherTask(task))
+        let task = tasks::spawn("gateway.dispatcher", dispatching);
+        (Arc::new(Self { cluster, shard_queues, owner_changes }), ClusterTasks(vec![task]))
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(
@@ -93,7 +78,7 @@ impl RemoteSessions {
         method: RpcMethod,
         request: Bytes,
     ) -> Result<T, ApiError> {
-        decode_json(&self.cluster.send_call(route, method, request).await?)
+        self.cluster.send_call(route, method, request).await
     }
 
     fn queue_detach_or_visitor_left(

@@ -76,13 +76,7 @@ impl QueuedCall {
         match (self.request, answer) {
             (request, Some(owner_reply::Reply::Failure(failure))) => {
                 match error_from_failure(failure) {
-                    ApiError::OwnedByOtherNode => {
-                        return Some(Self {
-                            request,
-                            trace: self.trace,
-                            give_up_at: self.give_up_at,
-                        });
-                    }
+                    ApiError::OwnedByOtherNode => return Some(Self { request, ..self }),
                     error => answer_request_with_error(request, error),
                 }
             }

@@ -10,6 +10,7 @@ use frontdesk_telemetry::slow_steps::MessageStep;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;
 use std::time::Duration;
+use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
 
@@ -38,29 +39,17 @@ pub(super) struct OwnerRoute {
     pub(super) call_sender: mpsc::Sender<RoutedCall>,
 }
 
+type RefusedCall = TrySendError<QueuedCall>;
+
 impl OwnerRoute {
     /// Passes a call to the link. Returns the call if the link is full or closed.
-    fn try_send_call(&self, shard: ShardId, pending: QueuedCall) -> Result<(), CallRefusedByLink> {
-        let sent = self.call_sender.try_send(RoutedCall {
-            shard,
-            epoch: self.epoch,
-            queued_call: pending,
-        });
-        sent.map_err(|error| match error {
-            mpsc::error::TrySendError::Full(routed) => {
-                CallRefusedByLink::LinkFull(routed.queued_call)
-            }
-            mpsc::error::TrySendError::Closed(routed) => {
-                CallRefusedByLink::LinkClosed(routed.queued_call)
-            }
+    fn try_send_call(&self, shard: ShardId, call: QueuedCall) -> Result<(), RefusedCall> {
+        let routed = RoutedCall { shard, epoch: self.epoch, queued_call: call };
+        self.call_sender.try_send(routed).map_err(|error| match error {
+            TrySendError::Full(routed) => TrySendError::Full(routed.queued_call),
+            TrySendError::Closed(routed) => TrySendError::Closed(routed.queued_call),
         })
     }
-}
-
-/// A call that a link did not accept.
-enum CallRefusedByLink {
-    LinkFull(QueuedCall),
-    LinkClosed(QueuedCall),
 }
 
 #[derive(Default)]
@@ -100,14 +89,14 @@ impl ShardQueues {
             Some(route) if queue.waiting_calls.is_empty() => {
                 match route.try_send_call(shard, pending) {
                     Ok(()) => return,
-                    Err(CallRefusedByLink::LinkFull(pending)) => {
+                    Err(TrySendError::Full(pending)) => {
                         count_refused_command(CommandRefusal::OwnerQueueFull);
                         pending.answer_with_error(ApiError::unavailable(
                             "too many commands wait for the owner of the shard",
                         ));
                         return;
                     }
-                    Err(CallRefusedByLink::LinkClosed(pending)) => pending,
+                    Err(TrySendError::Closed(pending)) => pending,
                 }
             }
             _ => pending,
@@ -177,11 +166,8 @@ impl ShardQueues {
             && let Some(pending) = queue.waiting_calls.pop_front()
         {
             pending.report_if_slow(MessageStep::OwnerLookup, shard, now);
-            if let Err(
-                CallRefusedByLink::LinkFull(pending) | CallRefusedByLink::LinkClosed(pending),
-            ) = route.try_send_call(shard, pending)
-            {
-                queue.waiting_calls.push_front(pending);
+            if let Err(refused) = route.try_send_call(shard, pending) {
+                queue.waiting_calls.push_front(refused.into_inner());
                 queue.route = None;
                 break;
             }

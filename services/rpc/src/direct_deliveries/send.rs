@@ -93,14 +93,9 @@ async fn forward_batches(
 ) -> Result<(), ApiError> {
     let mut received_batches = Vec::new();
     loop {
-        match tokio::time::timeout(
-            IDLE_TIMEOUT,
-            queued_batches.recv_many(&mut received_batches, MAX_BATCHES_PER_MESSAGE),
-        )
-        .await
-        {
-            Ok(0) | Err(_) => return Ok(()),
-            Ok(_) => {}
+        let receiving = queued_batches.recv_many(&mut received_batches, MAX_BATCHES_PER_MESSAGE);
+        if let Ok(0) | Err(_) = tokio::time::timeout(IDLE_TIMEOUT, receiving).await {
+            return Ok(());
         }
         let batches = std::mem::take(&mut received_batches);
         let request = DeliverRequest { gateway: gateway.to_string(), batches };

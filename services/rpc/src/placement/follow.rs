@@ -58,6 +58,10 @@ impl PlacementFollower {
         Self { cluster, role, host, owned_shards, refused_shards, outdated_refusals: 0 }
     }
 
+    fn record_move(&self, step: ShardMoveStep, shards: usize) {
+        record_shard_move(self.role, step, shards, self.owned_shards.len());
+    }
+
     /// Applies the placement. Returns whether all steps succeeded.
     async fn apply_placement(&mut self, view: &ClusterView) -> bool {
         let steps =
@@ -70,12 +74,7 @@ impl PlacementFollower {
             );
             self.host.release_shards(&steps.release).await;
             self.owned_shards.retain(|shard, _| !steps.release.contains(shard));
-            record_shard_move(
-                self.role,
-                ShardMoveStep::Released,
-                steps.release.len(),
-                self.owned_shards.len(),
-            );
+            self.record_move(ShardMoveStep::Released, steps.release.len());
         }
         let acquired = steps.acquire.is_empty() || self.acquire_shards(steps.acquire).await;
         let reported = steps.report_released.is_empty()
@@ -102,12 +101,7 @@ impl PlacementFollower {
             Ok(()) => {
                 self.outdated_refusals = 0;
                 self.owned_shards.extend(shards);
-                record_shard_move(
-                    self.role,
-                    ShardMoveStep::Acquired,
-                    count,
-                    self.owned_shards.len(),
-                );
+                self.record_move(ShardMoveStep::Acquired, count);
                 count == assigned_count
             }
             Err(AcquireError::OutdatedEpoch { shard, epoch }) => {
@@ -123,12 +117,7 @@ impl PlacementFollower {
                     %error,
                     "failed to acquire shards, retrying"
                 );
-                record_shard_move(
-                    self.role,
-                    ShardMoveStep::AcquireFailed,
-                    count,
-                    self.owned_shards.len(),
-                );
+                self.record_move(ShardMoveStep::AcquireFailed, count);
                 false
             }
         }
@@ -136,22 +125,14 @@ impl PlacementFollower {
 
     async fn report_released_shards(&self, shards: Vec<(ShardId, Epoch)>) -> bool {
         let (role, node) = (self.role, self.cluster.own_node_id().clone());
-        match self
-            .cluster
-            .propose_action(PresenceAction::ReleaseShards { role, node, shards })
-            .await
-        {
+        let release = PresenceAction::ReleaseShards { role, node, shards };
+        match self.cluster.propose_action(release).await {
             Ok(PresenceReply::Shards(released_shards)) => {
                 tracing::debug!(
                     shards = released_shards.len(),
                     "reported released shards to the presence group"
                 );
-                record_shard_move(
-                    role,
-                    ShardMoveStep::ReleaseReported,
-                    released_shards.len(),
-                    self.owned_shards.len(),
-                );
+                self.record_move(ShardMoveStep::ReleaseReported, released_shards.len());
                 true
             }
             Ok(reply) => {
@@ -256,20 +237,11 @@ mod tests {
                 placed_by: PlacedBy::Plan,
             });
             let role_shard = RoleShard { role: NodeRole::Sessions, shard: shard_id(*n) };
-            let by = PlacedBy::Plan;
-            (
-                role_shard,
-                ShardPlacement {
-                    owner: node_id(owner),
-                    epoch: Epoch::new(*epoch),
-                    pending_move: moving,
-                    placed_by: by,
-                },
-            )
+            let placement =
+                ShardPlacement::new_planned_placement(node_id(owner), Epoch::new(*epoch));
+            (role_shard, ShardPlacement { pending_move: moving, ..placement })
         });
-        let mut view = ClusterView::default();
-        view.apply_update(None, placed.collect());
-        view
+        ClusterView::new(Vec::new(), placed.collect())
     }
 
     #[test]

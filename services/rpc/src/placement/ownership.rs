@@ -31,38 +31,29 @@ impl ShardOwnership {
 
     /// Whether this process handles the conversations of a shard.
     pub fn owns_shard(&self, shard: ShardId) -> bool {
-        self.with_read_lock(|shards| shards.owned.contains(&shard))
+        self.0.read().owned.contains(&shard)
     }
 
     /// Whether this process answers queries about a shard.
     pub fn is_shard_ready(&self, shard: ShardId) -> bool {
-        self.with_read_lock(|shards| shards.ready.contains(&shard))
+        self.0.read().ready.contains(&shard)
     }
 
     /// Starts to process the conversations of shards.
     pub fn add_owned_shards(&self, shards: impl IntoIterator<Item = ShardId>) {
-        self.with_write_lock(|known| known.owned.extend(shards));
+        self.0.write().owned.extend(shards);
     }
 
     /// Starts to answer queries. All conversations of these shards must be known.
     pub fn mark_shards_ready(&self, shards: impl IntoIterator<Item = ShardId>) {
-        self.with_write_lock(|known| known.ready.extend(shards));
+        self.0.write().ready.extend(shards);
     }
 
     /// Removes shards that another node owns now.
     pub fn remove_shards(&self, shards: &[ShardId]) {
-        self.with_write_lock(|known| {
-            known.owned.retain(|shard| !shards.contains(shard));
-            known.ready.retain(|shard| !shards.contains(shard));
-        });
-    }
-
-    fn with_read_lock<T>(&self, read: impl FnOnce(&OwnedShards) -> T) -> T {
-        read(&self.0.read())
-    }
-
-    fn with_write_lock(&self, change: impl FnOnce(&mut OwnedShards)) {
-        change(&mut self.0.write());
+        let mut known = self.0.write();
+        known.owned.retain(|shard| !shards.contains(shard));
+        known.ready.retain(|shard| !shards.contains(shard));
     }
 }
 

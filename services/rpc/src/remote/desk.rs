@@ -3,7 +3,7 @@
 //! Sites and accounts are cached for a few seconds, because chats need them all the time. While no
 //! desk answers, the cache is used for much longer, so that chats continue.
 
-use crate::calls::{CallRoute, ChangedSite, RpcMethod, decode_json};
+use crate::calls::{CallRoute, ChangedSite, RpcMethod};
 use crate::{
     AgentAccount, ApiError, ApiKeyWithAccount, ClusterClient, ForwardedAnswer, SiteConfig,
 };
@@ -52,7 +52,7 @@ impl RemoteDesk {
         T: DeserializeOwned + Clone + Send + Sync + 'static,
     {
         let (key, changed_site) = ((method.name, request.clone()), route.changed_site.take());
-        let call = async { decode_json(&self.cluster.send_call(route, method, request).await?) };
+        let call = self.cluster.send_call(route, method, request);
         if CACHED_CALLS.contains(&method.name) {
             return self.cache.get_or_fetch_answer(key, call).await;
         }

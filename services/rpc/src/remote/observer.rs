@@ -1,7 +1,7 @@
 //! Sends changed conversations to `queueing` or `routing`. Each summary goes to the owner
 //! of its site.
 
-use crate::calls::{CallRoute, RoleService, RpcMethod, decode_json, encode_json};
+use crate::calls::{CallRoute, CallTarget, RoleService, RpcMethod, decode_json, encode_json};
 use crate::{ApiError, ClusterClient, ConversationObserver};
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
@@ -37,9 +37,8 @@ impl ConversationObserver for RemoteConversationObserver {
             by_shard.entry(ShardId::of_site(&summary.site)).or_default().push(summary);
         }
         let calls = by_shard.into_iter().map(|(shard, changed)| async move {
-            let route =
-                CallRoute::from_target(crate::calls::CallTarget::ShardOwner(self.role, shard));
-            self.cluster.send_call(route, OBSERVE_METHOD, encode_json(&changed)?).await.map(drop)
+            let route = CallRoute::from_target(CallTarget::ShardOwner(self.role, shard));
+            self.cluster.send_call::<()>(route, OBSERVE_METHOD, encode_json(&changed)?).await
         });
         join_all(calls).await.into_iter().collect()
     }

@@ -2,10 +2,10 @@
 //! of the role.
 
 use super::RemoteConversationObserver;
-use crate::calls::{CallRoute, RpcMethod, decode_json, receive_updates};
+use crate::calls::{CallRoute, RpcMethod, receive_updates};
 use crate::{
-    ApiError, ClusterClient, ConversationObserver, QueueChange, QueueChangeSource, QueueKey,
-    Queueing,
+    ApiError, ClusterClient, ClusterTasks, ConversationObserver, QueueChange, QueueChangeSource,
+    QueueKey, Queueing,
 };
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc};
-use tokio::task::{AbortHandle, JoinHandle, JoinSet};
+use tokio::task::{AbortHandle, JoinSet};
 use tonic::transport::Channel;
 
 /// Number of changes that a listener may lag behind before it must read all queues again.
@@ -35,27 +35,13 @@ pub struct RemoteQueueing {
     changes: broadcast::Sender<QueueChange>,
 }
 
-/// The task that receives changes from the nodes with the role `queueing`.
-pub struct QueueChangesTask(JoinHandle<()>);
-
-impl QueueChangesTask {
-    pub async fn stop_receiving(self) {
-        self.0.abort();
-        // The task was aborted, so an error is expected.
-        let _ = self.0.await;
-    }
-}
-
 impl RemoteQueueing {
-    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, QueueChangesTask) {
+    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, ClusterTasks) {
         let (changes, _) = broadcast::channel(CHANGE_CHANNEL_CAPACITY);
-        // `QueueChangesTask` owns this task.
-        let task = tasks::spawn(
-            "cluster.queue_changes",
-            receive_changes_from_all_nodes(cluster.clone(), changes.clone()),
-        );
+        let receiving = receive_changes_from_all_nodes(cluster.clone(), changes.clone());
+        let task = tasks::spawn("cluster.queue_changes", receiving);
         let observer = RemoteConversationObserver::new(cluster.clone(), NodeRole::Queueing);
-        (Arc::new(Self { cluster, observer, changes }), QueueChangesTask(task))
+        (Arc::new(Self { cluster, observer, changes }), ClusterTasks(vec![task]))
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(
@@ -64,7 +50,7 @@ impl RemoteQueueing {
         method: RpcMethod,
         request: Bytes,
     ) -> Result<T, ApiError> {
-        decode_json(&self.cluster.send_call(route, method, request).await?)
+        self.cluster.send_call(route, method, request).await
     }
 }
 

@@ -1,7 +1,7 @@
 //! A client for routing. Calls go to the owner of the agent's site.
 
 use super::RemoteConversationObserver;
-use crate::calls::{CallRoute, RpcMethod, decode_json};
+use crate::calls::{CallRoute, RpcMethod};
 use crate::{ApiError, ClusterClient, ConversationObserver};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -17,10 +17,8 @@ pub struct RemoteRouting {
 
 impl RemoteRouting {
     pub fn new(cluster: Arc<ClusterClient>) -> Self {
-        Self {
-            observer: RemoteConversationObserver::new(cluster.clone(), NodeRole::Routing),
-            cluster,
-        }
+        let observer = RemoteConversationObserver::new(cluster.clone(), NodeRole::Routing);
+        Self { cluster, observer }
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(
@@ -29,7 +27,7 @@ impl RemoteRouting {
         method: RpcMethod,
         request: Bytes,
     ) -> Result<T, ApiError> {
-        decode_json(&self.cluster.send_call(route, method, request).await?)
+        self.cluster.send_call(route, method, request).await
     }
 }
 

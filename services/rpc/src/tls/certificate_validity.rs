@@ -1,9 +1,8 @@
 //! Reads how long certificates are valid, for `frontdesk doctor`.
 
-use super::tls_configs::{content_error, parse_certificates};
+use super::tls_configs::{content_error, parse_certificates, read_file};
 use super::{TlsError, TlsFiles};
 use frontdesk_core::time::Timestamp;
-use std::fs;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use x509_cert::Certificate;
@@ -37,8 +36,6 @@ impl TlsFiles {
 
 /// Reads the validity of every certificate in a PEM file.
 pub fn read_validities_in_file(path: &Path) -> Result<Vec<CertificateValidity>, TlsError> {
-    let pem =
-        fs::read(path).map_err(|source| TlsError::FileAccess { path: path.to_owned(), source })?;
     let parse_validity = |der: &[u8]| {
         let parsed =
             Certificate::from_der(der).map_err(|e| content_error(path, e))?.tbs_certificate;
@@ -55,7 +52,7 @@ pub fn read_validities_in_file(path: &Path) -> Result<Vec<CertificateValidity>, 
             valid_until: time_to_timestamp(parsed.validity.not_after),
         })
     };
-    parse_certificates(path, &pem)?.iter().map(|der| parse_validity(der)).collect()
+    parse_certificates(path, &read_file(path)?)?.iter().map(|der| parse_validity(der)).collect()
 }
 
 /// A DNS name or an IP address, written as in the settings.

@@ -107,25 +107,21 @@ fn replace_file(path: &Path, text: &str) -> Result<(), TlsError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn now() -> Timestamp {
-        let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
-        Timestamp::from_millis(u64::try_from(since.as_millis()).unwrap())
-    }
+    use crate::{Clock as _, SystemClock};
 
     #[test]
     fn certificates_are_replaced_when_expiring_or_missing() {
-        let folder = tempfile::tempdir().unwrap();
+        let (folder, now) = (tempfile::tempdir().unwrap(), SystemClock.now());
         let read = |files: &TlsFiles| fs::read_to_string(&files.cert).unwrap();
-        let first = read(&load_or_renew_local_certificates(folder.path(), now()).unwrap());
-        assert_eq!(read(&load_or_renew_local_certificates(folder.path(), now()).unwrap()), first);
+        let first = read(&load_or_renew_local_certificates(folder.path(), now).unwrap());
+        assert_eq!(read(&load_or_renew_local_certificates(folder.path(), now).unwrap()), first);
 
-        let shortly_before_expiry = now() + Millis::from_secs(21 * 24 * 3_600);
+        let shortly_before_expiry = now + Millis::from_secs(21 * 24 * 3_600);
         let second =
             read(&load_or_renew_local_certificates(folder.path(), shortly_before_expiry).unwrap());
         assert_ne!(second, first);
 
         fs::remove_file(folder.path().join("key.pem")).unwrap();
-        assert_ne!(read(&load_or_renew_local_certificates(folder.path(), now()).unwrap()), second);
+        assert_ne!(read(&load_or_renew_local_certificates(folder.path(), now).unwrap()), second);
     }
 }

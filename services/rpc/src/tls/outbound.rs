@@ -1,21 +1,16 @@
 //! TLS for connections to servers outside the cluster.
 
 use super::TlsError;
-use super::tls_configs::parse_root_store;
+use super::tls_configs::{parse_root_store, read_file};
 use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
-use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
 /// Trusts the authorities in a PEM file, or without a file those of the operating system.
 pub fn outbound_client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, TlsError> {
     let roots = match ca {
-        Some(path) => {
-            let pem = fs::read(path)
-                .map_err(|source| TlsError::FileAccess { path: path.to_owned(), source })?;
-            parse_root_store(path, &pem)?
-        }
+        Some(path) => parse_root_store(path, &read_file(path)?)?,
         None => {
             let mut roots = RootCertStore::empty();
             // Unreadable certificates are skipped: servers that depend on them are refused.

@@ -3,17 +3,16 @@
 use super::stream::ServerStream;
 use super::tls_configs::{TlsConfigs, TlsFileContents};
 use super::{INTERNAL_NAME, TlsError, TlsFiles};
-use frontdesk_telemetry::tasks;
-use metrics::counter;
+use frontdesk_telemetry::{metric_catalog, tasks};
 use parking_lot::RwLock;
 use rustls::pki_types::ServerName;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
-use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_rustls::{TlsAcceptor, TlsConnector, client};
+use tokio_util::task::AbortOnDropHandle;
 
 /// Interval of checking the files. Certificates are renewed days before they expire.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -32,13 +31,7 @@ struct LoadedTls {
 }
 
 /// Reloads changed files until this is dropped.
-pub struct TlsReloadTask(JoinHandle<()>);
-
-impl Drop for TlsReloadTask {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
+pub type TlsReloadTask = AbortOnDropHandle<()>;
 
 impl TlsIdentity {
     pub fn load_certificates(files: TlsFiles) -> Result<Self, TlsError> {
@@ -51,7 +44,7 @@ impl TlsIdentity {
     /// Starts a task that reloads the files when they change.
     pub fn watch_files(&self) -> TlsReloadTask {
         let tls = self.clone();
-        TlsReloadTask(tasks::spawn("tls.reload", async move {
+        AbortOnDropHandle::new(tasks::spawn("tls.reload", async move {
             let mut check_timer = interval(CHECK_INTERVAL);
             check_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
             let mut last_error = String::new();
@@ -68,7 +61,7 @@ impl TlsIdentity {
                     // The same error is logged only once.
                     Err(error) if error.to_string() == last_error => continue,
                     Err(error) => {
-                        counter!("frontdesk_tls_reloads_total", "outcome" => "failed").increment(1);
+                        metric_catalog::TLS_RELOADS.with_labels(["failed"]).increment(1);
                         tracing::error!(
                             event = "tls.reload_failed",
                             cert = %tls.files.cert.display(),
@@ -88,18 +81,18 @@ impl TlsIdentity {
     /// invalid, the current certificates stay in use.
     pub fn reload_if_changed(&self) -> Result<bool, TlsError> {
         let contents = TlsFileContents::read_files(&self.files)?;
-        if self.lock_loaded_tls().file_contents == contents {
+        if self.loaded.read().file_contents == contents {
             return Ok(false);
         }
         let configs = TlsConfigs::new(&self.files, &contents)?;
         *self.loaded.write() = LoadedTls { configs, file_contents: contents };
-        counter!("frontdesk_tls_reloads_total", "outcome" => "done").increment(1);
+        metric_catalog::TLS_RELOADS.with_labels(["done"]).increment(1);
         Ok(true)
     }
 
     /// Performs the TLS handshake on an accepted connection.
     pub async fn handshake_as_server(&self, stream: TcpStream) -> io::Result<ServerStream> {
-        let acceptor = TlsAcceptor::from(self.lock_loaded_tls().configs.server_config.clone());
+        let acceptor = TlsAcceptor::from(self.loaded.read().configs.server_config.clone());
         let accepted = timeout(HANDSHAKE_DEADLINE, acceptor.accept(stream)).await;
         let stream = accepted.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
         Ok(ServerStream::Tls(Box::new(stream)))
@@ -110,20 +103,11 @@ impl TlsIdentity {
         &self,
         stream: TcpStream,
     ) -> io::Result<client::TlsStream<TcpStream>> {
-        let config = self.lock_loaded_tls().configs.client_config.clone();
+        let config = self.loaded.read().configs.client_config.clone();
         let config = config.ok_or_else(|| io::Error::other(TlsError::NoAuthority))?;
         let name = ServerName::try_from(INTERNAL_NAME).map_err(io::Error::other)?;
         let connecting = TlsConnector::from(config).connect(name, stream);
         let connected = timeout(HANDSHAKE_DEADLINE, connecting).await;
         connected.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?
-    }
-
-    /// Whether these certificates can be used for connections between processes.
-    pub fn supports_mutual_tls(&self) -> bool {
-        self.files.ca.is_some()
-    }
-
-    fn lock_loaded_tls(&self) -> parking_lot::RwLockReadGuard<'_, LoadedTls> {
-        self.loaded.read()
     }
 }

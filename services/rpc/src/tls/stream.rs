@@ -14,16 +14,6 @@ pub enum ServerStream {
     Tls(Box<TlsStream<TcpStream>>),
 }
 
-impl ServerStream {
-    /// Whether the TLS handshake negotiated HTTP/2.
-    pub fn is_http2(&self) -> bool {
-        match self {
-            Self::Plain(_) => false,
-            Self::Tls(stream) => stream.get_ref().1.alpn_protocol() == Some(b"h2"),
-        }
-    }
-}
-
 impl AsyncRead for ServerStream {
     fn poll_read(
         self: Pin<&mut Self>,

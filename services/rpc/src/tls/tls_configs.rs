@@ -25,11 +25,8 @@ pub(super) struct TlsFileContents {
 
 impl TlsFileContents {
     pub(super) fn read_files(files: &TlsFiles) -> Result<Self, TlsError> {
-        let read = |path: &Path| {
-            fs::read(path).map_err(|source| TlsError::FileAccess { path: path.to_owned(), source })
-        };
-        let ca = files.ca.as_deref().map(read).transpose()?;
-        Ok(Self { cert: read(&files.cert)?, key: read(&files.key)?, ca })
+        let ca = files.ca.as_deref().map(read_file).transpose()?;
+        Ok(Self { cert: read_file(&files.cert)?, key: read_file(&files.key)?, ca })
     }
 }
 
@@ -79,6 +76,10 @@ impl TlsConfigs {
         client.alpn_protocols = vec![ALPN_HTTP2.to_vec()];
         Ok(Self { server_config: Arc::new(server), client_config: Some(Arc::new(client)) })
     }
+}
+
+pub(super) fn read_file(path: &Path) -> Result<Vec<u8>, TlsError> {
+    fs::read(path).map_err(|source| TlsError::FileAccess { path: path.to_owned(), source })
 }
 
 pub(super) fn content_error(path: &Path, reason: impl std::fmt::Display) -> TlsError {
