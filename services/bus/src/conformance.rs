@@ -16,7 +16,7 @@ const PUBLISH_PAUSE: Duration = Duration::from_millis(20);
 pub async fn run_conformance_tests<B: Bus>(create_bus: impl Fn() -> B) {
     batches_arrive_in_order(&create_bus()).await;
     batches_reach_only_the_named_gateway(&create_bus()).await;
-    missing_subscriber_is_reported(&create_bus()).await;
+    wait_for_no_subscriber(&create_bus(), "nobody").await;
     loss_is_reported_as_lagged(&create_bus()).await;
     gap_without_lagged_never_occurs(&create_bus()).await;
     second_subscription_replaces_first(&create_bus()).await;
@@ -27,8 +27,12 @@ fn parse_gateway_id(name: &str) -> NodeId {
     name.parse().expect("not a valid gateway name")
 }
 
-fn numbered_batch(n: usize) -> Bytes {
-    Bytes::from(n.to_string())
+fn publish_numbered(bus: &dyn Bus, gateway: &str, n: usize) -> PublishOutcome {
+    bus.publish_to_gateway(&parse_gateway_id(gateway), n.to_string().into())
+}
+
+async fn expect_batch(subscription: &mut Box<dyn Subscription>, n: usize) {
+    assert_eq!(next_item(subscription).await, Some(SubscriptionItem::Batch(n.to_string().into())));
 }
 
 fn batch_number(batch: &Bytes) -> usize {
@@ -60,9 +64,7 @@ async fn subscribe_and_wait_until_live(bus: &dyn Bus, gateway: &str) -> Box<dyn 
 
 async fn wait_for_no_subscriber(bus: &dyn Bus, gateway: &str) {
     for _ in 0..MAX_PUBLISH_ATTEMPTS {
-        if bus.publish_to_gateway(&parse_gateway_id(gateway), numbered_batch(1))
-            == PublishOutcome::NoSubscriber
-        {
+        if publish_numbered(bus, gateway, 1) == PublishOutcome::NoSubscriber {
             return;
         }
         tokio::time::sleep(PUBLISH_PAUSE).await;
@@ -73,39 +75,27 @@ async fn wait_for_no_subscriber(bus: &dyn Bus, gateway: &str) {
 async fn batches_arrive_in_order(bus: &dyn Bus) {
     let mut subscription = subscribe_and_wait_until_live(bus, "g1").await;
     for n in 0..1_000 {
-        assert_eq!(
-            bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(n)),
-            PublishOutcome::Accepted
-        );
+        assert_eq!(publish_numbered(bus, "g1", n), PublishOutcome::Accepted);
     }
     for n in 0..1_000 {
-        assert_eq!(
-            next_item(&mut subscription).await,
-            Some(SubscriptionItem::Batch(numbered_batch(n)))
-        );
+        expect_batch(&mut subscription, n).await;
     }
 }
 
 async fn batches_reach_only_the_named_gateway(bus: &dyn Bus) {
     let mut one = subscribe_and_wait_until_live(bus, "g1").await;
     let mut two = subscribe_and_wait_until_live(bus, "g2").await;
-    bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(1));
-    bus.publish_to_gateway(&parse_gateway_id("g2"), numbered_batch(2));
-    assert_eq!(next_item(&mut one).await, Some(SubscriptionItem::Batch(numbered_batch(1))));
-    assert_eq!(next_item(&mut two).await, Some(SubscriptionItem::Batch(numbered_batch(2))));
-}
-
-async fn missing_subscriber_is_reported(bus: &dyn Bus) {
-    wait_for_no_subscriber(bus, "nobody").await;
+    publish_numbered(bus, "g1", 1);
+    publish_numbered(bus, "g2", 2);
+    expect_batch(&mut one, 1).await;
+    expect_batch(&mut two, 2).await;
 }
 
 async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
     let mut subscription = subscribe_and_wait_until_live(bus, "g1").await;
     // The slower end decides where batches are lost, so this sends more than both ends can hold.
     let mut n = 0;
-    while n < 4 * MAX_WAITING_BATCHES
-        && bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(n))
-            == PublishOutcome::Accepted
+    while n < 4 * MAX_WAITING_BATCHES && publish_numbered(bus, "g1", n) == PublishOutcome::Accepted
     {
         n += 1;
     }
@@ -117,9 +107,8 @@ async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
         }
     }
     // The rest of the flood may displace the first batches after it.
-    let after = (n + 1..).map(numbered_batch);
-    for batch in after {
-        bus.publish_to_gateway(&parse_gateway_id("g1"), batch);
+    for later in n + 1.. {
+        publish_numbered(bus, "g1", later);
         match next_item(&mut subscription).await {
             Some(SubscriptionItem::Batch(bytes)) if batch_number(&bytes) > n => return,
             Some(_) => {}
@@ -132,7 +121,7 @@ async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
 async fn gap_without_lagged_never_occurs(bus: &dyn Bus) {
     let mut subscription = subscribe_and_wait_until_live(bus, "g1").await;
     for n in 0..2 * MAX_WAITING_BATCHES {
-        bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(n));
+        publish_numbered(bus, "g1", n);
         if n % 64 == 0 {
             tokio::task::yield_now().await;
         }
@@ -140,7 +129,7 @@ async fn gap_without_lagged_never_occurs(bus: &dyn Bus) {
     let (mut expected, mut lagged, mut last) = (0, false, 2 * MAX_WAITING_BATCHES);
     loop {
         // The last batch may be lost too, so the check ends with a later one.
-        bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(last));
+        publish_numbered(bus, "g1", last);
         last += 1;
         match next_item(&mut subscription).await.expect("the subscription ended") {
             SubscriptionItem::Lagged => lagged = true,
@@ -164,8 +153,8 @@ async fn second_subscription_replaces_first(bus: &dyn Bus) {
     let mut second = bus.subscribe_as_gateway(parse_gateway_id("g1"));
     assert_eq!(next_item(&mut first).await, None);
     wait_until_live(&mut second).await;
-    bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(1));
-    assert_eq!(next_item(&mut second).await, Some(SubscriptionItem::Batch(numbered_batch(1))));
+    publish_numbered(bus, "g1", 1);
+    expect_batch(&mut second, 1).await;
 }
 
 async fn dropped_subscription_unsubscribes(bus: &dyn Bus) {
@@ -174,11 +163,8 @@ async fn dropped_subscription_unsubscribes(bus: &dyn Bus) {
     // Dropping the replaced subscription must not end its successor.
     drop(replaced);
     wait_until_live(&mut present).await;
-    assert_eq!(
-        bus.publish_to_gateway(&parse_gateway_id("g1"), numbered_batch(1)),
-        PublishOutcome::Accepted
-    );
-    assert_eq!(next_item(&mut present).await, Some(SubscriptionItem::Batch(numbered_batch(1))));
+    assert_eq!(publish_numbered(bus, "g1", 1), PublishOutcome::Accepted);
+    expect_batch(&mut present, 1).await;
     drop(present);
     wait_for_no_subscriber(bus, "g1").await;
 }

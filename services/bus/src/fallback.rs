@@ -9,7 +9,7 @@ use crate::{Bus, GatewayRouteStatus, PublishOutcome, Subscription, SubscriptionI
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use metrics::{Counter, counter};
+use frontdesk_telemetry::metric_catalog::{self, Counter};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -39,8 +39,7 @@ impl FallbackBus {
         send_directly: SendDirectlyFn,
         direct_receiver: Option<mpsc::Receiver<Bytes>>,
     ) -> Self {
-        let outcome =
-            |name| counter!("frontdesk_bus_publishes_total", "mode" => "direct", "outcome" => name);
+        let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["direct", name]);
         let (direct_accepted, direct_refused) = (outcome("accepted"), outcome("queue_full"));
         let (direct_receiver, direct_delivery_until) =
             (Mutex::new(direct_receiver), Mutex::default());
@@ -144,8 +143,8 @@ mod tests {
         "g1".parse().unwrap()
     }
 
-    fn text_batch(text: &'static str) -> Bytes {
-        Bytes::from_static(text.as_bytes())
+    fn publish(bus: &FallbackBus, text: &'static str) -> PublishOutcome {
+        bus.publish_to_gateway(&gateway_id(), text.into())
     }
 
     /// A bus whose direct deliveries return to itself.
@@ -159,11 +158,8 @@ mod tests {
     async fn broker_is_preferred() {
         let bus = bus_with_direct_loopback();
         let mut subscription = bus.subscribe_as_gateway(gateway_id());
-        assert_eq!(
-            bus.publish_to_gateway(&gateway_id(), text_batch("a")),
-            PublishOutcome::Accepted
-        );
-        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch(text_batch("a"))));
+        assert_eq!(publish(&bus, "a"), PublishOutcome::Accepted);
+        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch("a".into())));
     }
 
     #[tokio::test]
@@ -171,14 +167,11 @@ mod tests {
         let (sender, mut direct_receiver) = mpsc::channel(1);
         let direct: SendDirectlyFn = Arc::new(move |_, batch| sender.try_send(batch).is_ok());
         let bus = FallbackBus::new(Arc::new(LocalBus::new()), direct, None);
+        assert_eq!(publish(&bus, "a"), PublishOutcome::Accepted);
+        assert_eq!(direct_receiver.recv().await, Some("a".into()));
+        publish(&bus, "b");
         assert_eq!(
-            bus.publish_to_gateway(&gateway_id(), text_batch("a")),
-            PublishOutcome::Accepted
-        );
-        assert_eq!(direct_receiver.recv().await, Some(text_batch("a")));
-        bus.publish_to_gateway(&gateway_id(), text_batch("b"));
-        assert_eq!(
-            bus.publish_to_gateway(&gateway_id(), text_batch("c")),
+            publish(&bus, "c"),
             PublishOutcome::NoSubscriber,
             "the direct connection is full"
         );
@@ -189,12 +182,12 @@ mod tests {
         let bus = bus_with_direct_loopback();
         let mut subscription = bus.subscribe_as_gateway(gateway_id());
         bus.start_direct_delivery(gateway_id(), Duration::from_secs(3));
-        bus.publish_to_gateway(&gateway_id(), text_batch("a"));
-        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch(text_batch("a"))));
-        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch(text_batch("a"))));
+        publish(&bus, "a");
+        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch("a".into())));
+        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch("a".into())));
         tokio::time::advance(Duration::from_secs(3)).await;
-        bus.publish_to_gateway(&gateway_id(), text_batch("b"));
-        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch(text_batch("b"))));
+        publish(&bus, "b");
+        assert_eq!(subscription.recv().await, Some(SubscriptionItem::Batch("b".into())));
         let nothing = tokio::time::timeout(Duration::from_secs(1), subscription.recv()).await;
         assert!(nothing.is_err());
     }

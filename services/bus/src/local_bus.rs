@@ -5,7 +5,7 @@ use crate::{Bus, GatewayRouteStatus, PublishOutcome, Subscription, SubscriptionI
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use metrics::{Counter, counter};
+use frontdesk_telemetry::metric_catalog::{self, Counter};
 use parking_lot::RwLock;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
@@ -29,8 +29,7 @@ struct LocalBusMetrics {
 
 impl LocalBus {
     pub fn new() -> Self {
-        let outcome =
-            |name| counter!("frontdesk_bus_publishes_total", "mode" => "local", "outcome" => name);
+        let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["local", name]);
         let metrics = LocalBusMetrics {
             accepted: outcome("accepted"),
             queue_full: outcome("queue_full"),

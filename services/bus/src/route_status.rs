@@ -23,13 +23,11 @@ impl GatewayRouteStatus {
     pub(crate) fn new_outgoing_status(
         gateway: &impl ToString,
         connected: bool,
-        (batches, bytes): (usize, usize),
+        (waiting_batches, waiting_bytes): (usize, usize),
     ) -> Self {
-        let (waiting_batches, waiting_bytes) = (batches, bytes);
-        let gateway = gateway.to_string();
         Self {
             direction: "outgoing",
-            gateway,
+            gateway: gateway.to_string(),
             connected,
             waiting_batches,
             waiting_bytes,

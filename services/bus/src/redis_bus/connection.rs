@@ -78,13 +78,14 @@ impl RedisConnection {
 /// Opens connections. Each task that needs connections has its own connector.
 pub(super) struct RedisConnector {
     plan: Arc<RedisConnectionPlan>,
-    /// The connections to the sentinels, and the last known address of the master.
-    sentinel_and_master: Option<(SentinelClient, Option<ConnectionAddr>)>,
+    sentinel_client: Option<SentinelClient>,
+    /// The address that the sentinels named for the last connection.
+    last_master: Option<ConnectionAddr>,
 }
 
 impl RedisConnector {
     pub(super) fn new(plan: Arc<RedisConnectionPlan>) -> Self {
-        Self { plan, sentinel_and_master: None }
+        Self { plan, sentinel_client: None, last_master: None }
     }
 
     /// Whether its connections reconnect and resubscribe by themselves.
@@ -124,11 +125,7 @@ impl RedisConnector {
                 RedisServers::SingleServer(address) => single_server_client(&plan, address)?,
                 RedisServers::Sentinels(sentinels) => {
                     let server = self.find_master(sentinels).await?;
-                    let address = server.get_connection_info().addr().clone();
-                    self.sentinel_and_master
-                        .as_mut()
-                        .expect("find_master has not connected to the sentinels")
-                        .1 = Some(address);
+                    self.last_master = Some(server.get_connection_info().addr().clone());
                     server
                 }
             };
@@ -147,11 +144,10 @@ impl RedisConnector {
         &mut self,
         sentinels: &[ConnectionAddr],
     ) -> Result<Client, RedisConnectionError> {
-        if self.sentinel_and_master.is_none() {
-            self.sentinel_and_master = Some((sentinel_client(&self.plan, sentinels)?, None));
-        }
-        let (sentinel, _) =
-            self.sentinel_and_master.as_mut().expect("the sentinel client was just created");
+        let sentinel = match &mut self.sentinel_client {
+            Some(client) => client,
+            none => none.insert(sentinel_client(&self.plan, sentinels)?),
+        };
         Ok(sentinel.async_get_client().await?)
     }
 
@@ -186,8 +182,7 @@ impl RedisConnector {
         let plan = self.plan.clone();
         let RedisServers::Sentinels(sentinels) = &plan.servers else { return false };
         let found = with_deadline(plan.connect_timeout, self.find_master(sentinels)).await;
-        let last_master =
-            self.sentinel_and_master.as_ref().and_then(|(_, last_master)| last_master.as_ref());
+        let last_master = self.last_master.as_ref();
         matches!(found, Ok(Ok(server)) if Some(server.get_connection_info().addr()) != last_master)
     }
 }

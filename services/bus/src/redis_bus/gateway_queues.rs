@@ -123,29 +123,24 @@ impl GatewayQueue {
     /// Drops the waiting batches and schedules a loss marker. Returns their number and total bytes.
     fn drop_waiting_batches(&mut self) -> (usize, usize) {
         self.needs_loss_marker |= !self.waiting_batches.is_empty();
-        let bytes = self.waiting_batches.iter().map(Bytes::len).sum();
-        let batches = self.waiting_batches.len();
+        let dropped = self.backlog_size();
         self.waiting_batches.clear();
-        (batches, bytes)
+        dropped
+    }
+
+    fn backlog_size(&self) -> (usize, usize) {
+        (self.waiting_batches.len(), self.waiting_batches.iter().map(Bytes::len).sum())
     }
 }
 
 impl GatewayQueues {
     /// The queue of each gateway, for operators.
     pub(super) fn list_route_statuses(&self) -> Vec<GatewayRouteStatus> {
-        let mut statuses: Vec<GatewayRouteStatus> = self
-            .queues
-            .iter()
-            .map(|(id, gateway)| {
-                let bytes = gateway.waiting_batches.iter().map(Bytes::len).sum();
-                let live = self.connected && gateway.reachability == GatewayReachability::Reachable;
-                GatewayRouteStatus::new_outgoing_status(
-                    id,
-                    live,
-                    (gateway.waiting_batches.len(), bytes),
-                )
-            })
-            .collect();
+        let to_status = |(id, gateway): (&NodeId, &GatewayQueue)| {
+            let live = self.connected && gateway.reachability == GatewayReachability::Reachable;
+            GatewayRouteStatus::new_outgoing_status(id, live, gateway.backlog_size())
+        };
+        let mut statuses: Vec<_> = self.queues.iter().map(to_status).collect();
         statuses.sort_by(|a, b| a.gateway.cmp(&b.gateway));
         statuses
     }

@@ -35,9 +35,12 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use subscriber::{RedisSubscriber, SubscriptionState};
 use tokio::sync::watch;
-use tokio::task::{AbortHandle, JoinHandle};
+use tokio::task::AbortHandle;
+use tokio_util::task::AbortOnDropHandle;
 
 /// The bus between processes. Needs Redis 7 or later. Dropping it ends its subscriptions.
+#[derive(derive_more::Debug)]
+#[debug("RedisBus {{ plan: {plan:?}, .. }}")]
 pub struct RedisBus {
     find_key: FindDeliveryKeyFn,
     plan: Arc<RedisConnectionPlan>,
@@ -45,13 +48,7 @@ pub struct RedisBus {
     subscriptions: Arc<ActiveSubscriptions>,
     metrics: Arc<BusMetrics>,
     /// The publisher task, which runs as long as the bus.
-    _publisher_task: AbortOnDrop,
-}
-
-impl std::fmt::Debug for RedisBus {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("RedisBus").field("plan", &self.plan).finish_non_exhaustive()
-    }
+    _publisher_task: AbortOnDropHandle<()>,
 }
 
 /// The current subscription of each gateway in this process.
@@ -61,15 +58,6 @@ type ActiveSubscriptions = Mutex<HashMap<NodeId, ActiveSubscription>>;
 struct ActiveSubscription {
     state: Arc<SubscriptionState>,
     subscriber_task: AbortHandle,
-}
-
-#[derive(Debug)]
-struct AbortOnDrop(JoinHandle<()>);
-
-impl Drop for AbortOnDrop {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
 }
 
 impl ActiveSubscription {
@@ -96,7 +84,8 @@ impl RedisBus {
             find_key.clone(),
             metrics.clone(),
         );
-        let _publisher_task = AbortOnDrop(tasks::spawn("bus.publisher", publisher.run_publisher()));
+        let _publisher_task =
+            AbortOnDropHandle::new(tasks::spawn("bus.publisher", publisher.run_publisher()));
         Ok(Self {
             find_key,
             plan,
@@ -134,7 +123,7 @@ impl Bus for RedisBus {
             gateway,
             state,
             subscriptions,
-            _subscriber_task: AbortOnDrop(task),
+            _subscriber_task: AbortOnDropHandle::new(task),
         })
     }
 
@@ -158,7 +147,7 @@ struct RedisSubscription {
     gateway: NodeId,
     state: Arc<SubscriptionState>,
     subscriptions: Weak<ActiveSubscriptions>,
-    _subscriber_task: AbortOnDrop,
+    _subscriber_task: AbortOnDropHandle<()>,
 }
 
 #[async_trait]

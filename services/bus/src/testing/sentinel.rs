@@ -2,7 +2,6 @@
 
 use super::{RedisServer, settings_with_short_timeouts, wait_until};
 use crate::RedisSettings;
-use redis::cmd;
 use tempfile::TempDir;
 
 /// The name of the master in the sentinels' configuration.
@@ -44,11 +43,9 @@ impl RedisSentinels {
 
     /// Makes the sentinels require a password from now on.
     pub fn require_password(&self, password: &str) {
-        let user = ["SETUSER", "default", "resetpass", &format!(">{password}")];
+        let user = ["ACL", "SETUSER", "default", "resetpass", &format!(">{password}")];
         for sentinel in &self.sentinels {
-            sentinel
-                .run_command::<()>(cmd("ACL").arg(&user).to_owned())
-                .expect("a sentinel does not answer");
+            sentinel.run_command::<()>(&user).expect("a sentinel does not answer");
         }
     }
 
@@ -72,8 +69,8 @@ fn start_sentinel(folder: &TempDir, number: usize, master: u16) -> RedisServer {
 }
 
 fn knows_all_servers(sentinel: &RedisServer) -> bool {
-    let master = cmd("SENTINEL").arg("MASTER").arg(MASTER).to_owned();
-    let Ok(fields) = sentinel.run_command::<Vec<String>>(master) else { return false };
+    let master = ["SENTINEL", "MASTER", MASTER];
+    let Ok(fields) = sentinel.run_command::<Vec<String>>(&master) else { return false };
     let has_field = |name: &str, value: &str| {
         fields.chunks_exact(2).any(|field| field[0] == name && field[1] == value)
     };

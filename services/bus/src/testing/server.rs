@@ -2,7 +2,7 @@
 
 use super::{settings_with_short_timeouts, wait_until};
 use crate::RedisSettings;
-use redis::{Client, Cmd, FromRedisValue, RedisResult};
+use redis::{Client, Cmd, FromRedisValue, RedisResult, ToRedisArgs};
 use rustix::process::{Pid, Signal, kill_process};
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Child, Command, Stdio};
@@ -90,18 +90,18 @@ impl RedisServer {
 
     /// Whether the server answers. An authentication error counts as an answer.
     fn is_answering(&self) -> bool {
-        match self.run_command::<()>(redis::cmd("PING").to_owned()) {
+        match self.run_command::<()>(&["PING"]) {
             Ok(()) => true,
             Err(error) => error.code().is_some(),
         }
     }
 
     /// Runs a command as the default user without a password.
-    pub fn run_command<T: FromRedisValue>(&self, command: Cmd) -> RedisResult<T> {
+    pub fn run_command<T: FromRedisValue>(&self, command: &[impl ToRedisArgs]) -> RedisResult<T> {
         let client = Client::open(("127.0.0.1", self.port))?;
         let mut connection = client.get_connection_with_timeout(ANSWER_DEADLINE)?;
         connection.set_read_timeout(Some(ANSWER_DEADLINE))?;
-        command.query(&mut connection)
+        Cmd::new().arg(command).query(&mut connection)
     }
 
     pub fn port(&self) -> u16 {

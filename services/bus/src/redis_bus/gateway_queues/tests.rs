@@ -22,9 +22,22 @@ fn queues_with_one_batch(now: Instant) -> (GatewayQueues, NodeId) {
     (queues, gateway)
 }
 
-fn only_message(mut messages: Vec<OutgoingMessage>) -> OutgoingMessage {
+fn queue_numbered(queues: &mut GatewayQueues, to: &str, n: u32, now: Instant) -> PublishOutcome {
+    queues.queue_batch(&parse_gateway_id(to), numbered_batch(n), now).0
+}
+
+fn take_only_message(queues: &mut GatewayQueues, now: Instant) -> OutgoingMessage {
+    let mut messages = queues.take_sendable_messages(now);
     assert_eq!(messages.len(), 1, "{messages:?}");
     messages.remove(0)
+}
+
+/// The queues after one batch was sent to `g1`.
+fn queues_after_sending(outcome: SendOutcome, now: Instant) -> GatewayQueues {
+    let (mut queues, _) = queues_with_one_batch(now);
+    let outgoing = take_only_message(&mut queues, now);
+    queues.record_outcome(&outgoing, outcome, now);
+    queues
 }
 
 fn batches_message(after_loss: bool, batches: &[u32]) -> BusMessage {
@@ -38,7 +51,7 @@ fn batches_message(after_loss: bool, batches: &[u32]) -> BusMessage {
 fn batches_queued_while_sending_share_a_message() {
     let now = Instant::now();
     let (mut queues, gateway) = queues_with_one_batch(now);
-    let first = only_message(queues.take_sendable_messages(now));
+    let first = take_only_message(&mut queues, now);
     for n in 1..4 {
         assert_eq!(
             queues.queue_batch(&gateway, numbered_batch(n), now),
@@ -48,10 +61,7 @@ fn batches_queued_while_sending_share_a_message() {
     assert!(queues.take_sendable_messages(now).is_empty());
     queues.record_outcome(&first, SendOutcome::Received, now);
     assert_eq!(queues.take_dropped_count(), 0);
-    assert_eq!(
-        only_message(queues.take_sendable_messages(now)).message,
-        batches_message(false, &[1, 2, 3])
-    );
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(false, &[1, 2, 3]));
 }
 
 #[test]
@@ -77,45 +87,26 @@ fn oversized_batch_is_sent_alone() {
 #[test]
 fn gateway_without_subscriber_is_retried_every_second() {
     let now = Instant::now();
-    let (mut queues, gateway) = queues_with_one_batch(now);
-    let outgoing = only_message(queues.take_sendable_messages(now));
-    queues.record_outcome(&outgoing, SendOutcome::NoSubscriber, now);
+    let mut queues = queues_after_sending(SendOutcome::NoSubscriber, now);
     assert_eq!(queues.take_dropped_count(), 1);
-    assert_eq!(
-        queues.queue_batch(&gateway, numbered_batch(1), now).0,
-        PublishOutcome::NoSubscriber
-    );
+    assert_eq!(queue_numbered(&mut queues, "g1", 1, now), PublishOutcome::NoSubscriber);
     assert!(queues.take_sendable_messages(now).is_empty());
     let later = now + RETRY_INTERVAL;
-    let marker = only_message(queues.take_sendable_messages(later));
+    let marker = take_only_message(&mut queues, later);
     assert_eq!(marker.message, batches_message(true, &[]));
-    assert_eq!(
-        queues.queue_batch(&gateway, numbered_batch(2), later).0,
-        PublishOutcome::NoSubscriber
-    );
+    assert_eq!(queue_numbered(&mut queues, "g1", 2, later), PublishOutcome::NoSubscriber);
     queues.record_outcome(&marker, SendOutcome::Received, later);
     // Batches dropped meanwhile need a marker of their own.
-    assert_eq!(queues.queue_batch(&gateway, numbered_batch(3), later).0, PublishOutcome::Accepted);
-    assert_eq!(
-        only_message(queues.take_sendable_messages(later)).message,
-        batches_message(true, &[3])
-    );
+    assert_eq!(queue_numbered(&mut queues, "g1", 3, later), PublishOutcome::Accepted);
+    assert_eq!(take_only_message(&mut queues, later).message, batches_message(true, &[3]));
 }
 
 #[test]
 fn failed_send_affects_only_its_gateway() {
     let now = Instant::now();
-    let (mut queues, gateway) = queues_with_one_batch(now);
-    let outgoing = only_message(queues.take_sendable_messages(now));
-    queues.record_outcome(&outgoing, SendOutcome::Failed, now);
-    assert_eq!(
-        queues.queue_batch(&gateway, numbered_batch(1), now).0,
-        PublishOutcome::BusUnavailable
-    );
-    assert_eq!(
-        queues.queue_batch(&parse_gateway_id("g2"), numbered_batch(1), now).0,
-        PublishOutcome::Accepted
-    );
+    let mut queues = queues_after_sending(SendOutcome::Failed, now);
+    assert_eq!(queue_numbered(&mut queues, "g1", 1, now), PublishOutcome::BusUnavailable);
+    assert_eq!(queue_numbered(&mut queues, "g2", 1, now), PublishOutcome::Accepted);
 }
 
 #[test]
@@ -131,37 +122,27 @@ fn lost_connection_drops_batches_and_schedules_loss_marker() {
         (PublishOutcome::BusUnavailable, false)
     );
     queues.mark_connected();
-    assert_eq!(queues.queue_batch(&gateway, numbered_batch(3), now).0, PublishOutcome::Accepted);
-    assert_eq!(
-        only_message(queues.take_sendable_messages(now)).message,
-        batches_message(true, &[3])
-    );
+    assert_eq!(queue_numbered(&mut queues, "g1", 3, now), PublishOutcome::Accepted);
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(true, &[3]));
 }
 
 #[test]
 fn probe_is_sent_first_even_without_subscriber() {
     let now = Instant::now();
-    let (mut queues, gateway) = queues_with_one_batch(now);
-    let outgoing = only_message(queues.take_sendable_messages(now));
-    queues.record_outcome(&outgoing, SendOutcome::NoSubscriber, now);
-    queues.queue_probe(&gateway, 7, now);
-    queues.queue_probe(&gateway, 8, now);
-    let probe = only_message(queues.take_sendable_messages(now));
+    let mut queues = queues_after_sending(SendOutcome::NoSubscriber, now);
+    queues.queue_probe(&parse_gateway_id("g1"), 7, now);
+    queues.queue_probe(&parse_gateway_id("g1"), 8, now);
+    let probe = take_only_message(&mut queues, now);
     assert_eq!(probe.message, BusMessage::Probe(8));
     queues.record_outcome(&probe, SendOutcome::Received, now);
     // The gateway listens again, so the marker need not wait.
-    assert_eq!(
-        only_message(queues.take_sendable_messages(now)).message,
-        batches_message(true, &[])
-    );
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(true, &[]));
 }
 
 #[test]
 fn unused_gateway_is_forgotten() {
     let now = Instant::now();
-    let (mut queues, _) = queues_with_one_batch(now);
-    let outgoing = only_message(queues.take_sendable_messages(now));
-    queues.record_outcome(&outgoing, SendOutcome::NoSubscriber, now);
+    let mut queues = queues_after_sending(SendOutcome::NoSubscriber, now);
     queues.forget_unused_gateways(now + FORGET_AFTER / 2);
     assert_eq!(queues.queues.len(), 1);
     queues.forget_unused_gateways(now + FORGET_AFTER);
@@ -176,18 +157,12 @@ fn waiting_batches_and_bytes_are_bounded() {
         let to = parse_gateway_id(if n % 2 == 0 { "g1" } else { "g2" });
         assert_eq!(queues.queue_batch(&to, Bytes::new(), now).0, PublishOutcome::Accepted);
     }
-    assert_eq!(
-        queues.queue_batch(&parse_gateway_id("g2"), Bytes::new(), now).0,
-        PublishOutcome::QueueFull
-    );
+    assert_eq!(queue_numbered(&mut queues, "g2", 1, now), PublishOutcome::QueueFull);
     let mut queues = GatewayQueues::default();
     queues.mark_connected();
     let large = Bytes::from(vec![0; MAX_WAITING_BYTES]);
     assert_eq!(queues.queue_batch(&parse_gateway_id("g1"), large, now).0, PublishOutcome::Accepted);
-    assert_eq!(
-        queues.queue_batch(&parse_gateway_id("g2"), numbered_batch(1), now).0,
-        PublishOutcome::QueueFull
-    );
+    assert_eq!(queue_numbered(&mut queues, "g2", 1, now), PublishOutcome::QueueFull);
 }
 
 #[test]
@@ -196,12 +171,9 @@ fn refused_batch_drops_older_waiting_batches() {
     let (mut queues, gateway) = queues_with_one_batch(now);
     let too_large = Bytes::from(vec![0; MAX_WAITING_BYTES]);
     assert_eq!(queues.queue_batch(&gateway, too_large, now).0, PublishOutcome::QueueFull);
-    assert_eq!(queues.queue_batch(&gateway, numbered_batch(2), now).0, PublishOutcome::Accepted);
+    assert_eq!(queue_numbered(&mut queues, "g1", 2, now), PublishOutcome::Accepted);
     // If batch 0 followed the marker, the loss of batch 1 would go unnoticed.
-    assert_eq!(
-        only_message(queues.take_sendable_messages(now)).message,
-        batches_message(true, &[2])
-    );
+    assert_eq!(take_only_message(&mut queues, now).message, batches_message(true, &[2]));
 }
 
 #[derive(Debug, Clone)]

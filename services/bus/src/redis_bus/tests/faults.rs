@@ -1,6 +1,6 @@
 //! Tests with servers that crash, freeze or start late.
 
-use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key};
+use super::{GATEWAY_KEY, TestGateway, connect_bus, connect_bus_with_key, start_live_gateway};
 use crate::redis_bus::message_mac::ChannelMacKey;
 use crate::testing::RedisServer;
 use crate::{Bus, PublishOutcome, SubscriptionItem};
@@ -17,9 +17,7 @@ async fn check_delivery_recovers(bus: &crate::RedisBus, gateway: &mut TestGatewa
 
 #[tokio::test]
 async fn bus_recovers_after_server_restart() {
-    let mut server = RedisServer::start();
-    let bus = connect_bus(&server.settings());
-    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let (mut server, bus, mut gateway) = start_live_gateway().await;
     server.kill();
     gateway.wait_until_live_is(false).await;
     gateway.publish_until_outcome(&bus, "lost", PublishOutcome::BusUnavailable).await;
@@ -29,9 +27,7 @@ async fn bus_recovers_after_server_restart() {
 
 #[tokio::test]
 async fn messages_without_the_gateways_key_are_dropped() {
-    let server = RedisServer::start();
-    let bus = connect_bus(&server.settings());
-    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let (server, bus, mut gateway) = start_live_gateway().await;
     let forger = connect_bus_with_key(&server.settings(), DeliveryKey::from_bytes([2; 32]));
     gateway.publish_until_outcome(&forger, "forged", PublishOutcome::Accepted).await;
     // When the forger's own probe has returned, Redis has passed on its earlier message.
@@ -46,9 +42,7 @@ async fn messages_without_the_gateways_key_are_dropped() {
 
 #[tokio::test]
 async fn frozen_server_is_detected_despite_open_connections() {
-    let server = RedisServer::start();
-    let bus = connect_bus(&server.settings());
-    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let (server, bus, mut gateway) = start_live_gateway().await;
     server.pause();
     gateway.wait_until_live_is(false).await;
     gateway.publish_until_outcome(&bus, "lost", PublishOutcome::BusUnavailable).await;
@@ -88,8 +82,7 @@ async fn reconnected_publisher_reports_lagged_before_next_batch() {
 async fn disconnect_publishers(server: &RedisServer, gateway: &TestGateway, bus: &crate::RedisBus) {
     let start = Instant::now();
     loop {
-        let kill = redis::cmd("CLIENT").arg(&["KILL", "TYPE", "normal"]).to_owned();
-        server.run_command::<()>(kill).unwrap();
+        server.run_command::<()>(&["CLIENT", "KILL", "TYPE", "normal"]).unwrap();
         for _ in 0..50 {
             if gateway.publish_to_self(bus, "lost") == PublishOutcome::BusUnavailable {
                 return;
@@ -103,9 +96,7 @@ async fn disconnect_publishers(server: &RedisServer, gateway: &TestGateway, bus:
 
 #[tokio::test]
 async fn slow_gateway_gets_lagged_and_stays_connected() {
-    let server = RedisServer::start();
-    let bus = connect_bus(&server.settings());
-    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let (_server, bus, mut gateway) = start_live_gateway().await;
     // 96 MiB: more than Redis holds for a subscriber, and more than may wait here.
     let large = Bytes::from(vec![0; 512 * 1024]);
     for _ in 0..192 {
@@ -120,12 +111,10 @@ async fn slow_gateway_gets_lagged_and_stays_connected() {
 
 #[tokio::test]
 async fn unknown_message_is_treated_as_loss() {
-    let server = RedisServer::start();
-    let bus = connect_bus(&server.settings());
-    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let (server, bus, mut gateway) = start_live_gateway().await;
     let signed = ChannelMacKey::derive(&GATEWAY_KEY, "frontdesk:g1").append_mac(b"hello".to_vec());
-    let unknown_message = redis::cmd("SPUBLISH").arg("frontdesk:g1").arg(signed).to_owned();
-    server.run_command::<u64>(unknown_message).unwrap();
+    let unknown_message: [&[u8]; 3] = [b"SPUBLISH", b"frontdesk:g1", &signed];
+    server.run_command::<u64>(&unknown_message).unwrap();
     assert_eq!(gateway.receive_next().await, SubscriptionItem::Lagged);
     assert_eq!(gateway.publish_to_self(&bus, "a"), PublishOutcome::Accepted);
     gateway.receive_until_batch("a").await;

@@ -6,6 +6,7 @@ mod modes;
 mod tls;
 
 use super::{RedisBus, RedisSettings};
+use crate::testing::RedisServer;
 use crate::{Bus, PublishOutcome, Subscription, SubscriptionItem};
 use bytes::Bytes;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
@@ -23,6 +24,14 @@ fn parse_gateway_id(name: &str) -> NodeId {
 
 fn connect_bus(settings: &RedisSettings) -> RedisBus {
     connect_bus_with_key(settings, GATEWAY_KEY)
+}
+
+/// A new server, a bus on it, and the live gateway `g1`.
+async fn start_live_gateway() -> (RedisServer, RedisBus, TestGateway) {
+    let server = RedisServer::start();
+    let bus = connect_bus(&server.settings());
+    let gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    (server, bus, gateway)
 }
 
 fn connect_bus_with_key(settings: &RedisSettings, key: DeliveryKey) -> RedisBus {

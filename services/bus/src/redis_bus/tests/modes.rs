@@ -1,11 +1,8 @@
 //! Runs the common tests, and tests specific to each mode, on one server, a cluster and sentinels.
 
-use super::{TestGateway, connect_bus, parse_gateway_id, within_test_deadline};
+use super::{TestGateway, connect_bus, parse_gateway_id, start_live_gateway, within_test_deadline};
 use crate::testing::{RedisCluster, RedisSentinels, RedisServer};
-use crate::{
-    Bus, PublishOutcome, RedisBus, RedisSettings, SubscriptionItem, conformance, read_redis_status,
-};
-use redis::cmd;
+use crate::{Bus, PublishOutcome, RedisSettings, SubscriptionItem, conformance, read_redis_status};
 use std::time::Duration;
 
 #[tokio::test]
@@ -71,7 +68,7 @@ async fn refused_login_counts_as_unavailable_redis() {
     let bus = connect_bus(&settings);
     let mut gateway = TestGateway::subscribe(&bus, "g1");
     let wait_for_refused_login = async {
-        let stats = || server.run_command::<String>(cmd("INFO").arg("stats").to_owned()).unwrap();
+        let stats = || server.run_command::<String>(&["INFO", "stats"]).unwrap();
         while stats().contains("acl_access_denied_auth:0") {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -81,8 +78,8 @@ async fn refused_login_counts_as_unavailable_redis() {
     assert!(!error.contains("let me in"), "{error}");
     assert!(!*gateway.subscription.watch_liveness().borrow());
     assert_eq!(gateway.publish_to_self(&bus, "lost"), PublishOutcome::BusUnavailable);
-    let user = ["SETUSER", "bus", "on", ">let me in", "&*", "+@all"];
-    server.run_command::<()>(cmd("ACL").arg(&user).to_owned()).unwrap();
+    let user = ["ACL", "SETUSER", "bus", "on", ">let me in", "&*", "+@all"];
+    server.run_command::<()>(&user).unwrap();
     gateway.wait_until_live_is(true).await;
     gateway.expect_delivery(&bus, "a").await;
 }
@@ -104,9 +101,7 @@ async fn channel_prefixes_separate_installations() {
 
 #[tokio::test]
 async fn dropped_bus_ends_subscriptions() {
-    let server = RedisServer::start();
-    let bus: RedisBus = connect_bus(&server.settings());
-    let mut gateway = TestGateway::subscribe_until_live(&bus, "g1").await;
+    let (_server, bus, mut gateway) = start_live_gateway().await;
     drop(bus);
     gateway.wait_until_live_is(false).await;
     assert_eq!(gateway.subscription.recv().await, None::<SubscriptionItem>);
