@@ -3,10 +3,10 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::Bus;
-use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
+use frontdesk_core::ids::{AgentId, AttachmentId, NodeId, SiteId};
 use frontdesk_rpc::{
-    ApiError, Clock, CourierCalls, Desk, DeskApi, Presence, Queueing, Routing, Sessions,
-    Statistics, VisitorData,
+    AgentAccount, ApiError, Clock, CourierCalls, Desk, DeskApi, Presence, Queueing, Routing,
+    Sessions, SiteConfig, Statistics, VisitorData,
 };
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -71,4 +71,26 @@ pub struct GatewayDeps {
     pub rejoin_count: watch::Receiver<u64>,
     pub check_readiness: ReadinessCheck,
     pub clock: Arc<dyn Clock>,
+}
+
+impl GatewayDeps {
+    pub(crate) async fn find_site(
+        &self,
+        site: &SiteId,
+    ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        with_deadline(CALL_DEADLINE, "desk", self.desk.find_site_config(site)).await
+    }
+
+    /// Like `find_site`, but a missing site is `NotFound`.
+    pub(crate) async fn load_site(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
+        self.find_site(site).await?.ok_or_else(|| ApiError::NotFound("site".into()))
+    }
+
+    pub(crate) async fn find_account(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
+        with_deadline(CALL_DEADLINE, "desk", self.desk.find_agent_account(site, agent)).await
+    }
 }

@@ -1,6 +1,5 @@
 //! A refused request, with the reason by which clients tell its causes apart.
 
-use frontdesk_core::limits::LimitExceeded;
 use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -36,15 +35,9 @@ impl CallRefusal {
     }
 }
 
-impl From<ApiError> for CallRefusal {
-    fn from(error: ApiError) -> Self {
-        Self { error, reason: None, details: BTreeMap::new() }
-    }
-}
-
-impl From<LimitExceeded> for CallRefusal {
-    fn from(refusal: LimitExceeded) -> Self {
-        ApiError::from(refusal).into()
+impl<E: Into<ApiError>> From<E> for CallRefusal {
+    fn from(error: E) -> Self {
+        Self { error: error.into(), reason: None, details: BTreeMap::new() }
     }
 }
 

@@ -5,6 +5,7 @@ use crate::admission::limiter::LimitPermit;
 use crate::deps::FileChunks;
 use crate::deps::with_deadline;
 use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,4 +40,13 @@ pub(crate) async fn open_attachment(
 ) -> Result<Option<FileChunks<'static>>, ApiError> {
     let opening = shared.deps.blobs.open_file(&record.site, record.id);
     with_deadline(OPEN_FILE_DEADLINE, "attachment storage", opening).await
+}
+
+pub(crate) fn attachment_to_proto(file: AttachmentRecord) -> v1::Attachment {
+    v1::Attachment {
+        id: file.id.to_string(),
+        name: file.file_name,
+        media_type: file.media_type,
+        size: file.size_bytes,
+    }
 }

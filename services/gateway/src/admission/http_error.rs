@@ -3,7 +3,6 @@
 use crate::admission::call_refusal::CallRefusal;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::LimitExceeded;
 use frontdesk_proto::client_errors;
 use frontdesk_proto::v1;
@@ -24,28 +23,11 @@ impl HttpError {
     }
 }
 
-impl From<CallRefusal> for HttpError {
-    fn from(refusal: CallRefusal) -> Self {
+impl<E: Into<CallRefusal>> From<E> for HttpError {
+    fn from(error: E) -> Self {
+        let refusal: CallRefusal = error.into();
         let status = StatusCode::from_u16(client_errors::client_status_codes(&refusal.error).2);
         Self { status: status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), refusal }
-    }
-}
-
-impl From<ApiError> for HttpError {
-    fn from(error: ApiError) -> Self {
-        CallRefusal::from(error).into()
-    }
-}
-
-impl From<LimitExceeded> for HttpError {
-    fn from(refusal: LimitExceeded) -> Self {
-        ApiError::from(refusal).into()
-    }
-}
-
-impl From<InvalidId> for HttpError {
-    fn from(error: InvalidId) -> Self {
-        ApiError::from(error).into()
     }
 }
 
@@ -80,7 +62,7 @@ pub(crate) fn build_refusal_response(refusal: LimitExceeded) -> Response {
         (header::CACHE_CONTROL, "no-store"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    (headers, HttpError::from(ApiError::from(refusal))).into_response()
+    (headers, HttpError::from(refusal)).into_response()
 }
 
 pub(crate) fn json_response(status: StatusCode, body: &impl Serialize) -> Response {

@@ -8,7 +8,7 @@ use frontdesk_core::limits::{
     RequestCounts, Requester, Resource,
 };
 use frontdesk_rpc::NetworkRange;
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -148,7 +148,7 @@ impl Limiter {
     }
 
     fn count_refusal(&self, requester: &Requester, refusal: &LimitExceeded) {
-        counter!("frontdesk_refused_total", "limit" => refusal.limit.name).increment(1);
+        metric_catalog::REFUSED.with_labels([refusal.limit.name]).increment(1);
         let (counts, now) = (RequestCounts { accepted: 0, refused: 1 }, self.started_at.elapsed());
         self.activity.lock().count_requests(requester, counts, now);
     }

@@ -6,7 +6,7 @@ use frontdesk_core::limits::Network;
 use frontdesk_core::limits::failure_throttle::{
     FailureThrottle as Failures, FailureThrottleLimits,
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -37,16 +37,12 @@ impl Default for NetworkLoginThrottle {
 impl NetworkLoginThrottle {
     /// Counts an attempt. Returns the time to wait when the address is throttled.
     pub(crate) fn begin_attempt(&self, address: IpAddr) -> Result<(), Duration> {
-        self.lock().begin_attempt(address.into(), self.started_at.elapsed())
+        self.failures.lock().begin_attempt(address.into(), self.started_at.elapsed())
     }
 
     /// Removes an attempt that succeeded or was never checked.
     pub(crate) fn forgive_attempt(&self, address: IpAddr) {
-        self.lock().take_back_attempt(&address.into());
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Failures<Network>> {
-        self.failures.lock()
+        self.failures.lock().take_back_attempt(&address.into());
     }
 }
 

@@ -1,9 +1,9 @@
 //! Tests of the listener with certificates: WebSocket and gRPC over TLS, and new certificates
 //! during open connections.
 
-use crate::testing::{GatewayFixture, SITE_KEY, TestClient};
+use crate::testing::{GatewayFixture, SITE_KEY, TestClient, hello_request};
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
-use frontdesk_proto::v1::{Hello, IssueVisitorTokenRequest, ListConversations};
+use frontdesk_proto::v1::{IssueVisitorTokenRequest, ListConversations};
 use frontdesk_proto::v1::{client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::tls::{TlsFiles, create_local_ca_and_certificate};
 use hyper_util::rt::TokioIo;
@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use tempfile::TempDir;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -45,9 +46,11 @@ async fn connect_tls(
     connector.connect(ServerName::try_from("localhost").unwrap(), stream).await
 }
 
-async fn start_tls_gateway(folder: &Path) -> GatewayFixture {
-    let TlsFiles { cert, key, .. } = create_local_ca_and_certificate(folder).unwrap();
-    GatewayFixture::start_with_settings(|s| s.tls = Some(TlsFiles { cert, key, ca: None })).await
+/// The folder has the gateway's certificates.
+async fn start_tls_gateway() -> (GatewayFixture, TempDir) {
+    let folder = tempfile::tempdir().unwrap();
+    let files = TlsFiles { ca: None, ..create_local_ca_and_certificate(folder.path()).unwrap() };
+    (GatewayFixture::start_with_settings(|s| s.tls = Some(files)).await, folder)
 }
 
 async fn connect_visitor(
@@ -56,8 +59,10 @@ async fn connect_visitor(
 ) -> io::Result<TestClient> {
     let stream = connect_tls(connector, fixture.gateway.local_addr()).await?;
     let mut client = TestClient::connect_over_stream(stream, true).await;
-    let hello = Hello { token: fixture.new_visitor_token(), ..Hello::default() };
-    assert!(matches!(client.send_and_wait(Request::Hello(hello)).await, Frame::Welcome(_)));
+    assert!(matches!(
+        client.send_and_wait(hello_request(fixture.new_visitor_token())).await,
+        Frame::Welcome(_)
+    ));
     Ok(client)
 }
 
@@ -69,8 +74,7 @@ async fn request_conversation_list(client: &mut TestClient) {
 
 #[tokio::test]
 async fn chats_and_calls_work_only_over_tls() {
-    let folder = tempfile::tempdir().unwrap();
-    let fixture = start_tls_gateway(folder.path()).await;
+    let (fixture, folder) = start_tls_gateway().await;
     let mut client =
         connect_visitor(&fixture, &connector_trusting(folder.path(), b"http/1.1")).await.unwrap();
     request_conversation_list(&mut client).await;
@@ -95,8 +99,7 @@ async fn chats_and_calls_work_only_over_tls() {
 
 #[tokio::test]
 async fn tls_gateway_sends_hsts_header() {
-    let folder = tempfile::tempdir().unwrap();
-    let fixture = start_tls_gateway(folder.path()).await;
+    let (fixture, folder) = start_tls_gateway().await;
     let connector = connector_trusting(folder.path(), b"http/1.1");
     let mut stream = connect_tls(&connector, fixture.gateway.local_addr()).await.unwrap();
     let request = b"GET /console/ HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -117,8 +120,7 @@ async fn read_until_closed(stream: &mut (impl AsyncRead + Unpin)) -> Vec<u8> {
 
 #[tokio::test]
 async fn silent_client_is_disconnected_after_tls_handshake() {
-    let folder = tempfile::tempdir().unwrap();
-    let fixture = start_tls_gateway(folder.path()).await;
+    let (fixture, folder) = start_tls_gateway().await;
     for alpn in [b"http/1.1".as_slice(), b"h2"] {
         let connector = connector_trusting(folder.path(), alpn);
         let mut silent = connect_tls(&connector, fixture.gateway.local_addr()).await.unwrap();
@@ -133,8 +135,7 @@ async fn silent_client_is_disconnected_after_tls_handshake() {
 
 #[tokio::test]
 async fn renewed_certificates_keep_open_connections() {
-    let folder = tempfile::tempdir().unwrap();
-    let fixture = start_tls_gateway(folder.path()).await;
+    let (fixture, folder) = start_tls_gateway().await;
     let old_connector = connector_trusting(folder.path(), b"http/1.1");
     let mut old = connect_visitor(&fixture, &old_connector).await.unwrap();
 

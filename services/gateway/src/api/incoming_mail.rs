@@ -52,7 +52,7 @@ pub(crate) async fn serve_incoming_mail(
     let mail = reading.await.map_err(|_| unfinished_upload_error())??;
     let call = shared.deps.courier.incoming_mail.receive_mail(&caller.site, mail);
     let receipt = with_deadline(RECEIVE_MAIL_DEADLINE, "courier", call).await?;
-    let outcome = receipt.outcome_name();
+    let outcome: &str = (&receipt).into();
     let answer = match receipt {
         MailReceipt::Started(id) | MailReceipt::Continued(id) => {
             json!({ "outcome": outcome, "conversationId": id })

@@ -12,7 +12,7 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::scope_to_proto;
 use frontdesk_rpc::{ApiError, ApiKeyWithAccount, SentApiKey, SignInTimeAndAddress};
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use std::net::IpAddr;
 
 fn parse_api_key(key: &str) -> Result<SentApiKey, ApiError> {
@@ -54,7 +54,7 @@ pub(crate) async fn sign_in_with_api_key(
 ) -> Result<v1::Token, CallRefusal> {
     let requester = Requester::from_address(address);
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1).inspect_err(|_| {
-        counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
+        metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
     })?;
     let origin = SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() };
     let sign_in =
@@ -62,7 +62,7 @@ pub(crate) async fn sign_in_with_api_key(
     let result = with_deadline(CALL_DEADLINE, "desk", sign_in).await;
     if let Ok(_) | Err(ApiError::Unauthenticated(_)) = result {
         let label = if result.is_ok() { "ok" } else { "refused" };
-        counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
+        metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
     }
     if let Err(error @ ApiError::Unauthenticated(_)) = result {
         return Err(CallRefusal::with_reason("api_key_refused", error));
@@ -85,7 +85,7 @@ pub(crate) async fn is_api_key_revoked(
     match with_deadline(CALL_DEADLINE, "desk", desk.list_api_key_revocations(site)).await {
         Ok(revocations) => Ok(revocations.is_revoked(id)),
         Err(error) if error.is_retryable() => {
-            let config = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(site)).await?;
+            let config = shared.deps.find_site(site).await?;
             Ok(config.is_none_or(|config| config.sign_in.api_key_revocations().is_revoked(id)))
         }
         Err(error) => Err(error),

@@ -23,7 +23,7 @@ use frontdesk_rpc::{
     API_KEY_PREFIX, AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig,
     SitelessSignIn,
 };
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use std::net::IpAddr;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -141,7 +141,7 @@ pub(crate) async fn sign_in_with_password(
     }
     check_password_allowed(shared, &request.email)?;
     let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
-        counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
+        metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
     })?;
     let attempt = PasswordSignIn {
         site: request.site.clone(),
@@ -162,7 +162,7 @@ pub(crate) async fn sign_in_with_password(
         shared.login_throttle.forgive_attempt(address);
     }
     let label = if result.is_ok() { "ok" } else { "refused" };
-    counter!("frontdesk_gateway_sign_ins_total", "outcome" => label).increment(1);
+    metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
     match result? {
         SitelessSignIn::SignedIn(account) => {
             Ok(issue_tokens_after_password(shared, request, &account)?)
@@ -269,8 +269,9 @@ pub(crate) async fn check_not_revoked(
     VerifiedToken { principal, generation, basis, .. }: &VerifiedToken,
 ) -> Result<Principal, ApiError> {
     let Some(agent) = principal.agent_id() else { return Ok(principal.clone()) };
-    let call = shared.deps.desk.find_agent_account(&principal.site, agent);
-    let account = with_deadline(CALL_DEADLINE, "desk", call)
+    let account = shared
+        .deps
+        .find_account(&principal.site, agent)
         .await?
         .filter(|account| account_accepts_token(account, principal, *generation))
         .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;

@@ -1,7 +1,6 @@
 //! Browser tokens prove that a client has signed in to an account before. Such a client is not
 //! delayed by wrong passwords of strangers. A browser token must never replace a password.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::tokens::{ClientTokenError, TokenIssuer};
 use frontdesk_core::ids::{AgentId, SiteId};
@@ -58,8 +57,7 @@ pub(crate) async fn is_known_browser(
         return false;
     }
     // If the desk does not answer, the sign-in that follows reports it.
-    let call = shared.deps.desk.find_agent_account(&claims.site, claims.account);
-    let account = with_deadline(CALL_DEADLINE, "desk", call).await.ok().flatten();
+    let account = shared.deps.find_account(&claims.site, claims.account).await.ok().flatten();
     account.is_some_and(|account| account.token_generation <= claims.generation)
 }
 

@@ -5,7 +5,6 @@ use super::page_origins::{CallingPage, check_page_origin};
 use super::session_basis::ConversationScope;
 use super::tokens::VerifiedToken;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
@@ -33,9 +32,7 @@ pub(crate) async fn authenticate_request(
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
     let token = auth::authenticate_bearer(shared, peer, auth::parse_bearer_token(value)?).await?;
     if let Some(page) = CallingPage::from_headers(headers) {
-        let call = shared.deps.desk.find_site_config(&token.principal.site);
-        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
-        let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+        let site = shared.deps.load_site(&token.principal.site).await?;
         check_page_origin(shared, &site, Some(&page))?;
     }
     Ok(token)

@@ -35,9 +35,7 @@ pub(crate) fn derive_identity_secret(
 mod tests {
     use super::*;
     use crate::settings::TokenKey;
-    use crate::testing::{demo_site, test_token_key};
-    use base64::Engine as _;
-    use base64::engine::general_purpose::STANDARD;
+    use crate::testing::{demo_site, hmac_key, test_token_key};
 
     #[test]
     fn secret_depends_on_site_id_and_token_key() {
@@ -50,8 +48,8 @@ mod tests {
         let derive = |keys: &[TokenKey], site: &SiteId, record: &IdentitySecretRecord| {
             derive_identity_secret(&TokenIssuer::new(keys).unwrap(), site, record)
         };
-        let replaced = TokenKey { secret: STANDARD.encode([9; 32]), ..test_token_key() };
-        let newer = TokenKey { kid: "newer".into(), ..replaced.clone() };
+        let replaced = hmac_key("test", 9);
+        let newer = hmac_key("newer", 9);
         let (site, keys) = (demo_site(), [test_token_key()]);
         let secret = derive(&keys, &site, &record);
         assert_eq!(derive(&[newer.clone(), test_token_key()], &site, &record), secret);

@@ -6,7 +6,6 @@ use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::{IssueVisitorChallengeRequest, IssueVisitorTokenRequest};
 use frontdesk_rpc::Desk as _;
 use tonic::Code;
-use tonic::transport::Channel;
 
 const BITS: u32 = 6;
 
@@ -47,9 +46,7 @@ async fn proof_is_valid_only_for_its_site_lifetime_and_difficulty() {
 #[tokio::test]
 async fn one_proof_gives_one_visitor_who_renews_without_proof() {
     let fixture = start_gateway_that_requires_proof().await;
-    let uri = format!("http://{}", fixture.gateway.local_addr());
-    let channel = Channel::from_shared(uri).unwrap().connect().await.unwrap();
-    let mut auth = AuthServiceClient::new(channel);
+    let mut auth = AuthServiceClient::new(fixture.connect_grpc().await);
     let bare = IssueVisitorTokenRequest { site_key: SITE_KEY.into(), ..Default::default() };
     let refusal = auth.issue_visitor_token(bare.clone()).await.unwrap_err();
     assert_eq!(refusal.code(), Code::FailedPrecondition);

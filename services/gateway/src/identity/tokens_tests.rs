@@ -1,6 +1,7 @@
 //! Tests of valid and invalid tokens.
 
 use super::*;
+use crate::testing::{hmac_key, test_principal};
 
 const HOUR: Millis = Millis::from_mins(60);
 const NOW: Timestamp = Timestamp::from_millis(1_763_877_600_000);
@@ -8,30 +9,29 @@ const NOW: Timestamp = Timestamp::from_millis(1_763_877_600_000);
 const ED_PRIVATE: &str = "MC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC";
 const ED_PUBLIC: &str = "Gb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=";
 
-fn hmac_key(kid: &str, byte: u8) -> TokenKey {
-    let (algorithm, public_key) = (TokenAlgorithm::Hs256, String::new());
-    TokenKey { kid: kid.into(), algorithm, secret: STANDARD.encode([byte; 32]), public_key }
-}
-
 fn ed25519_key(kid: &str) -> TokenKey {
     let (secret, public_key) = (ED_PRIVATE.into(), ED_PUBLIC.into());
     TokenKey { kid: kid.into(), algorithm: TokenAlgorithm::EdDsa, secret, public_key }
 }
 
 fn test_visitor() -> Principal {
-    Principal {
-        site: "demo".parse().unwrap(),
-        role: UserRole::Visitor,
-        id: Uuid::from_u128(7),
-        name: "Vi".into(),
-        is_bot: false,
-    }
+    Principal { name: "Vi".into(), ..test_principal(UserRole::Visitor, Uuid::from_u128(7)) }
 }
 
 fn issue_test_token(tokens: &TokenIssuer) -> String {
     let grant =
         TokenContent { principal: &test_visitor(), basis: &SessionBasis::Ordinary, generation: 0 };
     tokens.issue(grant, NOW, HOUR).unwrap().token
+}
+
+/// A supervisor's token that is valid except for its key or its audience.
+fn sign_with_secret(kid: &str, secret: &[u8], audience: &str) -> String {
+    let header = Header { kid: Some(kid.into()), ..Header::new(Algorithm::HS256) };
+    let claims = serde_json::json!({
+        "aud": audience, "exp": 9_999_999_999_u64, "iat": 0, "sub": Uuid::from_u128(1),
+        "site": "demo", "role": "supervisor", "name": "",
+    });
+    jsonwebtoken::encode(&header, &claims, &EncodingKey::from_secret(secret)).unwrap()
 }
 
 #[test]
@@ -50,13 +50,6 @@ fn issued_token_verifies_unchanged() {
 }
 
 #[test]
-fn an_older_key_still_verifies_after_rotation() {
-    let before = TokenIssuer::new(&[hmac_key("old", 1)]).unwrap();
-    let after = TokenIssuer::new(&[hmac_key("new", 2), hmac_key("old", 1)]).unwrap();
-    assert!(after.verify(&issue_test_token(&before), NOW).is_ok());
-}
-
-#[test]
 fn token_keys_rotate_without_a_restart() {
     let tokens = TokenIssuer::new(&[hmac_key("old", 1)]).unwrap();
     let early = issue_test_token(&tokens);
@@ -70,11 +63,8 @@ fn token_keys_rotate_without_a_restart() {
     assert!(tokens.verify(&early, NOW).is_ok());
     tokens.replace_keys(&[ed25519_key("new")]).unwrap();
     assert_eq!(tokens.verify(&early, NOW), Err(ClientTokenError::UnknownKey));
-    assert!(
-        tokens.verify(&late, NOW).is_ok()
-            && tokens.accepts_key("new")
-            && !tokens.accepts_key("old")
-    );
+    assert!(tokens.verify(&late, NOW).is_ok());
+    assert!(tokens.accepts_key("new") && !tokens.accepts_key("old"));
 }
 
 #[test]
@@ -102,15 +92,7 @@ fn token_of_another_key_is_refused() {
 #[test]
 fn a_public_key_used_as_a_secret_is_refused() {
     let ours = TokenIssuer::new(&[ed25519_key("e")]).unwrap();
-    let public = STANDARD.decode(ED_PUBLIC).unwrap();
-    let mut header = Header::new(Algorithm::HS256);
-    header.kid = Some("e".into());
-    let claims = serde_json::json!({
-        "aud": AUDIENCE, "exp": 9_999_999_999_u64, "iat": 0, "sub": Uuid::from_u128(1),
-        "site": "demo", "role": "supervisor", "name": "",
-    });
-    let forged =
-        jsonwebtoken::encode(&header, &claims, &EncodingKey::from_secret(&public)).unwrap();
+    let forged = sign_with_secret("e", &STANDARD.decode(ED_PUBLIC).unwrap(), AUDIENCE);
     assert_eq!(ours.verify(&forged, NOW), Err(ClientTokenError::Untrusted));
 }
 
@@ -138,14 +120,8 @@ fn expiry_is_exact_and_grace_is_bounded() {
 #[test]
 fn token_for_another_audience_is_refused() {
     let tokens = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
-    let mut header = Header::new(Algorithm::HS256);
-    header.kid = Some("a".into());
-    let claims = serde_json::json!({
-        "aud": "elsewhere", "exp": 9_999_999_999_u64, "iat": 0, "sub": Uuid::from_u128(1),
-        "site": "demo", "role": "agent", "name": "",
-    });
-    let token =
-        jsonwebtoken::encode(&header, &claims, &EncodingKey::from_secret(&[1; 32])).unwrap();
+    assert!(tokens.verify(&sign_with_secret("a", &[1; 32], AUDIENCE), NOW).is_ok());
+    let token = sign_with_secret("a", &[1; 32], "elsewhere");
     assert_eq!(tokens.verify(&token, NOW), Err(ClientTokenError::Untrusted));
 }
 

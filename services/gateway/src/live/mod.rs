@@ -45,7 +45,7 @@ impl LiveState {
         let live = Arc::new(Self {
             identity,
             connection_table: ConnectionTable::default(),
-            registry: ReaderRegistry::new(),
+            registry: ReaderRegistry::default(),
             supervisor_boards: BoardWatchers::default(),
             pollers: PollerTable::default(),
             metrics: GatewayMetrics::new(),

@@ -7,7 +7,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use frontdesk_rpc::ApiError;
-use std::borrow::Cow;
+use std::future::{Ready, ready};
 use std::sync::Arc;
 
 /// Pages load resources only from the gateway and connect only to it.
@@ -16,8 +16,10 @@ const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self';
     connect-src 'self' ws: wss:; frame-src 'self'; manifest-src 'self'; \
     base-uri 'none'; form-action 'none'; object-src 'none'";
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum EmbeddedWebApp {
+/// The name of an app is that of its folder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
+pub(crate) enum EmbeddedWebApp {
     /// The widget, which is embedded in pages of other sites.
     Widget,
     Console,
@@ -28,17 +30,6 @@ enum EmbeddedWebApp {
 }
 
 impl EmbeddedWebApp {
-    fn folder(self) -> &'static str {
-        match self {
-            Self::Widget => "widget",
-            Self::Console => "console",
-            Self::Supervisor => "supervisor",
-            Self::Admin => "admin",
-            Self::Portal => "portal",
-            Self::Demo => "demo",
-        }
-    }
-
     /// The sites that may frame these pages.
     fn frame_ancestors(self) -> &'static str {
         match self {
@@ -56,59 +47,20 @@ pub(crate) async fn redirect_to_start_page(State(shared): State<Arc<PagesState>>
     Redirect::temporary(if shared.settings.demo.is_some() { "demo/" } else { "console/" })
 }
 
-pub(crate) async fn serve_widget_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Widget, &path, &headers)
-}
-
-pub(crate) async fn serve_console_index(headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Console, "", &headers)
-}
-
-pub(crate) async fn serve_console_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Console, &path, &headers)
-}
-
-pub(crate) async fn serve_supervisor_index(headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Supervisor, "", &headers)
-}
-
-pub(crate) async fn serve_supervisor_file(
-    Path(path): Path<String>,
-    headers: HeaderMap,
-) -> Response {
-    serve_web_file(EmbeddedWebApp::Supervisor, &path, &headers)
-}
-
-pub(crate) async fn serve_admin_index(headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Admin, "", &headers)
-}
-
-pub(crate) async fn serve_admin_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Admin, &path, &headers)
-}
-
-pub(crate) async fn serve_portal_index(headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Portal, "", &headers)
-}
-
-pub(crate) async fn serve_portal_file(Path(path): Path<String>, headers: HeaderMap) -> Response {
-    serve_web_file(EmbeddedWebApp::Portal, &path, &headers)
-}
-
-pub(crate) async fn serve_demo_index(
-    shared: State<Arc<PagesState>>,
-    headers: HeaderMap,
-) -> Response {
-    serve_demo_file(shared, Path(String::new()), headers).await
+/// The handler for the files of an app. A route without a path gets the app's start page.
+pub(crate) fn serve_app(
+    app: EmbeddedWebApp,
+) -> impl Fn(Option<Path<String>>, HeaderMap) -> Ready<Response> + Clone + Send + Sync + 'static {
+    move |path: Option<Path<String>>, headers: HeaderMap| ready(serve_web_file(app, path, &headers))
 }
 
 pub(crate) async fn serve_demo_file(
     State(shared): State<Arc<PagesState>>,
-    Path(path): Path<String>,
+    path: Option<Path<String>>,
     headers: HeaderMap,
 ) -> Response {
     match &shared.settings.demo {
-        Some(_) => serve_web_file(EmbeddedWebApp::Demo, &path, &headers),
+        Some(_) => serve_web_file(EmbeddedWebApp::Demo, path, &headers),
         None => page_not_found(),
     }
 }
@@ -129,16 +81,17 @@ fn page_not_found() -> Response {
     HttpError::from(ApiError::NotFound("this page".into())).into_response()
 }
 
-fn serve_web_file(section: EmbeddedWebApp, path: &str, headers: &HeaderMap) -> Response {
-    let Some(page) = frontdesk_web::find_web_file(&format!("{}/{path}", section.folder())) else {
+fn serve_web_file(
+    section: EmbeddedWebApp,
+    path: Option<Path<String>>,
+    headers: &HeaderMap,
+) -> Response {
+    let path = path.map(|Path(path)| path).unwrap_or_default();
+    let Some(page) = frontdesk_web::find_web_file(&format!("{section}/{path}")) else {
         return page_not_found();
     };
     let unchanged = has_matching_etag(headers, &page.etag);
-    let body = match (unchanged, page.bytes) {
-        (true, _) => Body::empty(),
-        (false, Cow::Borrowed(bytes)) => Body::from(bytes),
-        (false, Cow::Owned(bytes)) => Body::from(bytes),
-    };
+    let body = if unchanged { Body::empty() } else { Body::from(page.bytes) };
     let mut response = Response::new(body);
     if unchanged {
         *response.status_mut() = StatusCode::NOT_MODIFIED;

@@ -68,8 +68,7 @@ pub(crate) async fn serve_agent_picture(
     Path((site, agent)): Path<(String, String)>,
 ) -> Result<Response, HttpError> {
     let (site, agent): (SiteId, AgentId) = (site.parse()?, agent.parse()?);
-    let call = shared.deps.desk.find_agent_account(&site, agent);
-    let content = match with_deadline(CALL_DEADLINE, "desk", call).await? {
+    let content = match shared.deps.find_account(&site, agent).await? {
         Some(account) if !account.disabled => {
             load_image(&shared, ImageKey::AgentPicture(agent)).await?
         }

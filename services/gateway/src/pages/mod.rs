@@ -13,6 +13,7 @@ pub(crate) mod widget_document;
 
 use crate::admission::route_list::RouteList;
 use crate::live::LiveState;
+use built_pages::{EmbeddedWebApp, serve_app};
 use files::attachments;
 use images::ImageCache;
 use std::ops::Deref;
@@ -57,16 +58,16 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
     RouteList::untraced()
         .add_get_route("/", built_pages::redirect_to_start_page)
         .add_get_route("/demo/config.json", built_pages::serve_demo_config)
-        .add_get_route("/widget/{*path}", built_pages::serve_widget_file)
-        .add_get_route("/console/", built_pages::serve_console_index)
-        .add_get_route("/console/{*path}", built_pages::serve_console_file)
-        .add_get_route("/supervisor/", built_pages::serve_supervisor_index)
-        .add_get_route("/supervisor/{*path}", built_pages::serve_supervisor_file)
-        .add_get_route("/admin/", built_pages::serve_admin_index)
-        .add_get_route("/admin/{*path}", built_pages::serve_admin_file)
-        .add_get_route("/portal/", built_pages::serve_portal_index)
-        .add_get_route("/portal/{*path}", built_pages::serve_portal_file)
-        .add_get_route("/demo/", built_pages::serve_demo_index)
+        .add_get_route("/widget/{*path}", serve_app(EmbeddedWebApp::Widget))
+        .add_get_route("/console/", serve_app(EmbeddedWebApp::Console))
+        .add_get_route("/console/{*path}", serve_app(EmbeddedWebApp::Console))
+        .add_get_route("/supervisor/", serve_app(EmbeddedWebApp::Supervisor))
+        .add_get_route("/supervisor/{*path}", serve_app(EmbeddedWebApp::Supervisor))
+        .add_get_route("/admin/", serve_app(EmbeddedWebApp::Admin))
+        .add_get_route("/admin/{*path}", serve_app(EmbeddedWebApp::Admin))
+        .add_get_route("/portal/", serve_app(EmbeddedWebApp::Portal))
+        .add_get_route("/portal/{*path}", serve_app(EmbeddedWebApp::Portal))
+        .add_get_route("/demo/", built_pages::serve_demo_file)
         .add_get_route("/demo/{*path}", built_pages::serve_demo_file)
         .merge(for_all_origins)
         .merge(for_own_pages)

@@ -99,9 +99,7 @@ async fn build_unsubscribe_page(
     query: &UnsubscribeQuery,
     step: UnsubscribeStep,
 ) -> Result<Response, ApiError> {
-    let site =
-        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(site)).await?;
-    let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let site = shared.deps.load_site(site).await?;
     let texts = TEXTS.iter().find(|texts| texts.language == query.language).unwrap_or(&TEXTS[0]);
     let (heading, button) = match step {
         UnsubscribeStep::Question => (texts.question, Some(texts.button)),

@@ -12,7 +12,6 @@ use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::tls::TlsFiles;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -130,7 +129,8 @@ pub struct DemoSettings {
 }
 
 /// A token key. `Debug` hides the secret part.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[debug("TokenKey {{ kid: {kid:?}, .. }}")]
 #[serde(deny_unknown_fields)]
 pub struct TokenKey {
     /// The name of the key in each token's header. Must be unique.
@@ -152,10 +152,4 @@ pub enum TokenAlgorithm {
     #[default]
     Hs256,
     EdDsa,
-}
-
-impl fmt::Debug for TokenKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TokenKey").field("kid", &self.kid).finish_non_exhaustive()
-    }
 }

@@ -4,11 +4,11 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use std::path::PathBuf;
 
 /// An OpenID provider for agents and supervisors. `Debug` hides the secret.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[debug("OidcSettings {{ issuer: {issuer:?}, client_id: {client_id:?}, .. }}")]
 #[serde(deny_unknown_fields)]
 pub struct OidcSettings {
     /// The provider's issuer URL, exactly as the provider states it:
@@ -90,15 +90,6 @@ impl From<StaffRole> for UserRole {
             StaffRole::Agent => Self::Agent,
             StaffRole::Supervisor => Self::Supervisor,
         }
-    }
-}
-
-impl fmt::Debug for OidcSettings {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("OidcSettings")
-            .field("issuer", &self.issuer)
-            .field("client_id", &self.client_id)
-            .finish_non_exhaustive()
     }
 }
 

@@ -55,3 +55,10 @@ pub(crate) async fn request_transcript_status(fixture: &GatewayFixture, token: &
     let bearer = format!("Bearer {token}");
     send_get(fixture, &path, &[("authorization", &bearer)]).await.status.as_u16()
 }
+
+/// A gRPC request with a bearer token.
+pub(crate) fn with_token<T>(token: &str, message: T) -> tonic::Request<T> {
+    let mut request = tonic::Request::new(message);
+    request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().unwrap());
+    request
+}

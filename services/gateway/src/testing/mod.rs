@@ -5,8 +5,9 @@ mod http_calls;
 mod test_client;
 
 pub(crate) use frontdesk_fakes::*;
+pub(crate) use http_calls::with_token;
 pub(crate) use http_calls::{HttpAnswer, request_transcript_status, send_get, send_request};
-pub(crate) use test_client::TestClient;
+pub(crate) use test_client::{TestClient, hello_request};
 
 use crate::deps::GatewayDeps;
 use crate::identity::session_basis::SessionBasis;
@@ -22,9 +23,12 @@ use fake_blobs::FakeAttachmentBlobs;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{Clock as _, SystemClock};
+use frontdesk_proto::v1::SignInRequest;
+use frontdesk_rpc::{ApiError, Clock as _, SystemClock};
+use serde_json::Value;
 use std::sync::Arc;
 use tokio::sync::watch;
+use tonic::transport::Channel;
 use uuid::Uuid;
 
 /// A running gateway and its fakes.
@@ -45,12 +49,23 @@ pub(crate) fn system_time() -> Timestamp {
 }
 
 pub(crate) fn test_token_key() -> TokenKey {
-    TokenKey {
-        kid: "test".into(),
-        algorithm: TokenAlgorithm::Hs256,
-        secret: STANDARD.encode([7; 32]),
-        public_key: String::new(),
-    }
+    hmac_key("test", 7)
+}
+
+pub(crate) fn hmac_key(kid: &str, byte: u8) -> TokenKey {
+    let (algorithm, public_key) = (TokenAlgorithm::Hs256, String::new());
+    TokenKey { kid: kid.into(), algorithm, secret: STANDARD.encode([byte; 32]), public_key }
+}
+
+/// The agent's sign-in with the right password.
+pub(crate) fn agent_sign_in_request() -> SignInRequest {
+    let (site, email, password) = ("demo".into(), AGENT_EMAIL.into(), PASSWORD.into());
+    SignInRequest { site, email, password, ..Default::default() }
+}
+
+/// Sets the fields of `overrides` in a JSON object.
+pub(crate) fn override_fields(object: &mut Value, overrides: &Value) {
+    object.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
 }
 
 /// A connection without a socket.
@@ -101,20 +116,22 @@ impl GatewayFixture {
             clock: Arc::new(SystemClock),
         };
         let gateway = Gateway::start(settings, deps).await.unwrap();
-        Self {
-            gateway,
-            sessions,
-            calls,
-            presence,
-            desk,
-            blobs,
-            rejoin_count,
-            tokens: TokenIssuer::new(&[test_token_key()]).unwrap(),
-        }
+        let tokens = TokenIssuer::new(&[test_token_key()]).unwrap();
+        Self { gateway, sessions, calls, presence, desk, blobs, rejoin_count, tokens }
     }
 
     pub(crate) fn http_router(&self) -> axum::Router {
         crate::routes::build_http_router(&self.gateway.shared)
+    }
+
+    pub(crate) async fn connect_grpc(&self) -> Channel {
+        let uri = format!("http://{}", self.gateway.local_addr());
+        Channel::from_shared(uri).unwrap().connect().await.unwrap()
+    }
+
+    /// Lets a fake role answer this call with an error.
+    pub(crate) fn refuse_call(&self, call: &'static str, error: ApiError) {
+        self.calls.inject(call, Fault::Refuse(error));
     }
 
     /// A token for any person.

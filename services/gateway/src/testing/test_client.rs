@@ -26,7 +26,18 @@ pub(crate) struct TestClient {
     pub(crate) close_code: Option<u16>,
 }
 
+pub(crate) fn hello_request(token: String) -> Request {
+    Request::Hello(v1::Hello { token, ..Default::default() })
+}
+
 impl GatewayFixture {
+    /// Sends a Hello that the gateway must refuse.
+    pub(crate) async fn close_code_after_hello(&self, token: String) -> Option<u16> {
+        let mut client = TestClient::connect(self, true).await;
+        client.send_request(1, hello_request(token)).await;
+        client.wait_for_close_code().await
+    }
+
     /// A client that has signed in with this token and speaks Protobuf.
     pub(crate) async fn connect(&self, token: String) -> TestClient {
         TestClient::connect_and_sign_in(self, false, token, vec![]).await.0

@@ -148,10 +148,7 @@ mod tests {
 
     /// Serves `/{size}` on a socket with a small buffer, with one place for downloads.
     async fn connect() -> (GatewayFixture, TokioIo<DuplexStream>) {
-        let fixture = GatewayFixture::start_with_settings(|settings| {
-            settings.limits.set_limit("network_downloads", 1).unwrap();
-        })
-        .await;
+        let fixture = GatewayFixture::start_with_limit("network_downloads", 1).await;
         let shared = fixture.gateway.shared.admission.clone();
         let download = move |Path(size): Path<usize>| async move {
             match DownloadPlace::reserve(&shared, &client()) {

@@ -1,6 +1,6 @@
 //! Tests of the limits for sockets, HTTP requests and their bodies, over real sockets.
 
-use crate::testing::GatewayFixture;
+use crate::testing::{GatewayFixture, with_token};
 use frontdesk_proto::client_errors::grpc_retry_delay;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::configuration_service_client::ConfigurationServiceClient;
@@ -9,7 +9,6 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tonic::Code;
-use tonic::transport::Channel;
 
 const LIVENESS_REQUEST: &str = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 
@@ -33,11 +32,6 @@ async fn read_until_closed(mut stream: TcpStream) -> String {
 
 async fn check_liveness_from(fixture: &GatewayFixture, host: u8) -> String {
     read_until_closed(send_from(fixture, host, LIVENESS_REQUEST).await).await
-}
-
-async fn connect_channel(fixture: &GatewayFixture) -> Channel {
-    let uri = format!("http://{}", fixture.gateway.local_addr());
-    Channel::from_shared(uri).unwrap().connect().await.unwrap()
 }
 
 fn encode_http2_frame(kind: u8, flags: u8, stream: u32, payload: &[u8]) -> Vec<u8> {
@@ -74,7 +68,7 @@ async fn refused_requests_say_when_to_try_again() {
     let fixture = GatewayFixture::start_with_limit("network_http_requests_per_second", 0).await;
     let answer = check_liveness_from(&fixture, 1).await;
     assert!(answer.starts_with("HTTP/1.1 429") && answer.contains("retry-after: 5"), "{answer}");
-    let mut client = AuthServiceClient::new(connect_channel(&fixture).await);
+    let mut client = AuthServiceClient::new(fixture.connect_grpc().await);
     let status = client.sign_in(SignInRequest::default()).await.unwrap_err();
     assert_eq!(status.code(), Code::ResourceExhausted);
     assert_eq!(grpc_retry_delay(&status), Some(Duration::from_secs(5)));
@@ -108,13 +102,11 @@ async fn answers_that_the_client_does_not_accept_count_as_open_requests() {
 #[tokio::test]
 async fn large_request_bodies_draw_on_a_budget() {
     let fixture = GatewayFixture::start_with_limit("network_incoming_bytes", 128 * 1024).await;
-    let mut client = ConfigurationServiceClient::new(connect_channel(&fixture).await);
+    let mut client = ConfigurationServiceClient::new(fixture.connect_grpc().await);
     for (kib, is_over_budget) in [(100, false), (1_000, true)] {
         let document = "x".repeat(kib * 1024);
-        let mut request =
-            tonic::Request::new(ApplyConfigurationRequest { document, ..Default::default() });
-        let bearer = format!("Bearer {}", fixture.supervisor_token());
-        request.metadata_mut().insert("authorization", bearer.parse().unwrap());
+        let request = ApplyConfigurationRequest { document, ..Default::default() };
+        let request = with_token(&fixture.supervisor_token(), request);
         let code = client.apply_configuration(request).await.err().map(|status| status.code());
         assert_eq!(code == Some(Code::ResourceExhausted), is_over_budget, "{code:?}");
     }

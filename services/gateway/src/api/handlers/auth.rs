@@ -3,7 +3,6 @@
 use super::Handlers;
 use crate::admission::call_refusal::CallRefusal;
 use crate::api::calls::PublicCall;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::{self, find_widget_site_checking_origin};
 use crate::identity::page_origins::{check_page_origin, page_refused_error};
 use crate::identity::proof_of_work::issue_challenge;
@@ -54,7 +53,7 @@ async fn check_sign_in_origin(
         key => SentApiKey::parse(key).map(|key| key.site),
     };
     let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
-    let site = with_deadline(CALL_DEADLINE, "desk", call.deps.desk.find_site_config(&site)).await?;
+    let site = call.deps.find_site(&site).await?;
     let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
     check_page_origin(call, &site, Some(page))
 }

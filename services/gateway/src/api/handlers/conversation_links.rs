@@ -28,7 +28,7 @@ async fn open_conversation_link(
     let (desk, now, secret) = (&call.deps.desk, call.now(), &request.secret);
     let link =
         with_deadline(CALL_DEADLINE, "desk", desk.read_conversation_link(secret, now)).await?;
-    let site = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(&link.site)).await?;
+    let site = call.deps.find_site(&link.site).await?;
     let asked = call.deps.sessions.read_conversation_summary(link.conversation, None);
     let summary = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
     let is_valid = !summary.erased

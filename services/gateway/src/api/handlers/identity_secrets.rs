@@ -59,8 +59,7 @@ async fn list_identity_secrets(
     call: Call,
     _: v1::ListIdentitySecretsRequest,
 ) -> Result<v1::ListIdentitySecretsResponse, ApiError> {
-    let config =
-        with_deadline(CALL_DEADLINE, "desk", call.deps.desk.find_site_config(call.site())).await?;
+    let config = call.deps.find_site(call.site()).await?;
     let records = config.iter().flat_map(|config| &config.sign_in.identity_secrets);
     let valid = records.filter(|record| record.is_valid_at(call.now()));
     let identity_secrets = valid.map(|record| identity_secret_to_proto(&call, record)).collect();

@@ -34,8 +34,7 @@ async fn read_password_link(
 ) -> Result<v1::ReadPasswordLinkResponse, ApiError> {
     call.limiter.spend(Resource::SignInAttempts, &Requester::from_address(call.peer.0), 1)?;
     let found = load_usable_link(&call, &request.token).await?;
-    let asked = call.deps.desk.find_site_config(&found.account.site);
-    let site = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    let site = call.deps.find_site(&found.account.site).await?;
     Ok(v1::ReadPasswordLinkResponse {
         link: Some(password_link_to_proto(&found, call.now())),
         site_title: site.map(|site| site.title.clone()).unwrap_or_default(),

@@ -75,9 +75,7 @@ async fn explain_queue_choice(
     call: Call,
     request: v1::ExplainQueueChoiceRequest,
 ) -> Result<v1::ExplainQueueChoiceResponse, ApiError> {
-    let site =
-        with_deadline(CALL_DEADLINE, "desk", call.deps.desk.find_site_config(call.site())).await?;
-    let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let site = call.deps.load_site(call.site()).await?;
     let attributes = request.attributes.into_iter().map(|(k, v)| (k.into(), v.into())).collect();
     let visit = VisitContext {
         page: &request.page,
@@ -102,7 +100,6 @@ async fn explain_queue_choice(
 }
 
 pub(super) async fn load_own_account(call: &Call) -> Result<Arc<AgentAccount>, ApiError> {
-    let account = call.deps.desk.find_agent_account(call.site(), call.author.id);
-    let account = with_deadline(CALL_DEADLINE, "desk", account).await?;
+    let account = call.deps.find_account(call.site(), call.author.id).await?;
     account.ok_or_else(|| ApiError::NotFound("account".into()))
 }

@@ -4,7 +4,6 @@
 use super::Handlers;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::find_widget_site_checking_origin;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::rules::counts::{CountedStep, RuleCountKey};
@@ -40,9 +39,7 @@ async fn count_canned_reply_use(
     call: Call,
     request: v1::CountCannedReplyUseRequest,
 ) -> Result<v1::CountCannedReplyUseResponse, ApiError> {
-    let site =
-        with_deadline(CALL_DEADLINE, "desk", call.deps.desk.find_site_config(call.site())).await?;
-    let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let site = call.deps.load_site(call.site()).await?;
     let key = RuleCountKey { rule: request.rule, variant: String::new(), step: CountedStep::Used };
     count_existing_rule(&call, &site, key)?;
     Ok(v1::CountCannedReplyUseResponse {})

@@ -23,8 +23,7 @@ async fn get_setup_status(
 ) -> Result<v1::SetupStatus, ApiError> {
     let id = call.site();
     let (desk, sessions) = (&call.deps.desk, &call.deps.sessions);
-    let site = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(id)).await?;
-    let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let site = call.deps.load_site(id).await?;
     let mut origins = with_deadline(CALL_DEADLINE, "desk", desk.list_seen_origins(id)).await?;
     origins.retain(|(_, seen_at)| call.now().since(*seen_at) < SEEN_ORIGIN_LIFETIME);
     let to_seen_origin = |(origin, seen_at): (String, Timestamp)| v1::SeenOrigin {

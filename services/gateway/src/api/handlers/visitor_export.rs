@@ -1,7 +1,7 @@
 //! Streams all stored data of a visitor.
 
 use super::Handlers;
-use crate::admission::file_transfers::{DownloadPlace, open_attachment};
+use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_attachment};
 use crate::api::ApiState;
 use crate::api::calls::Call;
 use crate::api::streams::{AnswerStream, stopping_error};
@@ -118,13 +118,4 @@ async fn send_file_pages(
 
 fn caller_disconnected_error() -> ApiError {
     ApiError::unavailable("the caller has disconnected")
-}
-
-fn attachment_to_proto(file: AttachmentRecord) -> v1::Attachment {
-    v1::Attachment {
-        id: file.id.to_string(),
-        name: file.file_name,
-        media_type: file.media_type,
-        size: file.size_bytes,
-    }
 }

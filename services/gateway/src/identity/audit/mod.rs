@@ -13,7 +13,7 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, SiteId};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_rpc::ApiError;
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -52,7 +52,7 @@ pub(crate) async fn record_action(
     let entry = AuditEntry { id, site: site.clone(), author, action, subject, details };
     let call = shared.deps.desk.record_audit_entry(entry);
     with_deadline(CALL_DEADLINE, "desk", call).await.map_err(|error| {
-        counter!("frontdesk_gateway_audit_failures_total").increment(1);
+        metric_catalog::GATEWAY_AUDIT_FAILURES.increment(1);
         tracing::warn!(
             event = "gateway.audit_failed",
             %site,
@@ -84,15 +84,8 @@ pub(crate) async fn record_every_access_unless_own(
     if is_own_conversation(principal, summary) {
         return Ok(());
     }
-    record_principal_action_if_supervisor(
-        shared,
-        principal,
-        peer,
-        act,
-        summary.id,
-        conversation_audit_details(summary),
-    )
-    .await
+    let details = conversation_audit_details(summary);
+    record_principal_action_if_supervisor(shared, principal, peer, act, summary.id, details).await
 }
 
 /// The queue and agent of the conversation, for the log entry.

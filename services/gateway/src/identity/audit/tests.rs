@@ -1,11 +1,11 @@
 //! Tests of what is recorded for whom, and of actions that cannot be recorded.
 
-use crate::testing::{Fault, GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
+use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id, with_token};
 use frontdesk_core::audit::{AuditAction, AuditEntry};
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
-use tonic::transport::Channel;
+use frontdesk_rpc::ApiError;
 
 async fn start_conversation(fixture: &GatewayFixture) -> (TestClient, String) {
     let mut visitor = fixture.connect(fixture.new_visitor_token()).await;
@@ -24,17 +24,6 @@ fn history_request(id: &str) -> Request {
 
 fn recorded_acts(log: &[AuditEntry]) -> Vec<(AuditAction, &str)> {
     log.iter().map(|entry| (entry.action.clone(), entry.subject.as_str())).collect()
-}
-
-async fn conversation_client(fixture: &GatewayFixture) -> ConversationServiceClient<Channel> {
-    let address = format!("http://{}", fixture.gateway.local_addr());
-    ConversationServiceClient::connect(address).await.unwrap()
-}
-
-fn with_token<T>(token: &str, message: T) -> tonic::Request<T> {
-    let mut request = tonic::Request::new(message);
-    request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().unwrap());
-    request
 }
 
 #[tokio::test]
@@ -73,10 +62,8 @@ async fn agent_and_visitor_access_is_not_recorded() {
     let mut agent = fixture.connect(fixture.agent_token()).await;
     fixture.sessions.offer_to_agent(id.parse().unwrap(), test_agent_id());
     for client in [&mut visitor, &mut agent] {
-        assert!(matches!(
-            client.send_and_wait(subscribe_request(&id)).await,
-            Frame::Conversation(_)
-        ));
+        let answer = client.send_and_wait(subscribe_request(&id)).await;
+        assert!(matches!(answer, Frame::Conversation(_)), "{answer:?}");
         assert!(matches!(client.send_and_wait(history_request(&id)).await, Frame::History(_)));
     }
     assert_eq!(fixture.desk.audit_entries(), []);
@@ -88,10 +75,8 @@ async fn supervisor_access_to_own_conversation_is_not_recorded() {
     let (_visitor, id) = start_conversation(&fixture).await;
     fixture.sessions.offer_to_agent(id.parse().unwrap(), test_supervisor_id());
     let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
-    assert!(matches!(
-        supervisor.send_and_wait(subscribe_request(&id)).await,
-        Frame::Conversation(_)
-    ));
+    let answer = supervisor.send_and_wait(subscribe_request(&id)).await;
+    assert!(matches!(answer, Frame::Conversation(_)), "{answer:?}");
     assert_eq!(fixture.desk.audit_entries(), []);
 }
 
@@ -100,10 +85,7 @@ async fn requests_fail_while_audit_log_is_unavailable() {
     let fixture = GatewayFixture::start().await;
     let (_visitor, id) = start_conversation(&fixture).await;
     let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
-    fixture.calls.inject(
-        "record_audit_entry",
-        Fault::Refuse(frontdesk_rpc::ApiError::Internal("no log".into())),
-    );
+    fixture.refuse_call("record_audit_entry", ApiError::Internal("no log".into()));
     for request in [subscribe_request(&id), history_request(&id)] {
         assert_eq!(supervisor.refusal_of(request).await, ErrorCode::Unavailable);
     }
@@ -114,16 +96,11 @@ async fn requests_fail_while_audit_log_is_unavailable() {
     );
     let token = fixture.supervisor_token();
     let get_request = v1::GetConversationRequest { conversation_id: id.clone() };
-    let refused = conversation_client(&fixture)
-        .await
-        .get_conversation(with_token(&token, get_request))
-        .await
-        .unwrap_err();
+    let mut client = ConversationServiceClient::new(fixture.connect_grpc().await);
+    let refused = client.get_conversation(with_token(&token, get_request)).await.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::Unavailable);
 
     fixture.calls.heal();
-    assert!(matches!(
-        supervisor.send_and_wait(subscribe_request(&id)).await,
-        Frame::Conversation(_)
-    ));
+    let answer = supervisor.send_and_wait(subscribe_request(&id)).await;
+    assert!(matches!(answer, Frame::Conversation(_)), "{answer:?}");
 }

@@ -101,6 +101,7 @@ fn display_name(claims: &ProviderClaims, claim: &str, email: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::override_fields;
     use frontdesk_core::principal::UserRole;
     use serde_json::json;
 
@@ -114,7 +115,7 @@ mod tests {
                 { "site": "other", "role": "agent", "claim": "staff", "values": ["true"] },
             ],
         });
-        all.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
+        override_fields(&mut all, &overrides);
         serde_json::from_value(all).unwrap()
     }
 
@@ -124,26 +125,21 @@ mod tests {
         site: Option<&str>,
     ) -> Result<ProviderSignIn, SignInProblem> {
         let mut all = json!({ "email": "Ana@Shop.Example", "email_verified": true });
-        all.as_object_mut().unwrap().extend(claims.as_object().unwrap().clone());
+        override_fields(&mut all, &claims);
         let site = site.map(|site| site.parse().unwrap());
-        let identity_and_claims =
-            (OidcIdentity::new("https://login.example", "ana").unwrap(), all.as_object().unwrap());
-        admit_person(
-            &settings_with(overrides),
-            identity_and_claims,
-            site.as_ref(),
-            (Timestamp::ZERO, "here"),
-        )
-        .map_err(|r| r.problem)
+        let identity = OidcIdentity::new("https://login.example", "ana").unwrap();
+        let (settings, person) = (settings_with(overrides), (identity, all.as_object().unwrap()));
+        admit_person(&settings, person, site.as_ref(), (Timestamp::ZERO, "here"))
+            .map_err(|r| r.problem)
+    }
+
+    fn admit(claims: Value) -> Result<ProviderSignIn, SignInProblem> {
+        admit_with_claims(json!({}), claims, None)
     }
 
     #[test]
     fn first_matching_grant_decides_site_and_role() {
-        let lead = admit_with_claims(
-            json!({}),
-            json!({ "groups": ["x", "leads"], "name": " Ana\u{7} " }),
-            None,
-        );
+        let lead = admit(json!({ "groups": ["x", "leads"], "name": " Ana\u{7} " }));
         let lead = lead.unwrap();
         assert_eq!((lead.site.as_str(), lead.role), ("demo", Some(UserRole::Supervisor)));
         assert_eq!((lead.email.as_str(), lead.name.as_str()), ("ana@shop.example", "Ana"));
@@ -152,7 +148,7 @@ mod tests {
         let nested = json!({ "realm": { "roles": "sales" } });
         let agent = admit_with_claims(json!({ "create_accounts": true }), nested, None).unwrap();
         assert_eq!((agent.role, agent.name.as_str(), agent.create_account), (None, "ana", true));
-        let flat = admit_with_claims(json!({}), json!({ "realm.roles": ["support"] }), None);
+        let flat = admit(json!({ "realm.roles": ["support"] }));
         assert!(flat.is_ok());
         let both = json!({ "groups": "leads", "staff": true });
         assert_eq!(
@@ -166,7 +162,7 @@ mod tests {
         for claims in
             [json!({}), json!({ "groups": ["lead", "Leads"] }), json!({ "groups": { "leads": 1 } })]
         {
-            assert_eq!(admit_with_claims(json!({}), claims, None), Err(SignInProblem::NotAllowed));
+            assert_eq!(admit(claims), Err(SignInProblem::NotAllowed));
         }
         let lead = || json!({ "groups": ["leads"] });
         assert_eq!(
@@ -183,15 +179,12 @@ mod tests {
     fn unverified_email_is_refused() {
         for verified in [json!(false), json!("false"), json!(1), json!(null), json!("yes")] {
             let claims = json!({ "groups": ["leads"], "email_verified": verified });
-            assert_eq!(
-                admit_with_claims(json!({}), claims, None),
-                Err(SignInProblem::UnverifiedEmail)
-            );
+            assert_eq!(admit(claims), Err(SignInProblem::UnverifiedEmail));
         }
         let text = json!({ "groups": ["leads"], "email_verified": "true" });
-        assert!(admit_with_claims(json!({}), text, None).is_ok());
+        assert!(admit(text).is_ok());
         let none = json!({ "groups": ["leads"], "email": "" });
-        assert_eq!(admit_with_claims(json!({}), none, None), Err(SignInProblem::UnverifiedEmail));
+        assert_eq!(admit(none), Err(SignInProblem::UnverifiedEmail));
         let other = json!({ "email_claim": "upn" });
         assert_eq!(
             admit_with_claims(other, json!({ "groups": ["leads"] }), None),

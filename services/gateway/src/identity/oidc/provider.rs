@@ -58,6 +58,7 @@ pub(super) struct OidcProvider {
     cache: Mutex<ProviderCache>,
 }
 
+#[derive(Default)]
 struct ProviderCache {
     metadata: Option<(Instant, Arc<ProviderMetadata>)>,
     keys: Option<(Instant, ProviderKeys)>,
@@ -67,13 +68,7 @@ struct ProviderCache {
 
 impl OidcProvider {
     pub(super) fn new(issuer: String) -> Self {
-        let cache = ProviderCache {
-            metadata: None,
-            keys: None,
-            last_failure: None,
-            unknown_key_fetch_times: Vec::new(),
-        };
-        Self { issuer, cache: Mutex::new(cache) }
+        Self { issuer, cache: Mutex::default() }
     }
 
     /// The endpoints of the provider.
@@ -115,9 +110,9 @@ impl OidcProvider {
             return Ok(keys);
         }
         cache.check_retry_pause()?;
-        match fetch_provider_keys(fetch, &metadata.keys_endpoint).await {
-            Ok(keys) => {
-                let keys = Arc::new(keys);
+        match fetch.get_json::<ProviderKeySet>(&metadata.keys_endpoint, None).await {
+            Ok(key_set) => {
+                let keys = Arc::new(key_set.into_supported_keys());
                 cache.keys = Some((Instant::now(), keys.clone()));
                 Ok(keys)
             }
@@ -199,13 +194,6 @@ impl ProviderCache {
         self.last_failure = Some((Instant::now(), refusal.clone()));
         refusal
     }
-}
-
-async fn fetch_provider_keys(
-    fetch: &ProviderHttpClient,
-    endpoint: &ProviderEndpoint,
-) -> Result<Vec<Jwk>, ProviderHttpError> {
-    fetch.get_json(endpoint, None).await.map(ProviderKeySet::into_supported_keys)
 }
 
 /// The provider's published key set.

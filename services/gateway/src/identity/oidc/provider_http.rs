@@ -7,7 +7,6 @@ use frontdesk_rpc::tls::outbound_client_config;
 use reqwest::redirect::Policy;
 use reqwest::{Client, RequestBuilder};
 use serde::de::DeserializeOwned;
-use std::fmt;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -75,12 +74,6 @@ impl ProviderEndpoint {
 
     pub(super) fn is_tls(&self) -> bool {
         self.tls
-    }
-}
-
-impl fmt::Display for ProviderEndpoint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
     }
 }
 
@@ -187,27 +180,20 @@ mod tests {
 
     #[test]
     fn provider_address_is_https_or_local() {
+        let parse = ProviderEndpoint::parse_endpoint;
         for good in ["https://login.example", "https://[2001:db8::1]:8443/a?b=c"] {
-            assert!(ProviderEndpoint::parse_endpoint(good).unwrap().is_tls(), "{good}");
+            assert!(parse(good).unwrap().is_tls(), "{good}");
         }
         for good in ["http://127.0.0.1:3000/x", "http://localhost", "http://[::1]:80"] {
-            assert!(!ProviderEndpoint::parse_endpoint(good).unwrap().is_tls(), "{good}");
+            assert!(!parse(good).unwrap().is_tls(), "{good}");
         }
         for plain in ["http://login.example", "http://10.0.0.1", "http://localhost.evil.example"] {
-            assert_eq!(
-                ProviderEndpoint::parse_endpoint(plain),
-                Err(ProviderEndpointError::PlainHttp),
-                "{plain}"
-            );
+            assert_eq!(parse(plain), Err(ProviderEndpointError::PlainHttp), "{plain}");
         }
         for bad in
             ["", "login.example", "/path", "ftp://a", "https://", "https://u:p@a", "https://a/#b"]
         {
-            assert_eq!(
-                ProviderEndpoint::parse_endpoint(bad),
-                Err(ProviderEndpointError::Malformed),
-                "{bad}"
-            );
+            assert_eq!(parse(bad), Err(ProviderEndpointError::Malformed), "{bad}");
         }
     }
 

@@ -4,8 +4,9 @@
 use frontdesk_rpc::ApiError;
 use std::borrow::Cow;
 
-/// The reason for the page, which shows its own text for each.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The reason for the page, which shows its own text for each. Its name is in the page's address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub(crate) enum SignInProblem {
     /// The provider or a role of Frontdesk does not answer.
     Unavailable,
@@ -16,14 +17,17 @@ pub(crate) enum SignInProblem {
     /// The provider refused the person, or the person cancelled.
     Denied,
     /// The provider's response cannot be trusted.
+    #[strum(serialize = "refused")]
     UntrustedAnswer,
     /// The provider has not verified the email address.
+    #[strum(serialize = "unverified")]
     UnverifiedEmail,
     /// No rule admits this person.
     NotAllowed,
     /// The account does not exist, and the settings do not allow creating it.
     NoAccount,
     /// The account is disabled.
+    #[strum(serialize = "disabled")]
     AccountDisabled,
 }
 
@@ -39,21 +43,6 @@ impl SignInProblem {
             | Self::AccountDisabled => true,
             // Another page may have caused the request, or nobody is at fault.
             Self::Expired | Self::Denied | Self::Unavailable | Self::Busy => false,
-        }
-    }
-
-    /// The name of the reason in the page's address.
-    pub(crate) fn url_code(self) -> &'static str {
-        match self {
-            Self::Unavailable => "unavailable",
-            Self::Busy => "busy",
-            Self::Expired => "expired",
-            Self::Denied => "denied",
-            Self::UntrustedAnswer => "refused",
-            Self::UnverifiedEmail => "unverified",
-            Self::NotAllowed => "not-allowed",
-            Self::NoAccount => "no-account",
-            Self::AccountDisabled => "disabled",
         }
     }
 }

@@ -20,7 +20,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::ApiError;
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use serde::Deserialize;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -111,18 +111,12 @@ pub(crate) async fn serve_sign_in_start(
         return Ok(redirect_rate_limited(oidc, page));
     }
     Ok(match oidc.begin_sign_in(page, site, shared.now()).await {
-        Ok((url, handshake)) => build_redirect(
-            &url,
-            [
-                PENDING_SIGN_IN_COOKIE.build_set_cookie_header(
-                    oidc,
-                    &handshake,
-                    PENDING_SIGN_IN_LIFETIME,
-                ),
-                None,
-            ],
-        ),
-        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), [None, None]),
+        Ok((url, pending)) => {
+            let lifetime = PENDING_SIGN_IN_LIFETIME;
+            let cookie = PENDING_SIGN_IN_COOKIE.build_set_cookie_header(oidc, &pending, lifetime);
+            build_redirect(&url, &[cookie])
+        }
+        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), &[]),
     })
 }
 
@@ -147,16 +141,14 @@ pub(crate) async fn serve_provider_callback(
         shared.login_throttle.forgive_attempt(address);
     }
     let outcome = if signed_in.is_ok() { "ok" } else { "refused" };
-    counter!("frontdesk_gateway_sign_ins_total", "outcome" => outcome).increment(1);
+    metric_catalog::GATEWAY_SIGN_INS.with_labels([outcome]).increment(1);
     let clear_cookie = PENDING_SIGN_IN_COOKIE.build_clear_cookie_header(oidc);
     Ok(match signed_in {
-        Ok(ticket) => redirect_with_result(
-            oidc,
-            page,
-            Ok(()),
-            [clear_cookie, TICKET_COOKIE.build_set_cookie_header(oidc, &ticket, TICKET_LIFETIME)],
-        ),
-        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), [clear_cookie, None]),
+        Ok(ticket) => {
+            let cookie = TICKET_COOKIE.build_set_cookie_header(oidc, &ticket, TICKET_LIFETIME);
+            redirect_with_result(oidc, page, Ok(()), &[clear_cookie, cookie])
+        }
+        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), &[clear_cookie]),
     })
 }
 
@@ -168,12 +160,8 @@ async fn complete_sign_in(
 ) -> Result<String, SignInRefusal> {
     let origin = peer.0.to_string();
     let verified_person = oidc.finish_sign_in(cookie, callback, (shared.now(), &origin)).await?;
-    let account = with_deadline(
-        CALL_DEADLINE,
-        "desk",
-        shared.deps.desk.sign_in_with_provider(verified_person),
-    )
-    .await?;
+    let call = shared.deps.desk.sign_in_with_provider(verified_person);
+    let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
     oidc.issue_sign_in_ticket(&account, shared.now())
 }
 
@@ -203,8 +191,7 @@ pub(crate) async fn serve_staff_token(
         .redeem_sign_in_ticket(TICKET_COOKIE.read_cookie_value(oidc, &headers), shared.now())
         .map_err(expired)?;
     shared.login_throttle.forgive_attempt(address);
-    let call = shared.deps.desk.find_agent_account(&ticket.site, ticket.agent);
-    let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let account = shared.deps.find_account(&ticket.site, ticket.agent).await?;
     let account = account
         .filter(|account| !account.disabled)
         .ok_or_else(|| ApiError::Unauthenticated("the account is disabled".into()))?;
@@ -226,8 +213,8 @@ fn require_oidc_client(shared: &IdentityState) -> Result<&OidcClient, ApiError> 
 
 /// Sends a browser back because its address has made too many attempts.
 fn redirect_rate_limited(oidc: &OidcClient, page: SignInPage) -> Response {
-    counter!("frontdesk_gateway_sign_ins_total", "outcome" => "limited").increment(1);
-    build_redirect(&sign_in_result_url(oidc, page, SignInProblem::Busy.url_code()), [None, None])
+    metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
+    build_redirect(&sign_in_result_url(oidc, page, SignInProblem::Busy.into()), &[])
 }
 
 fn sign_in_result_url(oidc: &OidcClient, page: SignInPage, result_code: &str) -> String {
@@ -240,12 +227,12 @@ fn redirect_with_result(
     oidc: &OidcClient,
     page: SignInPage,
     result: Result<(), &SignInRefusal>,
-    cookies: [Option<(HeaderName, HeaderValue)>; 2],
+    cookies: &[Option<(HeaderName, HeaderValue)>],
 ) -> Response {
     let result_code = match result {
         Ok(()) => "ok",
         Err(refusal) => {
-            let (problem, reason) = (refusal.problem.url_code(), &refusal.details);
+            let (problem, reason): (&str, _) = (refusal.problem.into(), &refusal.details);
             if matches!(
                 refusal.problem,
                 SignInProblem::UntrustedAnswer | SignInProblem::Unavailable
@@ -265,7 +252,7 @@ fn redirect_with_result(
     build_redirect(&sign_in_result_url(oidc, page, result_code), cookies)
 }
 
-fn build_redirect(url: &str, cookies: [Option<(HeaderName, HeaderValue)>; 2]) -> Response {
+fn build_redirect(url: &str, cookies: &[Option<(HeaderName, HeaderValue)>]) -> Response {
     let Ok(url) = HeaderValue::try_from(url) else {
         return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };
@@ -274,8 +261,8 @@ fn build_redirect(url: &str, cookies: [Option<(HeaderName, HeaderValue)>; 2]) ->
     headers.insert(header::LOCATION, url);
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
-    for (name, value) in cookies.into_iter().flatten() {
-        headers.append(name, value);
+    for (name, value) in cookies.iter().flatten() {
+        headers.append(name, value.clone());
     }
     response
 }

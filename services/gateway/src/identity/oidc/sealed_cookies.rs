@@ -105,51 +105,35 @@ impl UsedIds {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::settings::TokenAlgorithm;
+    use crate::testing::hmac_key;
 
-    fn token_key(kid: &str, byte: u8) -> TokenKey {
-        TokenKey {
-            kid: kid.into(),
-            algorithm: TokenAlgorithm::Hs256,
-            secret: STANDARD.encode([byte; 32]),
-            public_key: String::new(),
-        }
+    fn open(sealer: &CookieSealer, purpose: &'static str, text: &str) -> Option<(String, u8)> {
+        sealer.open_sealed_value(purpose, text)
     }
 
     #[test]
     fn sealed_value_opens_only_with_its_key_and_purpose() {
-        let (old, new) = (token_key("old", 1), token_key("new", 2));
+        let (old, new) = (hmac_key("old", 1), hmac_key("new", 2));
         let before = CookieSealer::new(std::slice::from_ref(&old));
         let text = before.seal_value("a", &("secret", 7)).unwrap();
         assert!(!text.contains("secret"));
         let after = CookieSealer::new(&[new.clone(), old]);
-        assert_eq!(after.open_sealed_value("a", &text), Some(("secret".to_owned(), 7)));
-        assert_eq!(after.open_sealed_value::<(String, u8)>("b", &text), None, "another purpose");
+        assert_eq!(open(&after, "a", &text), Some(("secret".to_owned(), 7)));
+        assert_eq!(open(&after, "b", &text), None, "another purpose");
         let without_old_key = CookieSealer::new(std::slice::from_ref(&new));
-        assert_eq!(
-            without_old_key.open_sealed_value::<(String, u8)>("a", &text),
-            None,
-            "the old key was removed"
-        );
+        assert_eq!(open(&without_old_key, "a", &text), None, "the old key was removed");
         before.replace_keys(&[new]);
         let text_of_new = before.seal_value("a", &("secret", 8)).unwrap();
-        assert_eq!(
-            without_old_key.open_sealed_value("a", &text_of_new),
-            Some(("secret".to_owned(), 8))
-        );
-        assert_eq!(
-            before.open_sealed_value::<(String, u8)>("a", &text),
-            None,
-            "the old key was removed here, too"
-        );
+        assert_eq!(open(&without_old_key, "a", &text_of_new), Some(("secret".to_owned(), 8)));
+        assert_eq!(open(&before, "a", &text), None, "the old key was removed here, too");
         for at in 0..text.len() {
             let mut bytes = text.clone().into_bytes();
             bytes[at] = if bytes[at] == b'A' { b'B' } else { b'A' };
             let changed = String::from_utf8(bytes).unwrap();
-            assert_eq!(after.open_sealed_value::<(String, u8)>("a", &changed), None, "byte {at}");
+            assert_eq!(open(&after, "a", &changed), None, "byte {at}");
         }
         for short in ["", "AAAA", "=", "ä"] {
-            assert_eq!(after.open_sealed_value::<(String, u8)>("a", short), None);
+            assert_eq!(open(&after, "a", short), None);
         }
     }
 

@@ -5,7 +5,7 @@ use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_rpc::{ApiError, NewAgentConnection};
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,13 +41,29 @@ async fn update_changed_profile_in_presence(
 ) -> Result<(), ApiError> {
     let AgentConnection { reader, profile, needs_registration, .. } = connection;
     let Some(agent) = reader.principal.agent_id() else { return Ok(()) };
-    let call = shared.deps.desk.find_agent_account(&reader.principal.site, agent);
-    match with_deadline(CALL_DEADLINE, "desk", call).await? {
+    match shared.deps.find_account(&reader.principal.site, agent).await? {
         Some(account) if *needs_registration || account.profile != *profile => {
             register_agent_again(shared, reader, agent, &account.profile).await
         }
         _ => Ok(()),
     }
+}
+
+pub(crate) async fn register_agent(
+    shared: &LiveState,
+    reader: &ReaderConnection,
+    agent: AgentId,
+    profile: &AgentProfile,
+) -> Result<AgentView, ApiError> {
+    let request = NewAgentConnection {
+        site: reader.principal.site.clone(),
+        agent,
+        profile: profile.clone(),
+        gateway: shared.deps.node_id.clone(),
+        connection: reader.connection_id,
+    };
+    let call = shared.deps.presence.add_agent_connection(request);
+    with_deadline(CALL_DEADLINE, "presence", call).await
 }
 
 /// Registers an open connection with presence again. After an error, `sync_profiles_to_presence`
@@ -63,15 +79,7 @@ pub(crate) async fn register_agent_again(
         // The connection was closed meanwhile and must stay removed.
         return Ok(());
     }
-    let request = NewAgentConnection {
-        site: reader.principal.site.clone(),
-        agent,
-        profile: profile.clone(),
-        gateway: shared.deps.node_id.clone(),
-        connection: reader.connection_id,
-    };
-    let call = shared.deps.presence.add_agent_connection(request);
-    let registered = with_deadline(CALL_DEADLINE, "presence", call).await;
+    let registered = register_agent(shared, reader, agent, profile).await;
     if !connections.set_agent_profile(reader, profile, registered.is_err()) {
         // The connection was closed during the call, which may have undone its removal.
         remove_closed_connection(shared, reader, agent).await;

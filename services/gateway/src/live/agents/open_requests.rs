@@ -1,6 +1,6 @@
-//! Open invitations and mentions of an agent, for a new connection. Routing lists the
-//! conversations, their owners know the open requests, and the journal has the text. Nothing waits
-//! for the result.
+//! Open offers, invitations and mentions of an agent, for a new connection. For invitations and
+//! mentions, routing lists the conversations, their owners know the open requests, and the journal
+//! has the text. Nothing waits for the result.
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
@@ -8,10 +8,24 @@ use frontdesk_core::conversation::{AttentionRequest, ConversationSummary, EventB
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push, decode_event};
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_rpc::{ApiError, ConversationFilter, EventPageQuery};
 
 /// Maximum number of conversations that are checked for one agent. No page shows more cards.
 const MAX_CHECKED_CONVERSATIONS: usize = 20;
+/// Maximum number of conversations that an agent may have or be offered, at 100 slots.
+const MAX_AGENT_CONVERSATIONS: u32 = 200;
+
+/// The open conversations that an agent has or is offered.
+pub(crate) async fn list_open_conversations(
+    shared: &LiveState,
+    site: &SiteId,
+    agent: AgentId,
+) -> Result<Vec<ConversationSummary>, ApiError> {
+    let filter = ConversationFilter::OfAgent { agent, include_closed: false };
+    let (sessions, site) = (&shared.deps.sessions, Some(site.clone()));
+    let call = sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS);
+    with_deadline(CALL_DEADLINE, "sessions", call).await
+}
 
 /// The open invitations and mentions of an agent, oldest conversation first. Those that cannot be
 /// read now are left out; the next connection receives them.
@@ -72,16 +86,9 @@ async fn load_invitation_or_mention_frame(
     summary: &ConversationSummary,
     open_request: &AttentionRequest,
 ) -> Result<Option<Frame>, ApiError> {
-    let query = EventPageQuery {
-        conversation: summary.id,
-        principal: None,
-        exclusive_start: Seq::new(open_request.seq.get().saturating_sub(1)),
-        limit: 1,
-        backwards: false,
-    };
-    let page =
-        with_deadline(CALL_DEADLINE, "sessions", shared.deps.sessions.read_event_page(query))
-            .await?;
+    let query = EventPageQuery::single_event(summary.id, None, open_request.seq);
+    let call = shared.deps.sessions.read_event_page(query);
+    let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
     let Some(event) = page.events.first().filter(|event| event.seq == open_request.seq) else {
         return Ok(None);
     };

@@ -110,10 +110,8 @@ impl CatchUpQueue {
             CatchUpStepResult::AheadOfJournal(id)
             | CatchUpStepResult::PageRead { id, page: Err(ApiError::InvalidArgument(_)), .. } => {
                 let (shared, reader) = (&client.shared, &client.reader);
-                return Some((
-                    id,
-                    following::end_subscription_ahead_of_journal(shared, reader, id),
-                ));
+                let error = following::end_subscription_ahead_of_journal(shared, reader, id);
+                return Some((id, error));
             }
             CatchUpStepResult::PageRead { id, page: Err(error), .. } if error.is_retryable() => {
                 tracing::debug!(
@@ -140,13 +138,7 @@ fn read_missed_events(
 ) -> BoxFuture<'static, CatchUpStepResult> {
     let client = client.clone();
     Box::pin(async move {
-        let query = EventPageQuery {
-            conversation: id,
-            principal: Some(client.principal().clone()),
-            exclusive_start: after,
-            limit: MAX_PAGE_EVENTS,
-            backwards: false,
-        };
+        let query = EventPageQuery::forwards(id, Some(client.principal()), after, MAX_PAGE_EVENTS);
         let page = read_page_within_budget(&client.shared, &client.requester, query).await;
         CatchUpStepResult::PageRead { id, read_number, page }
     })

@@ -6,7 +6,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::session_basis::SessionBasis;
 use crate::live::LiveState;
-use crate::live::agents::agent_profiles::remove_closed_connection;
+use crate::live::agents::agent_profiles::{register_agent, remove_closed_connection};
 use crate::live::agents::pollers::AgentStandIn;
 use crate::live::delivery::following;
 use crate::live::delivery::registry::ReaderConnection;
@@ -20,7 +20,7 @@ use frontdesk_proto::convert::{
     build_offer_push, millis_to_proto, summary_to_conversation_state, timestamp_to_proto,
 };
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, NewAgentConnection};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::tasks;
 use std::sync::{Arc, OnceLock};
 
@@ -104,20 +104,7 @@ impl ConnectedClient {
         else {
             return Ok(None);
         };
-        let request = NewAgentConnection {
-            site: self.principal().site.clone(),
-            agent,
-            profile: profile.clone(),
-            gateway: self.shared.deps.node_id.clone(),
-            connection: self.reader.connection_id,
-        };
-        with_deadline(
-            CALL_DEADLINE,
-            "presence",
-            self.shared.deps.presence.add_agent_connection(request),
-        )
-        .await
-        .map(Some)
+        register_agent(&self.shared, &self.reader, agent, profile).await.map(Some)
     }
 
     /// The state of a conversation as this client may see it, with its queue position or its offer.

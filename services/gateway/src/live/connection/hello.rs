@@ -5,7 +5,6 @@ use super::client::ConnectedClient;
 use super::requests::{RequestReply, token_expiry_instant};
 use super::{ConnectionOrigin, HttpMode, agent_poll};
 use crate::admission::limiter::LimitPermit;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::api_keys::is_api_key_revoked;
 use crate::identity::auth;
 use crate::identity::page_origins::{CallingPage, check_page_origin};
@@ -33,7 +32,7 @@ use frontdesk_proto::convert::{
     field_definition_to_proto, named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, ConversationFilter};
+use frontdesk_rpc::ApiError;
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt as _};
 use std::sync::Arc;
@@ -53,8 +52,6 @@ const MAX_CONCURRENT_RESUMES: usize = 16;
 const MAX_CLIENT_NAME_BYTES: usize = 100;
 /// Pause before the agent's connection is registered with presence again.
 const PRESENCE_RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// Maximum number of conversations that an agent may have or be offered.
-const MAX_AGENT_CONVERSATIONS: u32 = 200;
 
 pub(super) struct HelloRefusal {
     pub(super) id: u32,
@@ -208,11 +205,8 @@ async fn check_connection_origin(
     if page.is_none() {
         return Ok(());
     }
-    let site =
-        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&principal.site))
-            .await
-            .map_err(overloaded_hello_error)?
-            .ok_or_else(|| unauthenticated_hello_error("the site does not exist"))?;
+    let site = shared.deps.find_site(&principal.site).await.map_err(overloaded_hello_error)?;
+    let site = site.ok_or_else(|| unauthenticated_hello_error("the site does not exist"))?;
     check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRefused, error))
 }
 
@@ -221,8 +215,7 @@ async fn load_site_fields_of_welcome(
     shared: &LiveState,
     principal: &Principal,
 ) -> Result<v1::Welcome, HelloError> {
-    let site =
-        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&principal.site));
+    let site = shared.deps.find_site(&principal.site);
     let Some(site) = site.await.map_err(overloaded_hello_error)? else {
         return Ok(v1::Welcome::default());
     };
@@ -259,20 +252,16 @@ async fn check_account_and_load_profile(
     principal: &mut Principal,
     generation: u32,
 ) -> Result<Option<AgentProfile>, HelloError> {
-    let Some(agent) = principal.agent_id() else {
-        return Ok(None);
-    };
-    let account = with_deadline(
-        CALL_DEADLINE,
-        "desk",
-        shared.deps.desk.find_agent_account(&principal.site, agent),
-    )
-    .await
-    .map_err(overloaded_hello_error)?
-    .filter(|account| auth::account_accepts_token(account, principal, generation))
-    .ok_or_else(|| {
-        unauthenticated_hello_error("the account is disabled, signed out or has another role")
-    })?;
+    let Some(agent) = principal.agent_id() else { return Ok(None) };
+    let account = shared
+        .deps
+        .find_account(&principal.site, agent)
+        .await
+        .map_err(overloaded_hello_error)?
+        .filter(|account| auth::account_accepts_token(account, principal, generation))
+        .ok_or_else(|| {
+            unauthenticated_hello_error("the account is disabled, signed out or has another role")
+        })?;
     principal.name = account.profile.name.clone();
     principal.is_bot = account.profile.bot;
     Ok(Some(account.profile.clone()))
@@ -325,10 +314,7 @@ pub(super) async fn list_agent_conversations(
     client: &ConnectedClient,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
     let Some(agent) = client.principal().agent_id() else { return Ok(Vec::new()) };
-    let filter = ConversationFilter::OfAgent { agent, include_closed: false };
-    let (sessions, site) = (&client.shared.deps.sessions, Some(client.principal().site.clone()));
-    let call = sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS);
-    with_deadline(CALL_DEADLINE, "sessions", call).await
+    open_requests::list_open_conversations(&client.shared, &client.principal().site, agent).await
 }
 
 /// Sends an agent the offers that were open before the connection.
@@ -339,11 +325,8 @@ fn send_open_offers(client: Arc<ConnectedClient>) -> BoxFuture<'static, RequestR
             if let ConversationPhase::Offered(offer) = &summary.phase
                 && offer.agent.id == client.principal().id
             {
-                push_to_client(
-                    &client,
-                    Frame::Offer(build_offer_push(summary, offer)),
-                    FrameDurability::Durable,
-                );
+                let frame = Frame::Offer(build_offer_push(summary, offer));
+                push_to_client(&client, frame, FrameDurability::Durable);
             }
         }
         RequestReply { id: 0, answer: answer.map(|_| None), conversation: None, is_traced: false }
@@ -356,13 +339,9 @@ pub(super) fn send_open_invitations_and_mentions(
 ) -> BoxFuture<'static, RequestReply> {
     Box::pin(async move {
         if let Some(agent) = client.principal().agent_id() {
-            for frame in open_requests::load_invitation_and_mention_frames(
-                &client.shared,
-                &client.principal().site,
-                agent,
-            )
-            .await
-            {
+            let (shared, site) = (&client.shared, &client.principal().site);
+            let frames = open_requests::load_invitation_and_mention_frames(shared, site, agent);
+            for frame in frames.await {
                 push_to_client(&client, frame, FrameDurability::Reminder);
             }
         }

@@ -1,7 +1,7 @@
 //! Tests of the limits for clients and of their error messages.
 
 use super::tests::{expect_error, send_message_request};
-use crate::testing::{GatewayFixture, TestClient};
+use crate::testing::{GatewayFixture, TestClient, hello_request};
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 
 #[tokio::test]
@@ -43,9 +43,7 @@ async fn connections_per_person_and_hello_time_are_limited() {
     .await;
     let token = fixture.new_visitor_token();
     let _first = fixture.connect_with_json(token.clone()).await;
-    let mut second = TestClient::connect(&fixture, true).await;
-    second.send_request(1, Request::Hello(v1::Hello { token, ..Default::default() })).await;
-    assert_eq!(second.wait_for_close_code().await, Some(4100));
+    assert_eq!(fixture.close_code_after_hello(token).await, Some(4100));
     let mut silent = TestClient::connect(&fixture, true).await;
     assert_eq!(silent.wait_for_close_code().await, Some(4003));
 }
@@ -55,16 +53,12 @@ async fn connections_per_site_are_limited() {
     let fixture = GatewayFixture::start_with_limit("site_connections", 2).await;
     let _first = fixture.connect_with_json(fixture.new_visitor_token()).await;
     let second = fixture.connect_with_json(fixture.new_visitor_token()).await;
-    let hello =
-        || Request::Hello(v1::Hello { token: fixture.new_visitor_token(), ..Default::default() });
-    let mut third = TestClient::connect(&fixture, true).await;
-    third.send_request(1, hello()).await;
-    assert_eq!(third.wait_for_close_code().await, Some(4100));
+    assert_eq!(fixture.close_code_after_hello(fixture.new_visitor_token()).await, Some(4100));
     drop(second);
     // The place is free as soon as the server has noticed the disconnect.
     loop {
         let mut fourth = TestClient::connect(&fixture, true).await;
-        fourth.send_request(1, hello()).await;
+        fourth.send_request(1, hello_request(fixture.new_visitor_token())).await;
         let answer = fourth.next_frame().await.and_then(|frame| frame.frame);
         if matches!(answer, Some(Frame::Welcome(_))) {
             break;
@@ -79,9 +73,8 @@ async fn connect_from_address(
 ) -> (TestClient, Option<u16>) {
     let headers = [("x-forwarded-for", address)];
     let mut client = TestClient::connect_with_headers(fixture, true, &headers).await;
-    let hello = v1::Hello { token: fixture.new_visitor_token(), ..Default::default() };
     // A refused connection may be closed before the client has read anything.
-    client.send_request(1, Request::Hello(hello)).await;
+    client.send_request(1, hello_request(fixture.new_visitor_token())).await;
     let welcome =
         matches!(client.next_frame().await.and_then(|f| f.frame), Some(Frame::Welcome(_)));
     let closed = if welcome { None } else { client.wait_for_close_code().await };
@@ -166,9 +159,9 @@ async fn stored_bytes_are_limited_by_network_and_reading_goes_on() {
 async fn requests_in_the_batch_of_the_hello_draw_on_the_budgets() {
     let fixture = GatewayFixture::start_with_limit("person_message_bytes_per_hour", 0).await;
     let mut client = TestClient::connect(&fixture, true).await;
-    let hello = v1::Hello { token: fixture.new_visitor_token(), ..Default::default() };
-    let frames = [(1, Request::Hello(hello)), (2, Request::Start(Default::default()))]
-        .map(|(id, request)| v1::ClientFrame { id, request: Some(request) });
+    let frames =
+        [(1, hello_request(fixture.new_visitor_token())), (2, Request::Start(Default::default()))]
+            .map(|(id, request)| v1::ClientFrame { id, request: Some(request) });
     client.send_batch(&v1::ClientBatch { frames: frames.into() }).await;
     assert_eq!(expect_error(client.wait_for_answer(2).await).0, ErrorCode::RateLimited);
 }

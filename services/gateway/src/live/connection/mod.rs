@@ -212,7 +212,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         }
     }
 
-    fn open_connections_gauge(&self) -> &metrics::Gauge {
+    fn open_connections_gauge(&self) -> &frontdesk_telemetry::metric_catalog::Gauge {
         &self.shared.metrics.transport_metrics(self.origin.transport_kind).connections
     }
 

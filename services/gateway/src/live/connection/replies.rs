@@ -91,10 +91,8 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 
     pub(super) fn send_frame(&self, frame: &v1::ServerFrame) {
-        self.outbox.push_frame(
-            &codec::encode_frame(self.outbox.format(), frame),
-            FrameDurability::Durable,
-        );
+        let encoded = codec::encode_frame(self.outbox.format(), frame);
+        self.outbox.push_frame(&encoded, FrameDurability::Durable);
     }
 
     pub(super) async fn close_connection(&mut self, end: ConnectionEnd) {
@@ -125,13 +123,9 @@ impl<C: ClientTransport> ClientConnection<C> {
         self.shared.metrics.count_connection_closed_by_gateway(code);
         let closing =
             v1::ConnectionClosing { code: code.as_u16().into(), reason: reason.to_owned() };
-        self.outbox.push_last_frame(
-            &codec::encode_frame(
-                self.outbox.format(),
-                &build_push_frame(Frame::ConnectionClosing(closing)),
-            ),
-            code == CloseCode::ClientTooSlow,
-        );
+        let frame = build_push_frame(Frame::ConnectionClosing(closing));
+        let encoded = codec::encode_frame(self.outbox.format(), &frame);
+        self.outbox.push_last_frame(&encoded, code == CloseCode::ClientTooSlow);
         let (shared, peer) = (self.shared.clone(), self.origin.peer);
         let closing = async {
             let write = |cx: &mut Context<'_>| self.transport.poll_write_outbox(&self.outbox, cx);

@@ -159,17 +159,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         let span = self.begin_request_span("send");
         let trace = span.as_ref().map(Span::context);
         let submitted = conversation.map_err(ApiError::from).and_then(|conversation| {
-            let after_msg_id = &*send.previous_client_msg_id;
-            let after_msg_id = (!after_msg_id.is_empty()).then_some(after_msg_id);
-            requests::submit_message(
-                &open.client,
-                conversation,
-                &send.client_msg_id,
-                send.text.into(),
-                vec![],
-                after_msg_id,
-                trace,
-            )
+            requests::submit_message(&open.client, conversation, &send, vec![], trace)
         });
         match submitted {
             Ok(message) => {
@@ -226,13 +216,13 @@ impl<C: ClientTransport> ClientConnection<C> {
     /// Continues with a new token of the same person.
     fn refresh_token(&mut self, token: &str) -> Result<Frame, ApiError> {
         let now = self.shared.now();
+        let refuse = |reason: &str| Err(ApiError::Unauthenticated(reason.into()));
         let ConnectionStage::Open(open) = &mut self.stage else {
             return Err(ApiError::InvalidArgument("the connection is not open yet".into()));
         };
         let (principal, basis) = (open.client.principal(), &open.client.basis);
         if token.is_empty() && !basis.is_extendable() {
-            let reason = "this token cannot be extended, request one with a new JWT or the link";
-            return Err(ApiError::Unauthenticated(reason.into()));
+            return refuse("this token cannot be extended, request one with a new JWT or the link");
         }
         let credentials = self.shared.connection_table.credentials_of(self.id);
         let account = credentials.and_then(|credentials| credentials.account);
@@ -240,15 +230,11 @@ impl<C: ClientTransport> ClientConnection<C> {
         let generation = account.map_or(0, |account| account.2);
         let mut signed_in_at = open.token_times.signed_in_at;
         let (token, expires_at, kid, generation) = if token.is_empty() {
-            let lifetime = renewed_token_lifetime(
-                &self.shared.settings,
-                principal.role,
-                open.token_times,
-                now,
-            );
-            let lifetime = lifetime.ok_or_else(|| {
-                ApiError::Unauthenticated("the session cannot be extended, sign in again".into())
-            })?;
+            let (settings, times) = (&self.shared.settings, open.token_times);
+            let Some(lifetime) = renewed_token_lifetime(settings, principal.role, times, now)
+            else {
+                return refuse("the session cannot be extended, sign in again");
+            };
             let grant = TokenContent { principal, basis, generation };
             let issued = self
                 .shared
@@ -266,20 +252,16 @@ impl<C: ClientTransport> ClientConnection<C> {
             if (&new_principal.site, new_principal.role, new_principal.id)
                 != (&principal.site, principal.role, principal.id)
             {
-                return Err(ApiError::Unauthenticated(
-                    "the token belongs to another person".into(),
-                ));
+                return refuse("the token belongs to another person");
             }
             if verified.basis.api_key_id() != basis.api_key_id() {
-                return Err(ApiError::Unauthenticated(
-                    "the token belongs to another API key".into(),
-                ));
+                return refuse("the token belongs to another API key");
             }
             if verified.basis.conversation_scope() != basis.conversation_scope() {
-                return Err(ApiError::Unauthenticated("the token belongs to another link".into()));
+                return refuse("the token belongs to another link");
             }
             if verified.generation < generation {
-                return Err(ApiError::Unauthenticated("the account has been signed out".into()));
+                return refuse("the account has been signed out");
             }
             signed_in_at = verified.signed_in_at;
             (token.to_owned(), verified.expires_at, verified.kid, verified.generation)

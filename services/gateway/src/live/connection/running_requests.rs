@@ -113,8 +113,8 @@ impl RunningRequest {
                 let subject = ("conversation", message.conversation);
                 MessageStep::Acknowledgement.report_if_slow(COMMAND_DEADLINE, subject);
                 let error = ApiError::unavailable("sessions did not answer in time");
-                let is_traced = message.finish_message_spans(Err(&error));
-                Some(RequestReply { is_traced, ..error_reply(id, &message, error) })
+
+                Some(error_reply(id, &mut message, error))
             }
             Self::Other(_) => None,
         }
@@ -131,12 +131,8 @@ impl Future for RunningRequest {
             }
             Self::Message { id, deadline, message } => {
                 let outcome = std::task::ready!(message.outcome.poll_unpin(cx));
-                Poll::Ready(finish_message_request(
-                    *id,
-                    *deadline - COMMAND_DEADLINE,
-                    message,
-                    outcome,
-                ))
+                let received_at = *deadline - COMMAND_DEADLINE;
+                Poll::Ready(finish_message_request(*id, received_at, message, outcome))
             }
         }
     }
@@ -151,19 +147,19 @@ fn finish_message_request(
     let duration = received_at.elapsed();
     MessageStep::Acknowledgement.report_if_slow(duration, ("conversation", message.conversation));
     let acknowledgement = outcome.and_then(|outcome| message.acknowledgement_from_outcome(outcome));
-    let is_traced = message.finish_message_spans(acknowledgement.as_ref().map(drop));
     match acknowledgement {
-        Ok(acknowledgement) => CompletedRequest::MessageStored { id, acknowledgement, duration },
-        Err(error) => CompletedRequest::Reply(Box::new(RequestReply {
-            is_traced,
-            ..error_reply(id, message, error)
-        })),
+        Ok(acknowledgement) => {
+            message.finish_message_spans(Ok(()));
+            CompletedRequest::MessageStored { id, acknowledgement, duration }
+        }
+        Err(error) => CompletedRequest::Reply(Box::new(error_reply(id, message, error))),
     }
 }
 
-fn error_reply(id: u32, message: &PendingMessage, error: ApiError) -> RequestReply {
+fn error_reply(id: u32, message: &mut PendingMessage, error: ApiError) -> RequestReply {
+    let is_traced = message.finish_message_spans(Err(&error));
     let conversation = Some(message.conversation.to_string());
-    RequestReply { id, answer: Err(error), conversation, is_traced: false }
+    RequestReply { id, answer: Err(error), conversation, is_traced }
 }
 
 #[cfg(test)]
@@ -182,15 +178,8 @@ mod tests {
         let (answer, outcome_receiver) = oneshot::channel();
         let conversation = ConversationId::from_uuid(Uuid::from_u128(1));
         let client_msg_id = "m1".parse().unwrap();
-        (
-            answer,
-            PendingMessage {
-                conversation,
-                client_msg_id,
-                outcome: CommandReplyFuture::from_channel(outcome_receiver),
-                trace: None,
-            },
-        )
+        let outcome = CommandReplyFuture::from_channel(outcome_receiver);
+        (answer, PendingMessage { conversation, client_msg_id, outcome, trace: None })
     }
 
     #[tokio::test(start_paused = true)]

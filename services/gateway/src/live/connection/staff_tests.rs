@@ -1,6 +1,6 @@
 //! Tests of guests and supervisors over real sockets, with fakes of the other roles.
 
-use super::tests::{assign_to_agent, expect_error, send_message_request};
+use super::tests::{assign_to_agent, send_message_request};
 use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
@@ -23,14 +23,6 @@ impl StaffChatFixture {
         let conversation_id = visitor.start_conversation().await;
         assign_to_agent(&fixture, &mut agent, &conversation_id).await;
         Self { fixture, visitor, agent, supervisor, conversation_id }
-    }
-
-    fn whisper_request(&self) -> Request {
-        Request::Whisper(v1::SendWhisper {
-            conversation_id: self.conversation_id.clone(),
-            client_msg_id: "w".into(),
-            text: "be kind".into(),
-        })
     }
 }
 
@@ -59,13 +51,15 @@ async fn next_matching_frame(client: &mut TestClient, wanted: impl Fn(&Frame) ->
 #[tokio::test]
 async fn whisper_reaches_agent_but_not_visitor() {
     let mut chat = StaffChatFixture::start().await;
-    let whisper = chat.whisper_request();
-    assert!(
-        matches!(chat.supervisor.send_and_wait(whisper.clone()).await, Frame::Sent(s) if !s.duplicate)
-    );
-    assert!(
-        matches!(chat.supervisor.send_and_wait(whisper.clone()).await, Frame::Sent(s) if s.duplicate)
-    );
+    let whisper = Request::Whisper(v1::SendWhisper {
+        conversation_id: chat.conversation_id.clone(),
+        client_msg_id: "w".into(),
+        text: "be kind".into(),
+    });
+    for is_repeat in [false, true] {
+        let answer = chat.supervisor.send_and_wait(whisper.clone()).await;
+        assert!(matches!(answer, Frame::Sent(sent) if sent.duplicate == is_repeat));
+    }
     events_until(&mut chat.agent, |body| matches!(body, Body::Whisper(w) if w.text == "be kind"))
         .await;
     assert_eq!(chat.agent.refusal_of(whisper).await, ErrorCode::PermissionDenied);
@@ -127,32 +121,26 @@ async fn mentioned_and_invited_agents_are_notified() {
     let conversation_id = chat.conversation_id.clone();
     let agent_id = test_supervisor_id().to_string();
     let invite = v1::InviteAgent { conversation_id, agent_id, note: "look".into() };
-    assert!(matches!(
-        chat.agent.send_and_wait(Request::Invite(invite.clone())).await,
-        Frame::Done(_)
-    ));
+    let answer = chat.agent.send_and_wait(Request::Invite(invite.clone())).await;
+    assert!(matches!(answer, Frame::Done(_)), "{answer:?}");
     let invitation =
         next_matching_frame(&mut chat.supervisor, |frame| matches!(frame, Frame::Invitation(_)))
             .await;
-    assert!(matches!(&invitation, Frame::Invitation(i) if i.note == "look" && i.queue == "sales"));
-    assert!(
-        matches!(&invitation, Frame::Invitation(i) if i.seq > 0 && !i.is_repeat),
-        "{invitation:?}"
-    );
+    let Frame::Invitation(first) = invitation else { unreachable!() };
+    assert_eq!((&*first.note, &*first.queue), ("look", "sales"));
+    assert!(first.seq > 0 && !first.is_repeat, "{first:?}");
 
     // A new connection receives the same invitation again.
     let mut reconnected = chat.fixture.connect_with_json(chat.fixture.supervisor_token()).await;
     let repeated =
         next_matching_frame(&mut reconnected, |frame| matches!(frame, Frame::Invitation(_))).await;
-    let Frame::Invitation(first) = invitation else { unreachable!() };
     assert_eq!(repeated, Frame::Invitation(v1::InvitationPush { is_repeat: true, ..first }));
     let repeated =
         next_matching_frame(&mut reconnected, |frame| matches!(frame, Frame::Mention(_))).await;
     assert!(matches!(repeated, Frame::Mention(m) if m.is_repeat && m.text == "ü".repeat(100)));
 
     let stranger = v1::InviteAgent { agent_id: uuid::Uuid::now_v7().to_string(), ..invite };
-    let refused = expect_error(chat.agent.send_and_wait(Request::Invite(stranger)).await);
-    assert_eq!(refused.0, ErrorCode::NotFound);
+    assert_eq!(chat.agent.refusal_of(Request::Invite(stranger)).await, ErrorCode::NotFound);
     chat.fixture.gateway.stop().await;
 }
 
@@ -167,13 +155,11 @@ async fn takeover_moves_conversation_from_agent_to_supervisor() {
     assert_eq!(state.agent.unwrap().id, test_supervisor_id().to_string());
     events_until(&mut chat.supervisor, |body| matches!(body, Body::Released(_))).await;
     events_until(&mut chat.agent, |body| matches!(body, Body::Released(_))).await;
-    let late = expect_error(
-        chat.agent.send_and_wait(send_message_request(&chat.conversation_id, "m", "but")).await,
-    );
-    assert_eq!(late.0, ErrorCode::NotFound);
+    let late = send_message_request(&chat.conversation_id, "m", "but");
+    assert_eq!(chat.agent.refusal_of(late).await, ErrorCode::NotFound);
     let conversation_id = chat.conversation_id.clone();
     let priority = v1::SetPriority { conversation_id, extra_priority_minutes: 2_000 };
-    let absurd = expect_error(chat.supervisor.send_and_wait(Request::SetPriority(priority)).await);
-    assert_eq!(absurd.0, ErrorCode::InvalidArgument);
+    let absurd = Request::SetPriority(priority);
+    assert_eq!(chat.supervisor.refusal_of(absurd).await, ErrorCode::InvalidArgument);
     chat.fixture.gateway.stop().await;
 }

@@ -1,6 +1,6 @@
 //! Tests of whole connections over real sockets, with fakes of the other roles.
 
-use crate::testing::{GatewayFixture, TestClient, test_agent_id};
+use crate::testing::{GatewayFixture, TestClient, hello_request, test_agent_id};
 use frontdesk_core::ids::{ConversationId, OfferId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
@@ -57,11 +57,8 @@ async fn visitor_and_agent_chat_over_both_formats() {
         let text = format!("grüße 你好 {n}");
         let (from, to) =
             if n % 2 == 0 { (&mut visitor, &mut agent) } else { (&mut agent, &mut visitor) };
-        let Frame::Sent(sent) =
-            from.send_and_wait(send_message_request(&id, &format!("m{n}"), &text)).await
-        else {
-            panic!("not sent")
-        };
+        let answer = from.send_and_wait(send_message_request(&id, &format!("m{n}"), &text)).await;
+        let Frame::Sent(sent) = answer else { panic!("not sent") };
         let mut last_seq = 0;
         loop {
             let (seq, previous_seq, body) = to.next_event().await;
@@ -94,10 +91,8 @@ async fn internal_note_is_hidden_from_visitor() {
         ..Default::default()
     };
     assert!(matches!(agent.send_and_wait(Request::AddNote(note.clone())).await, Frame::Sent(_)));
-    assert!(matches!(
-        agent.send_and_wait(send_message_request(&id, "a", "hello")).await,
-        Frame::Sent(_)
-    ));
+    let answer = agent.send_and_wait(send_message_request(&id, "a", "hello")).await;
+    assert!(matches!(answer, Frame::Sent(_)), "{answer:?}");
     let mut seqs = Vec::new();
     loop {
         let (seq, previous_seq, body) = visitor.next_event().await;
@@ -108,8 +103,7 @@ async fn internal_note_is_hidden_from_visitor() {
             break;
         }
     }
-    let (code, _) = expect_error(visitor.send_and_wait(Request::AddNote(note)).await);
-    assert_eq!(code, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.refusal_of(Request::AddNote(note)).await, ErrorCode::PermissionDenied);
 }
 
 #[tokio::test]
@@ -169,9 +163,7 @@ async fn invalid_hello_closes_with_matching_code() {
         (fixture.token_for(UserRole::Supervisor, test_agent_id().as_uuid()), 4200),
     ] {
         let mut client = TestClient::connect(&fixture, true).await;
-        let hello = v1::Hello { token, ..Default::default() };
-        let (error_code, _) = expect_error(client.send_and_wait(Request::Hello(hello)).await);
-        assert_eq!(error_code, ErrorCode::Unauthenticated);
+        assert_eq!(client.refusal_of(hello_request(token)).await, ErrorCode::Unauthenticated);
         assert_eq!(client.wait_for_close_code().await, Some(code));
     }
     let mut client = TestClient::connect(&fixture, false).await;
@@ -188,8 +180,7 @@ async fn pages_of_unknown_origins_are_refused() {
     {
         let mut client =
             TestClient::connect_with_headers(&fixture, true, &[("origin", origin)]).await;
-        let hello = v1::Hello { token: fixture.new_visitor_token(), ..Default::default() };
-        let frame = client.send_and_wait(Request::Hello(hello)).await;
+        let frame = client.send_and_wait(hello_request(fixture.new_visitor_token())).await;
         assert_eq!(matches!(frame, Frame::Welcome(_)), is_allowed, "{origin}");
         if !is_allowed {
             assert_eq!(client.wait_for_close_code().await, Some(4200));
@@ -267,8 +258,5 @@ async fn gateway_stop_tells_clients_to_reconnect() {
 async fn disabled_account_cannot_connect() {
     let fixture = GatewayFixture::start().await;
     fixture.desk.change_accounts(|account| account.disabled = true);
-    let mut client = TestClient::connect(&fixture, true).await;
-    let hello = v1::Hello { token: fixture.agent_token(), ..Default::default() };
-    client.send_and_wait(Request::Hello(hello)).await;
-    assert_eq!(client.wait_for_close_code().await, Some(4200));
+    assert_eq!(fixture.close_code_after_hello(fixture.agent_token()).await, Some(4200));
 }

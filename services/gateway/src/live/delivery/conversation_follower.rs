@@ -60,14 +60,7 @@ pub(crate) async fn load_history_page(
     conversation: ConversationId,
     after: Seq,
 ) -> Result<EventPage, ApiError> {
-    let principal = Some(principal.clone());
-    let query = EventPageQuery {
-        conversation,
-        principal,
-        exclusive_start: after,
-        limit: MAX_PAGE_EVENTS,
-        backwards: false,
-    };
+    let query = EventPageQuery::forwards(conversation, Some(principal), after, MAX_PAGE_EVENTS);
     with_deadline(CALL_DEADLINE, "sessions", shared.deps.sessions.read_event_page(query)).await
 }
 
@@ -139,12 +132,8 @@ impl ConversationFollower {
                 }
                 Some(HistoryReadStep::RetryLater) => tokio::time::sleep(RETRY_PAUSE).await,
                 Some(HistoryReadStep::AheadOfJournal) => {
-                    let error = following::end_subscription_ahead_of_journal(
-                        &self.shared,
-                        &self.reader,
-                        id,
-                    );
-                    return Err(error);
+                    let (shared, reader) = (&self.shared, &self.reader);
+                    return Err(following::end_subscription_ahead_of_journal(shared, reader, id));
                 }
                 Some(HistoryReadStep::UpToDate) => self.wait_for_outbox_activity().await,
                 Some(HistoryReadStep::AccessEnded) | None => return Ok(()),
@@ -214,12 +203,8 @@ mod tests {
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let id = fixture.sessions.start_conversation(&visitor);
         let supervisor = test_principal(UserRole::Supervisor, test_supervisor_id().as_uuid());
-        let credentials = ConnectionCredentials::new(
-            &supervisor,
-            0,
-            test_token_key().kid.into(),
-            &Default::default(),
-        );
+        let kid = test_token_key().kid.into();
+        let credentials = ConnectionCredentials::new(&supervisor, 0, kid, &Default::default());
         let (events, stream) = mpsc::channel(capacity);
         let shared = &fixture.gateway.shared.live;
         start_conversation_follower(shared, supervisor, credentials, id, Seq::ZERO.into(), events)

@@ -24,7 +24,7 @@ use frontdesk_proto::internal::{
     delivery::Kind,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ConversationFilter, PresenceChange};
+use frontdesk_rpc::PresenceChange;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use frontdesk_telemetry::tasks;
 use prost::Message as _;
@@ -35,9 +35,6 @@ use tokio::sync::broadcast;
 use tokio::time::sleep;
 use uuid::Uuid;
 
-/// Maximum number of conversations that are checked for an agent after a loss. An agent can have at
-/// most 100 slots.
-pub(crate) const MAX_AGENT_CONVERSATIONS: u32 = 200;
 /// One in this many events is decoded to measure its delivery time.
 const LATENCY_SAMPLE_INTERVAL: u32 = 32;
 /// Pause before the gateway attaches again where an owner has failed.
@@ -112,14 +109,9 @@ fn deliver_to_connections(shared: &Arc<LiveState>, delivery: Delivery) {
         None => Some(DeliveryResult::default()),
     };
     match result {
-        Some(DeliveryResult {
-            queued_count: pushed,
-            dropped_count: shed,
-            is_undecodable: false,
-            ..
-        }) => {
-            shared.metrics.delivered_frames.increment(pushed);
-            shared.metrics.dropped_hints.increment(shed);
+        Some(DeliveryResult { queued_count, dropped_count, is_undecodable: false, .. }) => {
+            shared.metrics.delivered_frames.increment(queued_count);
+            shared.metrics.dropped_hints.increment(dropped_count);
         }
         Some(DeliveryResult { is_undecodable: true, .. }) | None => {
             shared.metrics.undecodable_deliveries.increment(1);
@@ -241,13 +233,7 @@ fn recover_lost_deliveries(shared: &Arc<LiveState>) {
 }
 
 async fn resend_offers_and_assignments(shared: &LiveState, site: &SiteId, agent: AgentId) {
-    let filter = ConversationFilter::OfAgent { agent, include_closed: false };
-    let list = shared.deps.sessions.list_conversation_summaries(
-        Some(site.clone()),
-        filter,
-        MAX_AGENT_CONVERSATIONS,
-    );
-    match with_deadline(CALL_DEADLINE, "sessions", list).await {
+    match open_requests::list_open_conversations(shared, site, agent).await {
         Ok(conversations) => {
             conversations.iter().for_each(|s| resend_offer_or_assignment(shared, site, agent, s))
         }

@@ -7,7 +7,7 @@ use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::delivery::registry::ReaderConnection;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
-use frontdesk_telemetry::{LogLimit, tasks};
+use frontdesk_telemetry::{LogLimit, metric_catalog, tasks};
 use futures::stream::{StreamExt as _, iter};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -79,7 +79,7 @@ pub(crate) fn end_subscription_ahead_of_journal(
 ) -> ApiError {
     static LOG_LIMIT: LogLimit = LogLimit::new();
     unfollow_conversation(shared, reader, id);
-    ::metrics::counter!("frontdesk_gateway_readers_restarted_total").increment(1);
+    metric_catalog::GATEWAY_READERS_RESTARTED.increment(1);
     if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
         tracing::warn!(
             event = "gateway.reader_ahead_of_journal",

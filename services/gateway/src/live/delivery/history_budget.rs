@@ -51,13 +51,8 @@ mod tests {
     async fn reader_waits_for_the_bytes_that_it_has_read() {
         let fixture = GatewayFixture::start_with_limit("network_history_bytes_per_second", 1).await;
         let visitor = new_reader(UserRole::Visitor, Uuid::now_v7());
-        let query = EventPageQuery {
-            conversation: fixture.sessions.start_conversation(&visitor.principal),
-            principal: None,
-            exclusive_start: Seq::ZERO,
-            limit: 200,
-            backwards: false,
-        };
+        let id = fixture.sessions.start_conversation(&visitor.principal);
+        let query = EventPageQuery::forwards(id, None, Seq::ZERO, 200);
         let read_from = async |address: [u8; 4]| {
             let requester = Requester::from_address(address.into());
             let shared = &fixture.gateway.shared.live;

@@ -42,13 +42,7 @@ impl ReaderCursor {
         if self.event_at.is_none_or(|at| at == timestamp_to_proto(summary.last_event_at)) {
             return Ok(false);
         }
-        let query = EventPageQuery {
-            conversation: summary.id,
-            principal: Some(principal.clone()),
-            exclusive_start: Seq::new(self.seq.get().saturating_sub(1)),
-            limit: 1,
-            backwards: false,
-        };
+        let query = EventPageQuery::single_event(summary.id, Some(principal), self.seq);
         let page = shared.deps.sessions.read_event_page(query).await?;
         let stored = page.events.first().map(history_event_to_push).transpose()?;
         let stored = stored.and_then(|push| push.event);

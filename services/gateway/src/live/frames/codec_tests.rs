@@ -15,13 +15,16 @@ fn test_event(seq: u32) -> v1::Event {
         body: Some(v1::event::Body::Message(v1::Message {
             client_msg_id: "m".into(),
             text: "grüße \"你好\" 🙂\n".into(),
-            attachments: Vec::new(),
-            ask: None,
-            answer: None,
-            origin: None,
-            delivery: None,
+            ..Default::default()
         })),
         ..Default::default()
+    }
+}
+
+fn encode_batch(format: WireFormat, batch: &v1::ClientBatch) -> Vec<u8> {
+    match format {
+        WireFormat::Protobuf => batch.encode_to_vec(),
+        WireFormat::Json => serde_json::to_vec(batch).unwrap(),
     }
 }
 
@@ -101,15 +104,10 @@ fn unknown_fields_are_ignored_and_unknown_requests_are_empty() {
 fn batch_limits_are_exact() {
     let batch = |n| v1::ClientBatch { frames: vec![v1::ClientFrame::default(); n] };
     for format in FORMATS {
-        let encode = |b: &v1::ClientBatch| match format {
-            WireFormat::Protobuf => b.encode_to_vec(),
-            WireFormat::Json => serde_json::to_vec(b).unwrap(),
-        };
-        assert_eq!(decode_client_batch(format, &encode(&batch(64))).unwrap().len(), 64);
-        assert_eq!(
-            decode_client_batch(format, &encode(&batch(65))),
-            Err(BatchDecodeError::TooManyFrames)
-        );
+        let decode_batch_of = |n| decode_client_batch(format, &encode_batch(format, &batch(n)));
+
+        assert_eq!(decode_batch_of(64).unwrap().len(), 64);
+        assert_eq!(decode_batch_of(65), Err(BatchDecodeError::TooManyFrames));
         assert_eq!(
             decode_client_batch(format, &vec![b' '; 65_537]),
             Err(BatchDecodeError::TooLarge)
@@ -127,13 +125,8 @@ fn malformed_batches_report_their_fault() {
         b"{\"frames\":[{\"send\":{},\"typing\":{}}]}",
     ];
     for bytes in bad_json {
-        assert!(
-            matches!(
-                decode_client_batch(WireFormat::Json, bytes),
-                Err(BatchDecodeError::InvalidJson(_))
-            ),
-            "{bytes:?}"
-        );
+        let error = decode_client_batch(WireFormat::Json, bytes);
+        assert!(matches!(error, Err(BatchDecodeError::InvalidJson(_))), "{bytes:?}: {error:?}");
     }
     assert_eq!(
         decode_client_batch(WireFormat::Json, b"{\"frames\":[\"\xff\"]}"),
@@ -168,10 +161,7 @@ proptest! {
             frames: vec![v1::ClientFrame { id, request: Some(request) }],
         };
         for format in FORMATS {
-            let mut bytes = match format {
-                WireFormat::Protobuf => batch.encode_to_vec(),
-                WireFormat::Json => serde_json::to_vec(&batch).unwrap(),
-            };
+            let mut bytes = encode_batch(format, &batch);
             prop_assert_eq!(&decode_client_batch(format, &bytes).unwrap(), &batch.frames);
             let i = at.index(bytes.len());
             bytes[i] = byte;

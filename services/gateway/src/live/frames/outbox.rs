@@ -319,41 +319,28 @@ impl Outbox {
     }
 
     fn lock(&self) -> OutboxGuard<'_> {
-        // The queue is always consistent, also after a panic.
-        let state = self.state.lock();
-        OutboxGuard { state, flags: &self.flags }
+        OutboxGuard { state: self.state.lock(), flags: &self.flags }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::FrameDurability::{Durable, Hint};
     use super::*;
     use crate::live::frames::codec;
     use prost::Message as _;
 
-    fn frame_of_length(len: usize) -> Vec<u8> {
-        vec![b'x'; len]
+    fn push_bytes(outbox: &Outbox, len: usize, durability: FrameDurability) -> PushOutcome {
+        outbox.push_frame(&vec![b'x'; len], durability)
     }
 
     #[test]
     fn hints_are_dropped_first() {
         let outbox = Outbox::new(WireFormat::Json);
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(10), FrameDurability::Hint),
-            PushOutcome::Queued
-        );
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(SOFT_LIMIT_BYTES), FrameDurability::Durable),
-            PushOutcome::Queued
-        );
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(10), FrameDurability::Hint),
-            PushOutcome::Dropped
-        );
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(10), FrameDurability::Durable),
-            PushOutcome::Queued
-        );
+        assert_eq!(push_bytes(&outbox, 10, Hint), PushOutcome::Queued);
+        assert_eq!(push_bytes(&outbox, SOFT_LIMIT_BYTES, Durable), PushOutcome::Queued);
+        assert_eq!(push_bytes(&outbox, 10, Hint), PushOutcome::Dropped);
+        assert_eq!(push_bytes(&outbox, 10, Durable), PushOutcome::Queued);
         assert!(!outbox.has_room());
         assert_eq!(outbox.close_code(), None);
     }
@@ -361,27 +348,15 @@ mod tests {
     #[test]
     fn hard_limits_close_the_connection() {
         let outbox = Outbox::new(WireFormat::Json);
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(HARD_LIMIT_BYTES), FrameDurability::Durable),
-            PushOutcome::Queued
-        );
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(1), FrameDurability::Durable),
-            PushOutcome::Closed
-        );
+        assert_eq!(push_bytes(&outbox, HARD_LIMIT_BYTES, Durable), PushOutcome::Queued);
+        assert_eq!(push_bytes(&outbox, 1, Durable), PushOutcome::Closed);
         assert_eq!(outbox.close_code(), Some(CloseCode::ClientTooSlow));
 
         let outbox = Outbox::new(WireFormat::Json);
         for _ in 0..HARD_LIMIT_FRAMES {
-            assert_eq!(
-                outbox.push_frame(&frame_of_length(1), FrameDurability::Durable),
-                PushOutcome::Queued
-            );
+            assert_eq!(push_bytes(&outbox, 1, Durable), PushOutcome::Queued);
         }
-        assert_eq!(
-            outbox.push_frame(&frame_of_length(1), FrameDurability::Durable),
-            PushOutcome::Closed
-        );
+        assert_eq!(push_bytes(&outbox, 1, Durable), PushOutcome::Closed);
     }
 
     #[test]
@@ -397,10 +372,7 @@ mod tests {
         let outbox = Outbox::new(WireFormat::Protobuf);
         let frame = |id| frontdesk_proto::v1::ServerFrame { id, frame: None };
         for id in 1..=150 {
-            outbox.push_frame(
-                &codec::encode_frame(WireFormat::Protobuf, &frame(id)),
-                FrameDurability::Durable,
-            );
+            outbox.push_frame(&codec::encode_frame(WireFormat::Protobuf, &frame(id)), Durable);
         }
         let mut ids = Vec::new();
         for expected in [64, 64, 22, 0] {
@@ -417,17 +389,14 @@ mod tests {
     fn oversized_frame_is_sent_alone() {
         let outbox = Outbox::new(WireFormat::Json);
         for len in [10, 3 * MAX_BATCH_BYTES, 10] {
-            outbox.push_frame(&frame_of_length(len), FrameDurability::Durable);
+            push_bytes(&outbox, len, Durable);
         }
-        let mut sizes = Vec::new();
-        loop {
+        for size in [23, 3 * MAX_BATCH_BYTES + 13, 23] {
             let mut out = Vec::new();
-            if outbox.take_batch(&mut out) == 0 {
-                break;
-            }
-            sizes.push(out.len());
+            assert_eq!(outbox.take_batch(&mut out), 1);
+            assert_eq!(out.len(), size);
         }
-        assert_eq!(sizes, [23, 3 * MAX_BATCH_BYTES + 13, 23]);
+        assert_eq!(outbox.depth(), 0);
         assert!(outbox.has_room_for_history());
     }
 
@@ -435,17 +404,17 @@ mod tests {
     fn held_frames_follow_the_welcome() {
         let outbox = Outbox::new(WireFormat::Json);
         outbox.hold_frames();
-        outbox.push_frame(b"2", FrameDurability::Durable);
+        outbox.push_frame(b"2", Durable);
         assert_eq!(outbox.take_batch(&mut Vec::new()), 0);
         outbox.release_after_frame(b"1");
-        outbox.push_frame(b"3", FrameDurability::Durable);
+        outbox.push_frame(b"3", Durable);
         let mut out = Vec::new();
         assert_eq!(outbox.take_batch(&mut out), 3);
         assert_eq!(out, br#"{"frames":[1,2,3]}"#);
 
         let outbox = Outbox::new(WireFormat::Json);
         outbox.hold_frames();
-        outbox.push_frame(b"1", FrameDurability::Durable);
+        outbox.push_frame(b"1", Durable);
         outbox.push_last_frame(b"2", false);
         assert_eq!(outbox.take_batch(&mut Vec::new()), 2);
     }

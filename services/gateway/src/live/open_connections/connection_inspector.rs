@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::time::Instant;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct ConnectionStateStatistics {
     pub transport: &'static str,
     /// `awaiting_hello` before the Hello, then `visitor` or `staff`, or `closing`.
@@ -72,16 +72,7 @@ impl ConnectionInspector {
         for status in self.0.connection_table.connection_statuses() {
             let (transport, state) = (status.transport.as_str(), connection_state(&status));
             let group = groups.entry((status.transport, state)).or_insert_with(|| {
-                ConnectionStateStatistics {
-                    transport,
-                    state,
-                    connections: 0,
-                    paused: 0,
-                    waiting_frames: 0,
-                    waiting_bytes: 0,
-                    max_waiting_bytes: 0,
-                    oldest_seconds: 0,
-                }
+                ConnectionStateStatistics { transport, state, ..Default::default() }
             });
             let (frames, bytes) = status.outbox.waiting_frames_and_bytes();
             group.connections += 1;

@@ -8,7 +8,7 @@ use crate::live::metrics::TransportKind;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_proto::client_errors::CloseCode;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -43,7 +43,7 @@ impl ConnectionTable {
     ) {
         let (outbox, connected_at) = (outbox.clone(), Instant::now());
         let entry = ConnectionEntry { outbox, transport, connected_at, credentials: None };
-        self.lock().insert(connection, entry);
+        self.0.lock().insert(connection, entry);
     }
 
     /// Sets the credentials after the Hello or with a new token. Ends the connection if the key was
@@ -54,7 +54,7 @@ impl ConnectionTable {
         credentials: ConnectionCredentials,
         token_issuer: &TokenIssuer,
     ) {
-        if let Some(entry) = self.lock().get_mut(&connection) {
+        if let Some(entry) = self.0.lock().get_mut(&connection) {
             if !token_issuer.accepts_key(&credentials.kid) {
                 entry.outbox.request_close(CloseCode::TokenRefused);
             }
@@ -64,15 +64,15 @@ impl ConnectionTable {
 
     /// The credentials; `None` before the Hello.
     pub(crate) fn credentials_of(&self, connection: ConnectionId) -> Option<ConnectionCredentials> {
-        self.lock().get(&connection).and_then(|entry| entry.credentials.clone())
+        self.0.lock().get(&connection).and_then(|entry| entry.credentials.clone())
     }
 
     pub(crate) fn remove_connection(&self, connection: ConnectionId) {
-        self.lock().remove(&connection);
+        self.0.lock().remove(&connection);
     }
 
     pub(crate) fn outboxes(&self) -> Vec<Arc<Outbox>> {
-        self.lock().values().map(|entry| entry.outbox.clone()).collect()
+        self.0.lock().values().map(|entry| entry.outbox.clone()).collect()
     }
 
     /// All connections, for operators.
@@ -84,12 +84,12 @@ impl ConnectionTable {
             connected_at: entry.connected_at,
             outbox: entry.outbox.clone(),
         };
-        self.lock().iter().map(to_status).collect()
+        self.0.lock().iter().map(to_status).collect()
     }
 
     /// Sites with staff connected here.
     pub(crate) fn sites_with_staff(&self) -> BTreeSet<SiteId> {
-        let entries = self.lock();
+        let entries = self.0.lock();
         let accounts =
             entries.values().filter_map(|entry| entry.credentials.as_ref()?.account.as_ref());
         accounts.map(|account| account.0.clone()).collect()
@@ -97,7 +97,7 @@ impl ConnectionTable {
 
     /// Ends connections whose key is no longer accepted.
     pub(crate) fn close_unless_key_accepted(&self, accepts_key: impl Fn(&str) -> bool) {
-        for entry in self.lock().values() {
+        for entry in self.0.lock().values() {
             if entry.credentials.as_ref().is_some_and(|credentials| !accepts_key(&credentials.kid))
             {
                 entry.outbox.request_close(CloseCode::TokenRefused);
@@ -111,7 +111,7 @@ impl ConnectionTable {
         site: &SiteId,
         generations: &BTreeMap<AgentId, u32>,
     ) {
-        for entry in self.lock().values() {
+        for entry in self.0.lock().values() {
             let account =
                 entry.credentials.as_ref().and_then(|credentials| credentials.account.as_ref());
             let is_outdated = account.is_some_and(|account| {
@@ -126,7 +126,7 @@ impl ConnectionTable {
 
     /// Sites with a bot that is connected here with an API key.
     pub(crate) fn sites_with_api_keys(&self) -> BTreeSet<SiteId> {
-        let entries = self.lock();
+        let entries = self.0.lock();
         let keys =
             entries.values().filter_map(|entry| entry.credentials.as_ref()?.site_and_api_key());
         keys.map(|(site, _)| site.clone()).collect()
@@ -137,17 +137,12 @@ impl ConnectionTable {
         site: &SiteId,
         is_revoked: impl Fn(ApiKeyId) -> bool,
     ) {
-        for entry in self.lock().values() {
+        for entry in self.0.lock().values() {
             let key = entry.credentials.as_ref().and_then(ConnectionCredentials::site_and_api_key);
             if key.is_some_and(|(key_site, id)| key_site == site && is_revoked(id)) {
                 entry.outbox.request_close(CloseCode::SignedOut);
             }
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<ConnectionId, ConnectionEntry>> {
-        // The map is always consistent, also after a panic.
-        self.0.lock()
     }
 }
 

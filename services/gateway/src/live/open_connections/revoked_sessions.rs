@@ -69,18 +69,15 @@ mod tests {
     use super::*;
     use crate::identity::session_basis::SessionBasis;
     use crate::identity::tokens::TokenContent;
-    use crate::settings::TokenKey;
-    use crate::testing::request_transcript_status;
-    use crate::testing::{GatewayFixture, TestClient, test_token_key};
+    use crate::testing::{GatewayFixture, test_token_key};
+    use crate::testing::{hmac_key, request_transcript_status};
     use crate::testing::{system_time, test_agent_id, test_principal};
-    use base64::Engine as _;
-    use base64::engine::general_purpose::STANDARD;
     use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Millis;
+    use frontdesk_proto::v1::RefreshToken;
     use frontdesk_proto::v1::client_frame::Request;
     use frontdesk_proto::v1::server_frame::Frame;
-    use frontdesk_proto::v1::{Hello, RefreshToken};
 
     const SIGNED_OUT: Option<u16> = Some(4205);
     const TOKEN_REFUSED: Option<u16> = Some(4200);
@@ -104,17 +101,13 @@ mod tests {
         assert!(matches!(visitor.send_and_wait(refresh).await, Frame::TokenRefreshed(_)));
         for token in [fixture.agent_token(), fixture.supervisor_token(), fresh.token] {
             assert_eq!(request_transcript_status(&fixture, &token).await, 401);
-            let mut client = TestClient::connect(&fixture, true).await;
-            client.send_request(1, Request::Hello(Hello { token, ..Hello::default() })).await;
-            assert_eq!(client.wait_for_close_code().await, TOKEN_REFUSED);
+            assert_eq!(fixture.close_code_after_hello(token).await, TOKEN_REFUSED);
         }
         let mut fresh_client =
             fixture.connect_with_json(fixture.agent_token_of_generation(1)).await;
         close_revoked_sessions(shared).await;
-        assert!(matches!(
-            fresh_client.send_and_wait(Request::ListTeam(Default::default())).await,
-            Frame::Team(_)
-        ));
+        let answer = fresh_client.send_and_wait(Request::ListTeam(Default::default())).await;
+        assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
     }
 
     #[tokio::test]
@@ -143,8 +136,7 @@ mod tests {
     async fn connection_ends_when_its_token_key_is_removed() {
         let fixture = GatewayFixture::start().await;
         let keyring = fixture.gateway.token_keyring();
-        let other_key =
-            TokenKey { kid: "other".into(), secret: STANDARD.encode([9; 32]), ..test_token_key() };
+        let other_key = hmac_key("other", 9);
         let mut renewed = fixture.connect_with_json(fixture.new_visitor_token()).await;
         let mut outdated = fixture.connect(fixture.new_visitor_token()).await;
         keyring.replace_keys(&[other_key.clone(), test_token_key()]).unwrap();

@@ -1,6 +1,6 @@
 //! Requests that only agents and supervisors may send.
 
-use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common, supervisor};
+use super::{RequestExecution, agent_lookup, common, supervisor};
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
@@ -9,7 +9,6 @@ use frontdesk_core::ids::{ConversationId, OfferId};
 use frontdesk_proto::convert::{agent_status_from_proto, agent_view_to_agent_state};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use serde_json::json;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -28,14 +27,12 @@ pub(super) fn set_agent_status(
     }
     let client = client.clone();
     // Two changes in a row must take effect in this order.
-    Ok(RequestExecution::Ordered(Box::pin(async move {
+    Ok(RequestExecution::ordered(async move {
         let site = &client.principal().site;
         let call = client.shared.deps.presence.set_agent_status(site, agent, status, &r.reason);
-        let view = with_deadline(CALL_DEADLINE, "presence", call).await;
-        StartedRequest::with_answer(
-            view.map(|v| Some(Frame::AgentState(agent_view_to_agent_state(&v)))),
-        )
-    })))
+        let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
+        Ok(Some(Frame::AgentState(agent_view_to_agent_state(&view))))
+    }))
 }
 
 /// Accepts an offered conversation and follows it from its beginning.
@@ -47,20 +44,12 @@ pub(super) fn accept_offer(
     let id: ConversationId = r.conversation_id.parse()?;
     let offer: OfferId = r.offer_id.parse()?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(accept_offer_and_follow(&client, id, offer).await)
-    })))
-}
-
-async fn accept_offer_and_follow(
-    client: &Arc<ConnectedClient>,
-    id: ConversationId,
-    offer: OfferId,
-) -> RequestAnswer {
-    let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
-    with_deadline(COMMAND_DEADLINE, "routing", call).await?;
-    // The notice of the assignment may have arrived first. Then the connection follows already.
-    common::ensure_following_and_return_state(client, id).await
+    Ok(RequestExecution::ordered(async move {
+        let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
+        with_deadline(COMMAND_DEADLINE, "routing", call).await?;
+        // The notice of the assignment may have arrived first. Then the connection follows already.
+        common::ensure_following_and_return_state(&client, id).await
+    }))
 }
 
 pub(super) fn decline_offer(
@@ -89,17 +78,8 @@ pub(super) fn set_conversation_tags(
     client.require_agent_or_supervisor()?;
     let tags = r.tags.into_iter().map(Into::into).collect();
     let command = Command::SetTags { tags };
-    if client.require_supervisor().is_err() {
-        return super::submit_and_answer_done(client, &r.conversation_id, command);
-    }
-    let id: ConversationId = r.conversation_id.parse()?;
-    Ok(supervisor::submit_with_audit_unless_own(
-        client.clone(),
-        id,
-        AuditAction::SET_TAGS,
-        json!({}),
-        command,
-    ))
+    let id = &r.conversation_id;
+    supervisor::submit_with_audit_unless_own(client, id, AuditAction::SET_TAGS, command)
 }
 
 /// The agents, skills and queues to which a conversation can be transferred.

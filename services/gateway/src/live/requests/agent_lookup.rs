@@ -12,10 +12,7 @@ use prost::Message as _;
 use std::sync::Arc;
 
 pub(super) async fn load_own_site(client: &ConnectedClient) -> Result<Arc<SiteConfig>, ApiError> {
-    let call = client.shared.deps.desk.find_site_config(&client.principal().site);
-    with_deadline(CALL_DEADLINE, "desk", call)
-        .await?
-        .ok_or_else(|| ApiError::NotFound("site".into()))
+    client.shared.deps.load_site(&client.principal().site).await
 }
 
 /// An agent of the caller's site, as participants are named in events.
@@ -23,11 +20,9 @@ pub(super) async fn load_agent_participant(
     client: &ConnectedClient,
     agent: AgentId,
 ) -> Result<Participant, ApiError> {
-    let call = client.shared.deps.desk.find_agent_account(&client.principal().site, agent);
-    let account = with_deadline(CALL_DEADLINE, "desk", call)
-        .await?
-        .filter(|account| !account.disabled)
-        .ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
+    let account = client.shared.deps.find_account(&client.principal().site, agent).await?;
+    let account = account.filter(|account| !account.disabled);
+    let account = account.ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
     Ok(Participant::from_agent_profile(agent, &account.profile))
 }
 

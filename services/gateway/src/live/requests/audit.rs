@@ -22,20 +22,15 @@ pub(crate) struct RecordedAccesses(Mutex<HashSet<(AuditAction, ConversationId)>>
 
 impl RecordedAccesses {
     fn has_recorded_access(&self, act: &AuditAction, id: ConversationId) -> bool {
-        self.lock_accesses().contains(&(act.clone(), id))
+        self.0.lock().contains(&(act.clone(), id))
     }
 
     fn insert_recorded_access(&self, act: AuditAction, id: ConversationId) {
-        let mut recorded = self.lock_accesses();
+        let mut recorded = self.0.lock();
         if recorded.len() >= MAX_RECORDED_ACCESSES {
             recorded.clear();
         }
         recorded.insert((act, id));
-    }
-
-    fn lock_accesses(&self) -> parking_lot::MutexGuard<'_, HashSet<(AuditAction, ConversationId)>> {
-        // The set is always consistent, also after a panic.
-        self.0.lock()
     }
 }
 
@@ -46,15 +41,8 @@ pub(crate) async fn record_action_if_supervisor(
     subject: impl ToString + Send,
     details: Value,
 ) -> Result<(), ApiError> {
-    record_principal_action_if_supervisor(
-        &client.shared,
-        client.principal(),
-        client.peer,
-        act,
-        subject,
-        details,
-    )
-    .await
+    let (shared, caller) = (&client.shared, client.principal());
+    record_principal_action_if_supervisor(shared, caller, client.peer, act, subject, details).await
 }
 
 /// Records that a supervisor reads a conversation of somebody else, once per connection.

@@ -2,7 +2,6 @@
 
 use super::{RequestExecution, finished_with_frame};
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -12,9 +11,7 @@ pub(super) fn set_board_watching(
     client: &Arc<ConnectedClient>,
     r: &v1::WatchBoard,
 ) -> Result<RequestExecution, ApiError> {
-    if client.principal().role != UserRole::Supervisor {
-        return Err(ApiError::Forbidden("only a supervisor may do this".into()));
-    }
+    client.require_supervisor()?;
     if r.enabled {
         client.shared.supervisor_boards.start_watching(&client.shared, &client.reader);
     } else {

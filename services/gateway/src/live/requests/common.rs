@@ -2,8 +2,7 @@
 
 use super::message_files::MessageFiles;
 use super::{
-    RequestAnswer, RequestExecution, StartedRequest, finished_with_frame, guests,
-    submit_and_answer_done, supervisor,
+    RequestAnswer, RequestExecution, StartedRequest, finished_with_frame, guests, supervisor,
 };
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
@@ -21,12 +20,11 @@ use frontdesk_core::principal::Origin;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
-    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPage, EventPageEntry,
+    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPageEntry,
     EventPageQuery, resolve_page_limit,
 };
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use prost::Message as _;
-use serde_json::json;
 use std::sync::Arc;
 
 const DEFAULT_HISTORY_EVENTS: u32 = 50;
@@ -48,20 +46,8 @@ pub(super) fn send_message_with_files(
     Ok(RequestExecution::Ordered(Box::pin(async move {
         let mut files = MessageFiles::default();
         let attachments = files.mark_as_sending(&client, id, &r.attachment_ids).await;
-        let message = attachments.and_then(|attachments| {
-            let after_msg_id =
-                (!r.previous_client_msg_id.is_empty()).then_some(&*r.previous_client_msg_id);
-            let trace = traces::current_trace_context();
-            submit_message(
-                &client,
-                id,
-                &r.client_msg_id,
-                r.text.into(),
-                attachments,
-                after_msg_id,
-                trace,
-            )
-        });
+        let trace = traces::current_trace_context();
+        let message = attachments.and_then(|files| submit_message(&client, id, &r, files, trace));
         match message {
             Ok(message) => StartedRequest::AnswerPending(Box::pin(async move {
                 let answer = message.wait_for_answer().await;
@@ -74,7 +60,7 @@ pub(super) fn send_message_with_files(
             })),
             Err(error) => {
                 files.mark_as_unsent(&client).await;
-                StartedRequest::with_answer(Err(error))
+                StartedRequest::Answered(Box::new(Err(error)))
             }
         }
     })))
@@ -84,19 +70,17 @@ pub(super) fn send_message_with_files(
 pub(crate) fn submit_message(
     client: &ConnectedClient,
     conversation: ConversationId,
-    client_msg_id: &str,
-    text: Arc<str>,
+    send: &v1::SendMessage,
     attachments: Vec<Attachment>,
-    after_msg_id: Option<&str>,
     trace: Option<TraceContext>,
 ) -> Result<PendingMessage, ApiError> {
-    let client_msg_id: ClientMsgId = client_msg_id.parse()?;
-    let after_msg_id = after_msg_id.map(str::parse).transpose()?;
+    let client_msg_id: ClientMsgId = send.client_msg_id.parse()?;
+    let previous_message = Some(send.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
     let command = Command::Send {
         client_msg_id: client_msg_id.clone(),
-        text,
+        text: send.text.as_str().into(),
         attachments,
-        previous_message: after_msg_id,
+        previous_message: previous_message.map(str::parse).transpose()?,
     };
     Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))
 }
@@ -196,28 +180,11 @@ impl PendingMessage {
     }
 }
 
-/// Marks all events up to a sequence number as read.
-pub(super) fn mark_read(
-    client: &Arc<ConnectedClient>,
-    r: &v1::MarkRead,
-) -> Result<RequestExecution, ApiError> {
-    submit_and_answer_done(client, &r.conversation_id, Command::MarkRead { seq: Seq::new(r.seq) })
-}
-
 pub(super) fn close_conversation(
     client: &Arc<ConnectedClient>,
     id: &str,
 ) -> Result<RequestExecution, ApiError> {
-    if client.require_supervisor().is_err() {
-        return submit_and_answer_done(client, id, Command::Close);
-    }
-    Ok(supervisor::submit_with_audit_unless_own(
-        client.clone(),
-        id.parse()?,
-        AuditAction::CLOSE,
-        json!({}),
-        Command::Close,
-    ))
+    supervisor::submit_with_audit_unless_own(client, id, AuditAction::CLOSE, Command::Close)
 }
 
 /// Follows a conversation after a cursor.
@@ -228,13 +195,10 @@ pub(super) fn subscribe_to_conversation(
     let cursor = r.cursor.ok_or_else(|| ApiError::InvalidArgument("cursor is missing".into()))?;
     let id: ConversationId = cursor.conversation_id.parse()?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        let recorded = audit::record_access_once_unless_own(&client, AuditAction::WATCH, id).await;
-        StartedRequest::with_answer(match recorded {
-            Ok(()) => follow_and_return_state(&client, id, (&cursor).into()).await,
-            Err(error) => Err(error),
-        })
-    })))
+    Ok(RequestExecution::ordered(async move {
+        audit::record_access_once_unless_own(&client, AuditAction::WATCH, id).await?;
+        follow_and_return_state(&client, id, (&cursor).into()).await
+    }))
 }
 
 /// Follows a conversation and returns its state.
@@ -283,29 +247,13 @@ pub(super) fn read_history(
     };
     let (client, conversation_id) = (client.clone(), r.conversation_id.clone());
     // In order, because pages are large: only one is read at a time.
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        let page = match audit_and_load_history(&client, query).await {
-            Ok(page) => page,
-            Err(error) => return StartedRequest::with_answer(Err(error)),
-        };
-        let events: Result<_, _> = page.events.iter().map(history_event_to_push).collect();
-        StartedRequest::with_answer(events.map(|events| {
-            Some(Frame::History(v1::History { conversation_id, events, has_more: page.has_more }))
-        }))
-    })))
-}
-
-async fn audit_and_load_history(
-    client: &ConnectedClient,
-    query: EventPageQuery,
-) -> Result<EventPage, ApiError> {
-    audit::record_access_once_unless_own(
-        client,
-        AuditAction::READ_CONVERSATION,
-        query.conversation,
-    )
-    .await?;
-    read_page_within_budget(&client.shared, &client.requester, query).await
+    Ok(RequestExecution::ordered(async move {
+        let action = AuditAction::READ_CONVERSATION;
+        audit::record_access_once_unless_own(&client, action, query.conversation).await?;
+        let page = read_page_within_budget(&client.shared, &client.requester, query).await?;
+        let events = page.events.iter().map(history_event_to_push).collect::<Result<_, _>>()?;
+        Ok(Some(Frame::History(v1::History { conversation_id, events, has_more: page.has_more })))
+    }))
 }
 
 /// Converts an event of a page for clients.

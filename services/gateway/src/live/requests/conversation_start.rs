@@ -2,7 +2,6 @@
 
 use super::RequestAnswer;
 use super::conversation_opening::submit_opening_command;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
@@ -81,10 +80,7 @@ pub(super) async fn start_and_follow_conversation(
     new_conversation: NewConversation,
 ) -> RequestAnswer {
     let NewConversation { id, request, first_message } = new_conversation;
-    let call = client.shared.deps.desk.find_site_config(&client.principal().site);
-    let site = with_deadline(CALL_DEADLINE, "desk", call)
-        .await?
-        .ok_or_else(|| ApiError::NotFound("site".into()))?;
+    let site = client.shared.deps.load_site(&client.principal().site).await?;
     let mut corrector = PageInputCorrector::default();
     let start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
     let mut visitor = client.principal().clone();

@@ -2,8 +2,8 @@
 //! invitations, mentions, joining and leaving.
 
 use super::{
-    PendingMessage, RequestAnswer, RequestExecution, StartedRequest, agent_lookup, common,
-    submit_and_answer_done, submit_command, supervisor,
+    RequestAnswer, RequestExecution, agent_lookup, common, submit_and_answer_done, submit_command,
+    submit_for_sent, supervisor,
 };
 use crate::deps::with_deadline;
 use crate::live::connection::ConnectedClient;
@@ -17,7 +17,7 @@ use frontdesk_core::principal::Participant;
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::traces;
+use futures::FutureExt as _;
 use serde_json::json;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -40,36 +40,25 @@ pub(super) fn invite_agent(
         return Err(ApiError::InvalidArgument("note is at most 1,000 bytes".into()));
     }
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(submit_invitation(&client, id, agent, &r.note).await)
-    })))
-}
-
-async fn submit_invitation(
-    client: &ConnectedClient,
-    id: ConversationId,
-    agent: AgentId,
-    note: &str,
-) -> RequestAnswer {
-    // A caller without access to the conversation must not learn anything about colleagues either.
-    let summary = client.load_conversation_summary(id).await?;
-    let invited_agent = agent_lookup::load_connected_agent(client, agent).await?;
-    let details = json!({ "agent": agent.to_string() });
-    audit::record_action_unless_own(client, AuditAction::INVITE, id, details).await?;
-    submit_command(client, id, Command::Invite { agent: invited_agent, note: note.into() }).await?;
-    // The sequence number lets the agent's pages recognize the invitation. It is valid without one.
-    let open_requests = client
-        .load_conversation_summary(id)
-        .await
-        .map(|summary| summary.attention_requests)
-        .unwrap_or_default();
-    let invitation = open_requests
-        .iter()
-        .find(|request| request.agent == agent && request.kind == AttentionRequestKind::Invitation);
-    let seq = invitation.map_or(Seq::ZERO, |request| request.seq);
-    let push = build_invitation_push(&summary, &client.principal().to_participant(), note, seq);
-    agent_lookup::notify_agent_on_any_gateway(client, agent, Frame::Invitation(push));
-    Ok(Some(Frame::Done(v1::Done {})))
+    Ok(RequestExecution::ordered(async move {
+        // A caller without access to the conversation must learn nothing about colleagues.
+        let summary = client.load_conversation_summary(id).await?;
+        let invited_agent = agent_lookup::load_connected_agent(&client, agent).await?;
+        let details = json!({ "agent": agent.to_string() });
+        audit::record_action_unless_own(&client, AuditAction::INVITE, id, details).await?;
+        let command = Command::Invite { agent: invited_agent, note: r.note.as_str().into() };
+        submit_command(&client, id, command).await?;
+        // The sequence number lets the agent's pages recognize the invitation. It may be missing.
+        let invited = client.load_conversation_summary(id).await;
+        let mut requests = invited.iter().flat_map(|summary| &summary.attention_requests);
+        let invitation =
+            requests.find(|r| r.agent == agent && r.kind == AttentionRequestKind::Invitation);
+        let seq = invitation.map_or(Seq::ZERO, |request| request.seq);
+        let author = client.principal().to_participant();
+        let push = build_invitation_push(&summary, &author, &r.note, seq);
+        agent_lookup::notify_agent_on_any_gateway(&client, agent, Frame::Invitation(push));
+        Ok(Some(Frame::Done(v1::Done {})))
+    }))
 }
 
 /// Joins a conversation as a guest and follows it from its beginning.
@@ -80,18 +69,14 @@ pub(super) fn join_as_guest(
     client.require_agent_or_supervisor()?;
     let id: ConversationId = id.parse()?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(join_and_follow(&client, id).await)
-    })))
-}
-
-async fn join_and_follow(client: &Arc<ConnectedClient>, id: ConversationId) -> RequestAnswer {
-    if client.require_supervisor().is_ok() {
-        supervisor::check_conversation_and_audit_action(client, id, AuditAction::JOIN, json!({}))
-            .await?;
-    }
-    submit_command(client, id, Command::Join).await?;
-    common::ensure_following_and_return_state(client, id).await
+    Ok(RequestExecution::ordered(async move {
+        if client.require_supervisor().is_ok() {
+            let action = AuditAction::JOIN;
+            supervisor::check_conversation_and_audit_action(&client, id, action, json!({})).await?;
+        }
+        submit_command(&client, id, Command::Join).await?;
+        common::ensure_following_and_return_state(&client, id).await
+    }))
 }
 
 /// Leaves a conversation as a guest, or removes another guest.
@@ -110,13 +95,7 @@ pub(super) fn leave_or_dismiss_guest(
     }
     let id: ConversationId = r.conversation_id.parse()?;
     let details = json!({ "agent": r.agent_id });
-    Ok(supervisor::submit_with_audit(
-        client.clone(),
-        id,
-        AuditAction::DISMISS_GUEST,
-        details,
-        leave,
-    ))
+    Ok(supervisor::submit_with_audit(client, id, AuditAction::DISMISS_GUEST, details, leave))
 }
 
 /// Adds the conversations in which an agent is a guest, as far as they can be read, and sorts the
@@ -164,44 +143,23 @@ pub(super) fn add_private_note(
         r.mention_agent_ids.iter().map(|agent| agent.parse()).collect::<Result<_, _>>()?;
     if mentioned_agents.is_empty() && client.require_supervisor().is_err() {
         let note = Command::Note { client_msg_id: client_msg_id.clone(), text, mentions: vec![] };
-        let message = PendingMessage::submit_message_command(
-            client,
-            id,
-            client_msg_id,
-            note,
-            traces::current_trace_context(),
-        );
-        return Ok(RequestExecution::Concurrent(Box::pin(message.wait_for_answer())));
+        return Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, note)));
     }
     let client = client.clone();
     // Colleagues are looked up first, and later requests of the client must not overtake the note.
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        let mentions = match load_mentioned_agents(&client, id, &mentioned_agents).await {
-            Ok(mentions) => mentions,
-            Err(error) => return StartedRequest::with_answer(Err(error)),
-        };
-        if let Err(error) =
-            audit::record_action_unless_own(&client, AuditAction::ADD_NOTE, id, json!({})).await
-        {
-            return StartedRequest::with_answer(Err(error));
-        }
+    Ok(RequestExecution::ordered_start(async move {
+        let mentions = load_mentioned_agents(&client, id, &mentioned_agents).await?;
+        audit::record_action_unless_own(&client, AuditAction::ADD_NOTE, id, json!({})).await?;
         let note =
             Command::Note { client_msg_id: client_msg_id.clone(), text: text.clone(), mentions };
-        let message = PendingMessage::submit_message_command(
-            &client,
-            id,
-            client_msg_id,
-            note,
-            traces::current_trace_context(),
-        );
-        StartedRequest::AnswerPending(Box::pin(async move {
-            let answer = message.wait_for_answer().await?;
-            if let Some(Frame::Sent(sent)) = &answer {
+        let answer = submit_for_sent(&client, id, client_msg_id, note);
+        let notify = move |answer: &RequestAnswer| {
+            if let Ok(Some(Frame::Sent(sent))) = answer {
                 notify_mentioned_agents(&client, &mentioned_agents, sent, &text);
             }
-            Ok(answer)
-        }))
-    })))
+        };
+        Ok(answer.inspect(notify).boxed())
+    }))
 }
 
 async fn load_mentioned_agents(

@@ -1,7 +1,7 @@
 //! The request to mail a conversation's transcript. The courier sends the mail, and limits how
 //! many an address gets.
 
-use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command_envelope};
+use super::{RequestAnswer, RequestExecution, submit_command_envelope};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
@@ -22,9 +22,9 @@ pub(super) fn request_transcript_mail(
     request: v1::MailTranscript,
 ) -> Result<RequestExecution, ApiError> {
     let (client, id) = (client.clone(), request.conversation_id.parse()?);
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(submit_transcript_request(&client, id, &request.email).await)
-    })))
+    Ok(RequestExecution::ordered(async move {
+        submit_transcript_request(&client, id, &request.email).await
+    }))
 }
 
 async fn submit_transcript_request(
@@ -41,8 +41,7 @@ async fn submit_transcript_request(
     let summary = client.load_conversation_summary(id).await?;
     record_action_unless_own(client, AuditAction::MAIL_TRANSCRIPT, id, serde_json::json!({}))
         .await?;
-    let call = shared.deps.desk.find_site_config(&principal.site);
-    let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let site = shared.deps.find_site(&principal.site).await?;
     if !site.is_some_and(|site| site.mail.sends_mail()) {
         return Err(ApiError::InvalidState("the site sends no mail".into()));
     }

@@ -31,22 +31,24 @@ pub(crate) use request_tracing::trace_request;
 use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, CommandOutcome};
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use frontdesk_telemetry::traces;
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::sync::Arc;
 
 pub(crate) type RequestAnswer = Result<Option<Frame>, ApiError>;
+pub(crate) type PendingAnswer = BoxFuture<'static, RequestAnswer>;
 
 /// The way in which a request is handled.
 pub(crate) enum RequestExecution {
     /// The request is finished.
     Finished(Box<RequestAnswer>),
     /// The request has started. Later requests need not wait for it.
-    Concurrent(BoxFuture<'static, RequestAnswer>),
+    Concurrent(PendingAnswer),
     /// Later requests must wait until this one has started.
     Ordered(BoxFuture<'static, StartedRequest>),
 }
@@ -56,12 +58,23 @@ pub(crate) enum StartedRequest {
     /// The request is finished.
     Answered(Box<RequestAnswer>),
     /// The request has started. Later requests need not wait for the rest.
-    AnswerPending(BoxFuture<'static, RequestAnswer>),
+    AnswerPending(PendingAnswer),
 }
 
-impl StartedRequest {
-    fn with_answer(request_answer: RequestAnswer) -> Self {
-        Self::Answered(Box::new(request_answer))
+impl RequestExecution {
+    /// Later requests wait for the answer.
+    fn ordered(answer: impl Future<Output = RequestAnswer> + Send + 'static) -> Self {
+        Self::Ordered(Box::pin(answer.map(|answer| StartedRequest::Answered(Box::new(answer)))))
+    }
+
+    /// Later requests wait for `start`, but not for the answer that it returns.
+    fn ordered_start(
+        start: impl Future<Output = Result<PendingAnswer, ApiError>> + Send + 'static,
+    ) -> Self {
+        Self::Ordered(Box::pin(start.map(|started| match started {
+            Ok(answer) => StartedRequest::AnswerPending(answer),
+            Err(error) => StartedRequest::Answered(Box::new(Err(error))),
+        })))
     }
 }
 
@@ -77,7 +90,10 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
             None => common::send_message_with_files(client, r),
         },
         Request::Typing(r) => typing::send_typing_hint(client, &r),
-        Request::MarkRead(r) => common::mark_read(client, &r),
+        Request::MarkRead(r) => {
+            let command = Command::MarkRead { seq: Seq::new(r.seq) };
+            submit_and_answer_done(client, &r.conversation_id, command)
+        }
         Request::Close(r) => common::close_conversation(client, &r.conversation_id),
         Request::Subscribe(r) => common::subscribe_to_conversation(client, r),
         Request::Unsubscribe(r) => {
@@ -149,13 +165,31 @@ fn submit_command_envelope(
 }
 
 /// Submits a command whose answer is Done.
+fn submit_for_done(
+    client: &ConnectedClient,
+    id: ConversationId,
+    command: Command,
+) -> PendingAnswer {
+    let call = submit_command(client, id, command);
+    Box::pin(async move { call.await.map(|_| Some(Frame::Done(v1::Done {}))) })
+}
+
 fn submit_and_answer_done(
     client: &ConnectedClient,
     id: &str,
-    conversation_command: Command,
+    command: Command,
 ) -> Result<RequestExecution, ApiError> {
-    let call = submit_command(client, id.parse()?, conversation_command);
-    Ok(RequestExecution::Concurrent(Box::pin(async move {
-        call.await.map(|_| Some(Frame::Done(v1::Done {})))
-    })))
+    Ok(RequestExecution::Concurrent(submit_for_done(client, id.parse()?, command)))
+}
+
+/// Submits a command whose answer is Sent.
+fn submit_for_sent(
+    client: &ConnectedClient,
+    id: ConversationId,
+    client_msg_id: ClientMsgId,
+    command: Command,
+) -> PendingAnswer {
+    let trace = traces::current_trace_context();
+    let message = PendingMessage::submit_message_command(client, id, client_msg_id, command, trace);
+    Box::pin(message.wait_for_answer())
 }

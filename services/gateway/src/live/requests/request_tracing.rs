@@ -1,9 +1,8 @@
 //! Handles requests whose trace is recorded. Other requests do not pass through this module.
 
-use super::{RequestAnswer, RequestExecution, StartedRequest};
+use super::{PendingAnswer, RequestAnswer, RequestExecution, StartedRequest};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::traces::{self, Span};
-use futures::future::BoxFuture;
 
 /// Starts a request within `request_span`, which ends with the answer. Calls to other roles
 /// become its child spans.
@@ -34,10 +33,7 @@ pub(crate) fn trace_request(
     }
 }
 
-fn trace_answer(
-    request_span: Span,
-    pending_answer: BoxFuture<'static, RequestAnswer>,
-) -> BoxFuture<'static, RequestAnswer> {
+fn trace_answer(request_span: Span, pending_answer: PendingAnswer) -> PendingAnswer {
     Box::pin(async move {
         let answer = traces::run_in_trace_context(request_span.context(), pending_answer).await;
         finish_request_span(request_span, &answer);

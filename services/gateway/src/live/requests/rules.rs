@@ -2,7 +2,7 @@
 
 use super::common::history_event_to_push;
 use super::request_scopes::address_change_by_link_error;
-use super::{PendingMessage, RequestExecution, StartedRequest, agent_lookup};
+use super::{RequestExecution, agent_lookup, submit_for_sent};
 use crate::identity::session_basis::ConversationScope;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
@@ -12,7 +12,6 @@ use frontdesk_core::rules::Rule;
 use frontdesk_proto::convert::answer_input_from_proto;
 use frontdesk_proto::v1::{self, event::Body, server_frame::Frame};
 use frontdesk_rpc::{ApiError, EventPageQuery};
-use frontdesk_telemetry::traces;
 use std::sync::Arc;
 
 /// Keeps a list of 256 macros within one reply.
@@ -35,19 +34,15 @@ pub(super) fn send_answer(
         previous_message: previous_message.map(str::parse).transpose()?,
     };
     if client.basis.conversation_scope() == ConversationScope::Any {
-        return Ok(submit_and_answer_sent(client, id, client_msg_id, command));
+        let sent = submit_for_sent(client, id, client_msg_id, command);
+        return Ok(RequestExecution::Concurrent(sent));
     }
     let client = client.clone();
     // Later requests must not overtake the answer while its question is read.
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        if let Err(error) = check_answer_keeps_address(&client, id, &answer).await {
-            return StartedRequest::with_answer(Err(error));
-        }
-        let trace = traces::current_trace_context();
-        let message =
-            PendingMessage::submit_message_command(&client, id, client_msg_id, command, trace);
-        StartedRequest::AnswerPending(Box::pin(message.wait_for_answer()))
-    })))
+    Ok(RequestExecution::ordered_start(async move {
+        check_answer_keeps_address(&client, id, &answer).await?;
+        Ok(submit_for_sent(&client, id, client_msg_id, command))
+    }))
 }
 
 /// The answer to an e-mail question becomes the conversation's address.
@@ -72,13 +67,7 @@ async fn load_question_kind(
     conversation: ConversationId,
     ask_seq: Seq,
 ) -> Result<v1::QuestionKind, ApiError> {
-    let query = EventPageQuery {
-        conversation,
-        principal: Some(client.principal().clone()),
-        exclusive_start: Seq::new(ask_seq.get().saturating_sub(1)),
-        limit: 1,
-        backwards: false,
-    };
+    let query = EventPageQuery::single_event(conversation, Some(client.principal()), ask_seq);
     let page = read_page_within_budget(&client.shared, &client.requester, query).await?;
     let entry = page.events.first().filter(|entry| entry.seq == ask_seq);
     let push = entry.map(history_event_to_push).transpose()?;
@@ -96,18 +85,8 @@ pub(super) fn run_macro(
     client.require_agent_or_supervisor()?;
     let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
     let command = Command::RunMacro { client_msg_id: client_msg_id.clone(), name: r.name.into() };
-    Ok(submit_and_answer_sent(client, r.conversation_id.parse()?, client_msg_id, command))
-}
-
-fn submit_and_answer_sent(
-    client: &ConnectedClient,
-    id: ConversationId,
-    client_msg_id: ClientMsgId,
-    command: Command,
-) -> RequestExecution {
-    let trace = traces::current_trace_context();
-    let message = PendingMessage::submit_message_command(client, id, client_msg_id, command, trace);
-    RequestExecution::Concurrent(Box::pin(message.wait_for_answer()))
+    let id = r.conversation_id.parse()?;
+    Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, command)))
 }
 
 pub(super) fn list_macros(
@@ -117,16 +96,12 @@ pub(super) fn list_macros(
     client.require_agent_or_supervisor()?;
     let (client, id): (_, ConversationId) = (client.clone(), r.conversation_id.parse()?);
     // In order, because the list may be large: only one is built at a time.
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(build_macro_list(&client, id).await)
-    })))
-}
-
-async fn build_macro_list(client: &ConnectedClient, id: ConversationId) -> super::RequestAnswer {
-    let summary = client.load_conversation_summary(id).await?;
-    let site = agent_lookup::load_own_site(client).await?;
-    let macros = site.rules.macros().map(|rule| macro_for_visitor(rule, &summary)).collect();
-    Ok(Some(Frame::MacroList(v1::MacroList { macros })))
+    Ok(RequestExecution::ordered(async move {
+        let summary = client.load_conversation_summary(id).await?;
+        let site = agent_lookup::load_own_site(&client).await?;
+        let macros = site.rules.macros().map(|rule| macro_for_visitor(rule, &summary)).collect();
+        Ok(Some(Frame::MacroList(v1::MacroList { macros })))
+    }))
 }
 
 fn macro_for_visitor(rule: &Rule, summary: &ConversationSummary) -> v1::Macro {

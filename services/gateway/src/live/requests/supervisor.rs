@@ -4,16 +4,15 @@
 //! of other agents.
 
 use super::common::ensure_following_and_return_state;
-use super::{PendingMessage, RequestAnswer, RequestExecution, StartedRequest, submit_command};
+use super::{RequestExecution, submit_for_done, submit_for_sent};
 use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId};
-use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::traces;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -38,23 +37,12 @@ pub(super) fn send_whisper(
     let id: ConversationId = r.conversation_id.parse()?;
     let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        if let Err(error) =
-            check_conversation_and_audit_action(&client, id, AuditAction::WHISPER, json!({})).await
-        {
-            return StartedRequest::with_answer(Err(error));
-        }
-        let command_msg_id = client_msg_id.clone();
-        let command = Command::Whisper { client_msg_id: command_msg_id, text: r.text.into() };
-        let message = PendingMessage::submit_message_command(
-            &client,
-            id,
-            client_msg_id,
-            command,
-            traces::current_trace_context(),
-        );
-        StartedRequest::AnswerPending(Box::pin(message.wait_for_answer()))
-    })))
+    Ok(RequestExecution::ordered_start(async move {
+        check_conversation_and_audit_action(&client, id, AuditAction::WHISPER, json!({})).await?;
+        let command =
+            Command::Whisper { client_msg_id: client_msg_id.clone(), text: r.text.into() };
+        Ok(submit_for_sent(&client, id, client_msg_id, command))
+    }))
 }
 
 /// Takes the conversation over from its agent and follows it from its beginning.
@@ -65,16 +53,12 @@ pub(super) fn take_over_conversation(
     client.require_supervisor()?;
     let id: ConversationId = id.parse()?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(take_over_and_follow(&client, id).await)
-    })))
-}
-
-async fn take_over_and_follow(client: &Arc<ConnectedClient>, id: ConversationId) -> RequestAnswer {
-    check_conversation_and_audit_action(client, id, AuditAction::TAKE_OVER, json!({})).await?;
-    let call = client.shared.deps.routing.take_over_conversation(client.principal(), id);
-    with_deadline(COMMAND_DEADLINE, "routing", call).await?;
-    ensure_following_and_return_state(client, id).await
+    Ok(RequestExecution::ordered(async move {
+        check_conversation_and_audit_action(&client, id, AuditAction::TAKE_OVER, json!({})).await?;
+        let call = client.shared.deps.routing.take_over_conversation(client.principal(), id);
+        with_deadline(COMMAND_DEADLINE, "routing", call).await?;
+        ensure_following_and_return_state(&client, id).await
+    }))
 }
 
 /// Returns the conversation to its previous position in the queue.
@@ -91,7 +75,7 @@ pub(super) fn force_release_conversation(
     }
     let command = Command::ForceRelease { agent };
     let details = json!({ "reason": r.reason });
-    Ok(submit_with_audit(client.clone(), id, AuditAction::FORCE_RELEASE, details, command))
+    Ok(submit_with_audit(client, id, AuditAction::FORCE_RELEASE, details, command))
 }
 
 /// Moves the conversation forward or back in its queue.
@@ -106,61 +90,38 @@ pub(super) fn set_conversation_priority(
     }
     let id: ConversationId = r.conversation_id.parse()?;
     let details = json!({ "extra_priority_minutes": r.extra_priority_minutes });
-    Ok(submit_with_audit(client.clone(), id, AuditAction::SET_PRIORITY, details, command))
+    Ok(submit_with_audit(client, id, AuditAction::SET_PRIORITY, details, command))
 }
 
 /// Like `submit_with_audit`, for actions that agents may take too. In their own
 /// conversations supervisors act as agents, so nothing is recorded.
 pub(super) fn submit_with_audit_unless_own(
-    client: Arc<ConnectedClient>,
-    id: ConversationId,
+    client: &Arc<ConnectedClient>,
+    id: &str,
     act: AuditAction,
-    details: Value,
     command: Command,
-) -> RequestExecution {
-    let recording_client = client.clone();
-    let recording =
-        async move { audit::record_action_unless_own(&recording_client, act, id, details).await };
-    submit_command_after_audit(client, id, command, recording)
+) -> Result<RequestExecution, ApiError> {
+    if client.require_supervisor().is_err() {
+        return super::submit_and_answer_done(client, id, command);
+    }
+    let (client, id) = (client.clone(), id.parse()?);
+    Ok(RequestExecution::ordered_start(async move {
+        audit::record_action_unless_own(&client, act, id, json!({})).await?;
+        Ok(submit_for_done(&client, id, command))
+    }))
 }
 
-/// Records the action and then submits its command. The answer is Done.
+/// Submits the command only after the action was recorded. The answer is Done.
 pub(super) fn submit_with_audit(
-    client: Arc<ConnectedClient>,
+    client: &Arc<ConnectedClient>,
     id: ConversationId,
     act: AuditAction,
     details: Value,
     command: Command,
 ) -> RequestExecution {
-    let recording_client = client.clone();
-    let recording = async move {
-        check_conversation_and_audit_action(&recording_client, id, act, details).await
-    };
-    submit_command_after_audit(client, id, command, recording)
-}
-
-/// Submits the command only after the action was recorded.
-fn submit_command_after_audit(
-    client: Arc<ConnectedClient>,
-    id: ConversationId,
-    command: Command,
-    recording: impl Future<Output = Result<(), ApiError>> + Send + 'static,
-) -> RequestExecution {
-    RequestExecution::Ordered(Box::pin(async move {
-        match recording.await {
-            Ok(()) => submit_and_answer_done_later(&client, id, command),
-            Err(error) => StartedRequest::with_answer(Err(error)),
-        }
-    }))
-}
-
-fn submit_and_answer_done_later(
-    client: &ConnectedClient,
-    id: ConversationId,
-    command: Command,
-) -> StartedRequest {
-    let call = submit_command(client, id, command);
-    StartedRequest::AnswerPending(Box::pin(async move {
-        call.await.map(|_| Some(Frame::Done(v1::Done {})))
-    }))
+    let client = client.clone();
+    RequestExecution::ordered_start(async move {
+        check_conversation_and_audit_action(&client, id, act, details).await?;
+        Ok(submit_for_done(&client, id, command))
+    })
 }

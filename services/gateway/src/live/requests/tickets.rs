@@ -1,6 +1,7 @@
 //! Parking, fields, and the lists of parked, waiting and due conversations.
 
-use super::{RequestAnswer, RequestExecution, StartedRequest, agent_lookup, supervisor};
+use super::supervisor::submit_with_audit_unless_own;
+use super::{RequestAnswer, RequestExecution, agent_lookup};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
@@ -16,7 +17,6 @@ use frontdesk_proto::convert::{
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::resolve_page_limit;
-use serde_json::json;
 use std::sync::Arc;
 
 const DEFAULT_LISTED_TICKETS: u32 = 50;
@@ -28,7 +28,7 @@ pub(super) fn park_conversation(
 ) -> Result<RequestExecution, ApiError> {
     client.require_agent_or_supervisor()?;
     let command = Command::Park(park_request_from_proto(r).map_err(invalid_argument)?);
-    submit_staff_command(client, &r.conversation_id, AuditAction::PARK, command)
+    submit_with_audit_unless_own(client, &r.conversation_id, AuditAction::PARK, command)
 }
 
 pub(super) fn wake_conversation(
@@ -36,7 +36,7 @@ pub(super) fn wake_conversation(
     id: &str,
 ) -> Result<RequestExecution, ApiError> {
     client.require_agent_or_supervisor()?;
-    submit_staff_command(client, id, AuditAction::WAKE, Command::Wake)
+    submit_with_audit_unless_own(client, id, AuditAction::WAKE, Command::Wake)
 }
 
 pub(super) fn set_fields(
@@ -46,25 +46,11 @@ pub(super) fn set_fields(
     client.require_agent_or_supervisor()?;
     let values = field_values_from_proto(r.values).map_err(invalid_argument)?;
     let command = Command::SetFields { values };
-    submit_staff_command(client, &r.conversation_id, AuditAction::SET_FIELDS, command)
+    submit_with_audit_unless_own(client, &r.conversation_id, AuditAction::SET_FIELDS, command)
 }
 
 fn invalid_argument(error: ConvertError) -> ApiError {
     ApiError::InvalidArgument(error.to_string())
-}
-
-/// The audit log records the action if a supervisor takes it in another agent's conversation.
-fn submit_staff_command(
-    client: &Arc<ConnectedClient>,
-    id: &str,
-    action: AuditAction,
-    command: Command,
-) -> Result<RequestExecution, ApiError> {
-    if client.require_supervisor().is_err() {
-        return super::submit_and_answer_done(client, id, command);
-    }
-    let (client, id) = (client.clone(), id.parse()?);
-    Ok(supervisor::submit_with_audit_unless_own(client, id, action, json!({}), command))
 }
 
 pub(super) fn list_tickets(
@@ -73,9 +59,7 @@ pub(super) fn list_tickets(
 ) -> Result<RequestExecution, ApiError> {
     let (client, agent) = (client.clone(), client.require_agent_or_supervisor()?);
     // In order, so that a connection reads only one list at a time.
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(read_ticket_list(&client, agent, &r).await)
-    })))
+    Ok(RequestExecution::ordered(async move { read_ticket_list(&client, agent, &r).await }))
 }
 
 async fn read_ticket_list(
@@ -111,8 +95,7 @@ async fn load_served_queues(
     agent: Option<AgentId>,
 ) -> Result<Vec<QueueId>, ApiError> {
     if let Some(agent) = agent {
-        let call = client.shared.deps.desk.find_agent_account(&client.principal().site, agent);
-        let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let account = client.shared.deps.find_account(&client.principal().site, agent).await?;
         let account = account.ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
         if !account.profile.queues.is_empty() {
             return Ok(account.profile.queues.clone());

@@ -1,13 +1,13 @@
 //! Transfers a conversation to another agent or queue.
 
-use super::{RequestExecution, StartedRequest, agent_lookup, submit_command};
+use super::{RequestExecution, agent_lookup, submit_for_done};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, TransferTarget};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::matching::skills::Skills;
 use frontdesk_core::presence::AgentView;
 use frontdesk_proto::convert::skills_from_proto;
-use frontdesk_proto::v1::{self, server_frame::Frame, transfer_conversation::Target};
+use frontdesk_proto::v1::{self, transfer_conversation::Target};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
@@ -39,17 +39,11 @@ pub(super) fn transfer_conversation(
     let id: ConversationId = r.conversation_id.parse()?;
     let requested_target = RequestedTransferTarget::from_proto(r.target)?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        let target = match resolve_transfer_target(&client, id, requested_target).await {
-            Ok(target) => target,
-            Err(error) => return StartedRequest::with_answer(Err(error)),
-        };
+    Ok(RequestExecution::ordered_start(async move {
+        let target = resolve_transfer_target(&client, id, requested_target).await?;
         let command = Command::Transfer { target, note: r.note.into(), warm: r.warm };
-        let call = submit_command(&client, id, command);
-        StartedRequest::AnswerPending(Box::pin(async move {
-            call.await.map(|_| Some(Frame::Done(v1::Done {})))
-        }))
-    })))
+        Ok(submit_for_done(&client, id, command))
+    }))
 }
 
 /// Checks the target. It must exist at this site. An agent, or at least one agent with the required

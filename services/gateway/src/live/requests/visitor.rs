@@ -2,8 +2,8 @@
 
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
-use super::{RequestAnswer, RequestExecution, StartedRequest, submit_command};
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use super::{RequestAnswer, RequestExecution, submit_for_done};
+use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
@@ -26,11 +26,9 @@ pub(super) fn start_conversation(
     let new_conversation = NewConversation::from_request(client, request)?;
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
     let client = client.clone();
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(
-            conversation_start::start_and_follow_conversation(&client, new_conversation).await,
-        )
-    })))
+    Ok(RequestExecution::ordered(async move {
+        conversation_start::start_and_follow_conversation(&client, new_conversation).await
+    }))
 }
 
 pub(super) fn rate_conversation(
@@ -42,20 +40,11 @@ pub(super) fn rate_conversation(
         .map_err(|_| ApiError::InvalidArgument("a score is 1 to 5".into()))?;
     let rate = Command::Rate { score, comment: request.comment.into() };
     let (client, id) = (client.clone(), request.conversation_id.parse()?);
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(submit_rating(&client, id, rate).await)
-    })))
-}
-
-/// A closed conversation takes a rating, and its comment reaches the staff.
-async fn submit_rating(
-    client: &ConnectedClient,
-    id: ConversationId,
-    rate: Command,
-) -> RequestAnswer {
-    check_visitor_not_blocked(&client.shared, client.principal()).await?;
-    submit_command(client, id, rate).await?;
-    Ok(Some(Frame::Done(v1::Done {})))
+    Ok(RequestExecution::ordered(async move {
+        // A closed conversation takes a rating, and its comment reaches the staff.
+        check_visitor_not_blocked(&client.shared, client.principal()).await?;
+        submit_for_done(&client, id, rate).await
+    }))
 }
 
 pub(super) fn provide_contact_details(
@@ -67,26 +56,17 @@ pub(super) fn provide_contact_details(
     let [email, phone, text] = [email, phone, text].map(|given| given.trim().into());
     let command = Command::ProvideContact(ContactDetails { email, phone, text });
     let (client, id) = (client.clone(), conversation_id.parse()?);
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(submit_contact_details(&client, id, command).await)
-    })))
-}
-
-/// Contact details reopen a closed conversation, so the limits for reopening apply to it.
-async fn submit_contact_details(
-    client: &ConnectedClient,
-    id: ConversationId,
-    command: Command,
-) -> RequestAnswer {
-    let visitor = Some(client.principal().clone());
-    let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
-    let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
-    if matches!(summary.phase, ConversationPhase::Closed { .. }) {
-        client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
-        return submit_reopening_command(client, id, command).await;
-    }
-    submit_command(client, id, command).await?;
-    Ok(Some(Frame::Done(v1::Done {})))
+    Ok(RequestExecution::ordered(async move {
+        // Contact details reopen a closed conversation, so the limits for reopening apply to it.
+        let visitor = Some(client.principal().clone());
+        let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
+        let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
+        if matches!(summary.phase, ConversationPhase::Closed { .. }) {
+            client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
+            return submit_reopening_command(&client, id, command).await;
+        }
+        submit_for_done(&client, id, command).await
+    }))
 }
 
 pub(super) fn reopen_conversation(
@@ -96,9 +76,9 @@ pub(super) fn reopen_conversation(
     client.require_visitor()?;
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
     let (client, id) = (client.clone(), id.parse()?);
-    Ok(RequestExecution::Ordered(Box::pin(async move {
-        StartedRequest::with_answer(submit_reopening_command(&client, id, Command::Reopen).await)
-    })))
+    Ok(RequestExecution::ordered(async move {
+        submit_reopening_command(&client, id, Command::Reopen).await
+    }))
 }
 
 async fn submit_reopening_command(
@@ -107,9 +87,7 @@ async fn submit_reopening_command(
     command: Command,
 ) -> RequestAnswer {
     if client.basis.is_ordinary() {
-        let call = client.shared.deps.desk.find_site_config(&client.principal().site);
-        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
-        let site = site.ok_or_else(|| ApiError::NotFound("site".into()))?;
+        let site = client.shared.deps.load_site(&client.principal().site).await?;
         check_anonymous_visitors_allowed(&site)?;
     }
     let origin = Origin::Client(client.principal().clone());

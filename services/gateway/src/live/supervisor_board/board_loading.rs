@@ -44,36 +44,19 @@ pub(super) async fn load_board(
 ) -> Result<v1::BoardPush, ApiError> {
     let deps = &shared.deps;
     let list_conversations = |filter| {
-        deps.sessions.list_conversation_summaries(
-            Some(site.clone()),
-            filter,
-            CONVERSATION_LIST_LIMIT,
-        )
+        let (sessions, site) = (&deps.sessions, Some(site.clone()));
+        let call = sessions.list_conversation_summaries(site, filter, CONVERSATION_LIST_LIMIT);
+        with_deadline(CALL_DEADLINE, "sessions", call)
     };
     let (config, queues, agents, waiting, assigned) = tokio::try_join!(
-        with_deadline(CALL_DEADLINE, "desk", deps.desk.find_site_config(site)),
+        deps.find_site(site),
         with_deadline(CALL_DEADLINE, "queueing", deps.queueing.list_site_queues(site)),
         with_deadline(CALL_DEADLINE, "presence", deps.presence.list_agents(Some(site))),
-        with_deadline(
-            CALL_DEADLINE,
-            "sessions",
-            list_conversations(ConversationFilter::InAnyQueue)
-        ),
-        with_deadline(
-            CALL_DEADLINE,
-            "sessions",
-            list_conversations(ConversationFilter::AllAssigned)
-        ),
+        list_conversations(ConversationFilter::InAnyQueue),
+        list_conversations(ConversationFilter::AllAssigned),
     )?;
     let config = config.ok_or_else(|| ApiError::NotFound("site".into()))?;
     let (loaded_at, day_counts) = (shared.now(), day_counts.borrow().clone());
-    Ok(board_content::build_board(BoardData {
-        loaded_at,
-        config,
-        queues,
-        agents,
-        waiting,
-        assigned,
-        day_counts,
-    }))
+    let data = BoardData { loaded_at, config, queues, agents, waiting, assigned, day_counts };
+    Ok(board_content::build_board(data))
 }

@@ -14,7 +14,7 @@ use board_loading::DayCountsSender;
 use board_updates::BoardUpdater;
 use frontdesk_core::ids::{ConnectionId, SiteId};
 use frontdesk_telemetry::tasks;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
 use tokio::sync::Notify;
@@ -64,7 +64,7 @@ impl BoardWatchers {
     /// Adds a watcher. Returns a value when it is the first one; the caller must then start the
     /// collecting task.
     fn add_watcher(&self, reader: &Arc<ReaderConnection>) -> Option<Arc<Notify>> {
-        let mut sites = self.lock_watched_sites();
+        let mut sites = self.sites.lock();
         let is_first = !sites.contains_key(&reader.principal.site);
         let watched = sites.entry(reader.principal.site.clone()).or_default();
         if watched.watchers.iter().all(|w| w.reader.connection_id != reader.connection_id) {
@@ -76,7 +76,7 @@ impl BoardWatchers {
 
     /// Removes a watcher. Does nothing when the reader does not watch.
     pub(crate) fn remove_watcher(&self, reader: &ReaderConnection) {
-        let mut sites = self.lock_watched_sites();
+        let mut sites = self.sites.lock();
         if let Some(watched) = sites.get_mut(&reader.principal.site) {
             watched.watchers.retain(|w| w.reader.connection_id != reader.connection_id);
             watched.watchers_changed.notify_one();
@@ -85,7 +85,7 @@ impl BoardWatchers {
 
     /// Whether anybody still watches. If not, the collecting task must end.
     fn has_watchers(&self, site: &SiteId) -> bool {
-        let mut sites = self.lock_watched_sites();
+        let mut sites = self.sites.lock();
         let watched = sites.get(site).is_some_and(|watched| !watched.watchers.is_empty());
         if !watched {
             sites.remove(site);
@@ -99,22 +99,17 @@ impl BoardWatchers {
         site: &SiteId,
         board_number: u64,
     ) -> Vec<Arc<ReaderConnection>> {
-        let sites = self.lock_watched_sites();
+        let sites = self.sites.lock();
         let watchers = sites.get(site).into_iter().flat_map(|watched| &watched.watchers);
         watchers.filter(|w| w.last_sent_board < board_number).map(|w| w.reader.clone()).collect()
     }
 
     /// Records that a watcher was sent this board.
     fn mark_board_sent(&self, site: &SiteId, connection_id: ConnectionId, board_number: u64) {
-        let mut sites = self.lock_watched_sites();
+        let mut sites = self.sites.lock();
         let mut watchers = sites.get_mut(site).into_iter().flat_map(|w| &mut w.watchers);
         if let Some(watcher) = watchers.find(|w| w.reader.connection_id == connection_id) {
             watcher.last_sent_board = watcher.last_sent_board.max(board_number);
         }
-    }
-
-    fn lock_watched_sites(&self) -> MutexGuard<'_, HashMap<SiteId, SiteWatchers>> {
-        // The map is always consistent, also after a panic.
-        self.sites.lock()
     }
 }

@@ -229,10 +229,7 @@ async fn only_supervisors_may_watch_board() {
     for client in [&mut visitor, &mut agent] {
         assert_eq!(client.refusal_of(watch(true)).await, ErrorCode::PermissionDenied);
     }
-    let start = Request::Start(v1::StartConversation::default());
-    let Frame::Conversation(started) = visitor.send_and_wait(start).await else {
-        panic!("not started")
-    };
+    let started_id = visitor.start_conversation().await;
     for json in [true, false] {
         let (mut supervisor, _) =
             TestClient::connect_and_sign_in(&fixture, json, fixture.supervisor_token(), vec![])
@@ -244,7 +241,7 @@ async fn only_supervisors_may_watch_board() {
                 break board;
             }
         };
-        assert_eq!(board.conversations[0].conversation_id, started.conversation_id);
+        assert_eq!(board.conversations[0].conversation_id, started_id);
         assert_eq!(board.agents.len(), 2);
         assert!(matches!(supervisor.send_and_wait(watch(false)).await, Frame::Done(_)));
     }

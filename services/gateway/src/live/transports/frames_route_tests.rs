@@ -56,10 +56,8 @@ fn hello(token: &str, cursors: &[(ConversationId, u32)]) -> Value {
 /// The visitor's token, and a waiting conversation with two events.
 fn start_chat(fixture: &GatewayFixture) -> (String, ConversationId) {
     let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
-    (
-        fixture.token_for(UserRole::Visitor, visitor.id),
-        fixture.sessions.start_conversation(&visitor),
-    )
+    let id = fixture.sessions.start_conversation(&visitor);
+    (fixture.token_for(UserRole::Visitor, visitor.id), id)
 }
 
 fn send(id: ConversationId, client_msg_id: &str, text: &str) -> Value {

@@ -1,7 +1,7 @@
 //! Tests of the gRPC transport with a tonic client.
 
 use crate::live::frames::codec::MAX_BATCH_BYTES;
-use crate::testing::{AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY};
+use crate::testing::{GatewayFixture, SITE_KEY, agent_sign_in_request, hello_request, with_token};
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::chat_service_client::ChatServiceClient;
 use frontdesk_proto::v1::client_frame::Request as Ask;
@@ -9,28 +9,18 @@ use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::transport::Channel;
-use tonic::{Code, Request, Streaming};
-
-async fn connect_channel(fixture: &GatewayFixture) -> Channel {
-    let uri = format!("http://{}", fixture.gateway.local_addr());
-    Channel::from_shared(uri).unwrap().connect().await.unwrap()
-}
+use tonic::{Code, Streaming};
 
 fn client_batch(requests: Vec<Ask>) -> v1::ClientBatch {
     let frame = |(i, r)| v1::ClientFrame { id: i as u32 + 1, request: Some(r) };
     v1::ClientBatch { frames: requests.into_iter().enumerate().map(frame).collect() }
 }
 
-fn hello_request(token: String) -> Ask {
-    Ask::Hello(v1::Hello { token, ..Default::default() })
-}
-
 async fn open_chat_stream(
     fixture: &GatewayFixture,
 ) -> (mpsc::Sender<v1::ClientBatch>, Streaming<v1::ServerBatch>) {
     let (out, requests) = mpsc::channel(4);
-    let mut client = ChatServiceClient::new(connect_channel(fixture).await);
+    let mut client = ChatServiceClient::new(fixture.connect_grpc().await);
     let stream = client.chat(ReceiverStream::new(requests)).await.unwrap().into_inner();
     (out, stream)
 }
@@ -46,7 +36,7 @@ async fn remaining_frames(stream: &mut Streaming<v1::ServerBatch>) -> Vec<Frame>
 #[tokio::test]
 async fn half_closed_client_receives_all_answers() {
     let fixture = GatewayFixture::start().await;
-    let mut auth = AuthServiceClient::new(connect_channel(&fixture).await);
+    let mut auth = AuthServiceClient::new(fixture.connect_grpc().await);
     let request = v1::IssueVisitorTokenRequest { site_key: SITE_KEY.into(), ..Default::default() };
     let token = auth.issue_visitor_token(request).await.unwrap().into_inner().token;
     let (out, mut stream) = open_chat_stream(&fixture).await;
@@ -76,42 +66,21 @@ async fn oversized_batch_closes_the_connection() {
 #[tokio::test]
 async fn only_supervisors_may_follow_any_conversation() {
     let fixture = GatewayFixture::start().await;
-    let (out, mut stream) = open_chat_stream(&fixture).await;
-    let start = Ask::Start(v1::StartConversation::default());
-    out.send(client_batch(vec![hello_request(fixture.new_visitor_token()), start])).await.unwrap();
-    let id = loop {
-        let batch = stream.message().await.unwrap().unwrap();
-        let state = batch.frames.into_iter().find_map(|f| match f.frame {
-            Some(Frame::Conversation(state)) => Some(state),
-            _ => None,
-        });
-        if let Some(state) = state {
-            break state.conversation_id;
-        }
-    };
-    let mut admin = ConversationServiceClient::new(connect_channel(&fixture).await);
-    let follow_request = |token: &str| {
-        let mut request = Request::new(v1::FollowConversationRequest {
-            conversation_id: id.clone(),
-            seq: 0,
-            event_at: None,
-        });
-        let value = format!("Bearer {token}").parse().unwrap();
-        request.metadata_mut().insert("authorization", value);
-        request
-    };
+    let mut visitor = fixture.connect(fixture.new_visitor_token()).await;
+    let id = visitor.start_conversation().await;
+    let mut admin = ConversationServiceClient::new(fixture.connect_grpc().await);
+    let request =
+        v1::FollowConversationRequest { conversation_id: id.clone(), seq: 0, event_at: None };
+    let follow_request = |token: &str| with_token(token, request.clone());
     let refused =
         admin.follow_conversation(follow_request(&fixture.agent_token())).await.unwrap_err();
     assert_eq!(refused.code(), Code::PermissionDenied);
     let refused = admin.follow_conversation(follow_request("garbage")).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unauthenticated);
-    let mut events = admin
-        .follow_conversation(follow_request(&fixture.supervisor_token()))
-        .await
-        .unwrap()
-        .into_inner();
+    let following = admin.follow_conversation(follow_request(&fixture.supervisor_token()));
+    let mut events = following.await.unwrap().into_inner();
     let close = Ask::Close(v1::CloseConversation { conversation_id: id.clone() });
-    out.send(client_batch(vec![close])).await.unwrap();
+    visitor.send_and_wait(close).await;
     for seq in 1..=3 {
         let push = events.message().await.unwrap().unwrap();
         assert_eq!((push.event.unwrap().seq, push.previous_seq), (seq, seq - 1));
@@ -121,13 +90,8 @@ async fn only_supervisors_may_follow_any_conversation() {
 #[tokio::test]
 async fn agent_signs_in_over_grpc() {
     let fixture = GatewayFixture::start().await;
-    let mut auth = AuthServiceClient::new(connect_channel(&fixture).await);
-    let mut request = v1::SignInRequest {
-        site: "demo".into(),
-        email: AGENT_EMAIL.into(),
-        password: PASSWORD.into(),
-        ..Default::default()
-    };
+    let mut auth = AuthServiceClient::new(fixture.connect_grpc().await);
+    let mut request = agent_sign_in_request();
     assert_eq!(auth.sign_in(request.clone()).await.unwrap().into_inner().site, "demo");
     request.password = "wrong".into();
     let refused = auth.sign_in(request).await.unwrap_err();

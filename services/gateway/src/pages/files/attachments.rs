@@ -1,6 +1,6 @@
 //! Uploads and downloads: `POST /v1/conversations/{id}/attachments`, `GET /v1/attachments/{id}`.
 
-use crate::admission::file_transfers::{DownloadPlace, open_attachment};
+use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_attachment};
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
@@ -19,7 +19,6 @@ use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::limits::Resource;
-use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
@@ -45,13 +44,7 @@ pub(crate) async fn serve_attachment_upload(
     let body = UploadBody::new(shared.clone(), requester, &headers, body);
     let upload = FileUpload { shared, uploader: principal, conversation, file_name: name };
     let record = upload.run_upload(body, place).await?;
-    let attachment = v1::Attachment {
-        id: record.id.to_string(),
-        name: record.file_name,
-        media_type: record.media_type,
-        size: record.size_bytes,
-    };
-    Ok(json_response(StatusCode::CREATED, &attachment))
+    Ok(json_response(StatusCode::CREATED, &attachment_to_proto(record)))
 }
 
 /// The file name in `X-File-Name` (percent-encoded UTF-8). Directories and disguising characters

@@ -81,8 +81,7 @@ impl FileUpload {
 
     /// The name decides which program opens a download, so the site restricts names.
     async fn check_file_extension(&self) -> Result<(), HttpError> {
-        let call = self.shared.deps.desk.find_site_config(&self.uploader.site);
-        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let site = self.shared.deps.find_site(&self.uploader.site).await?;
         let Some(site) = site.filter(|site| !site.privacy.accepts_file_name(&self.file_name))
         else {
             return Ok(());

@@ -9,7 +9,7 @@ use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1::{self, client_frame, server_frame::Frame};
-use frontdesk_rpc::{AttachmentState, CommandEnvelope, ConversationOwner as _};
+use frontdesk_rpc::AttachmentState;
 use futures::{StreamExt as _, stream};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -85,10 +85,7 @@ async fn one_visitor_cannot_take_all_upload_places() {
 
 #[tokio::test(start_paused = true)]
 async fn uploaded_bytes_are_limited_per_person() {
-    let fixture = GatewayFixture::start_with_settings(|settings| {
-        settings.limits.set_limit("person_upload_bytes_per_hour", 1_000_000).unwrap();
-    })
-    .await;
+    let fixture = GatewayFixture::start_with_limit("person_upload_bytes_per_hour", 1_000_000).await;
     let visitor = UploadingVisitor::start_chat(&fixture);
     assert_eq!(visitor.upload(6, 100_000).await, StatusCode::CREATED);
     assert_eq!(visitor.upload(6, 100_000).await, StatusCode::TOO_MANY_REQUESTS);
@@ -122,10 +119,8 @@ async fn upload_is_removed_when_its_chat_ends_meanwhile() {
     let visitor = UploadingVisitor::start_chat(&fixture);
     let closing = async {
         sleep(2 * SECOND).await;
-        let (conversation, origin) =
-            (visitor.conversation, Origin::Client(visitor.principal.clone()));
-        let envelope = CommandEnvelope { conversation, origin, command: Command::Close };
-        fixture.sessions.submit_command(envelope).await.unwrap();
+        let origin = Origin::Client(visitor.principal.clone());
+        fixture.sessions.apply_command(visitor.conversation, &origin, &Command::Close).unwrap();
     };
     assert_eq!(tokio::join!(visitor.upload(5, 1), closing).0, StatusCode::CONFLICT);
     assert_eq!(stored_files(&fixture), (vec![AttachmentState::Pending], 0));

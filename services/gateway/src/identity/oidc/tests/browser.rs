@@ -1,14 +1,11 @@
 //! A test browser that visits the gateway.
 
 use super::provider::{CLIENT_ID, CLIENT_SECRET, HostileProvider};
-use crate::admission::peer_address::PeerAddress;
 use crate::identity::oidc::OidcSettings;
-use crate::testing::GatewayFixture;
-use axum::body::Body;
-use axum::http::{HeaderMap, Method, Request, StatusCode};
+use crate::testing::{GatewayFixture, HttpAnswer, override_fields, send_request};
+use axum::http::{Method, StatusCode};
 use serde_json::{Value, json};
 use std::collections::HashMap;
-use tonic::codegen::Service as _;
 
 pub(super) const ORIGIN: &str = "http://127.0.0.1:8080";
 
@@ -17,12 +14,23 @@ pub(super) fn oidc_settings(issuer: &str, overrides: Value) -> OidcSettings {
         "issuer": issuer, "client_id": CLIENT_ID, "client_secret": CLIENT_SECRET,
         "public_address": ORIGIN, "grants": [{ "site": "demo" }],
     });
-    all.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
+    override_fields(&mut all, &overrides);
     serde_json::from_value(all).unwrap()
 }
 
 pub(super) async fn start_gateway(provider: &HostileProvider) -> GatewayFixture {
     start_gateway_with(provider, json!({})).await
+}
+
+pub(super) async fn start_provider_and_gateway() -> (HostileProvider, GatewayFixture) {
+    let provider = HostileProvider::start().await;
+    let fixture = start_gateway(&provider).await;
+    (provider, fixture)
+}
+
+/// Completes a whole sign-in in a new browser. Returns the result for the page.
+pub(super) async fn sign_in(fixture: &GatewayFixture, provider: &HostileProvider) -> String {
+    Browser::default().complete_sign_in(fixture, provider).await
 }
 
 pub(super) async fn start_gateway_with(
@@ -39,13 +47,7 @@ pub(super) struct Browser {
     pub(super) cookies: HashMap<String, String>,
 }
 
-pub(super) struct BrowserAnswer {
-    pub(super) status: StatusCode,
-    pub(super) headers: HeaderMap,
-    pub(super) body: Value,
-}
-
-impl BrowserAnswer {
+impl HttpAnswer {
     pub(super) fn location(&self) -> &str {
         assert_eq!(self.status, StatusCode::SEE_OTHER);
         self.headers["location"].to_str().unwrap()
@@ -65,18 +67,12 @@ impl Browser {
         method: Method,
         path: &str,
         headers: &[(&str, &str)],
-    ) -> BrowserAnswer {
+    ) -> HttpAnswer {
         let cookies: Vec<_> = self.cookies.iter().map(|(k, v)| format!("{k}={v}")).collect();
-        let mut request =
-            Request::builder().method(method).uri(path).extension(PeerAddress::default());
-        request = request.header("cookie", cookies.join("; "));
-        for (name, value) in headers {
-            request = request.header(*name, *value);
-        }
-        let request = request.body(Body::empty()).unwrap();
-        let router = &mut fixture.http_router();
-        let (parts, body) = router.call(request).await.unwrap().into_parts();
-        for line in parts.headers.get_all("set-cookie") {
+        let cookies = cookies.join("; ");
+        let headers = [&[("cookie", cookies.as_str())], headers].concat();
+        let answer = send_request(fixture, method, path, &headers, "").await;
+        for line in answer.headers.get_all("set-cookie") {
             let line = line.to_str().unwrap();
             assert!(line.contains("; HttpOnly") && line.contains("; SameSite="), "{line}");
             let (name, rest) = line.split_once('=').unwrap();
@@ -87,12 +83,10 @@ impl Browser {
                 self.cookies.insert(name.into(), value.into());
             }
         }
-        let body = axum::body::to_bytes(body, 1 << 20).await.unwrap();
-        let body = serde_json::from_slice(&body).unwrap_or_default();
-        BrowserAnswer { status: parts.status, headers: parts.headers, body }
+        answer
     }
 
-    pub(super) async fn send_get(&mut self, fixture: &GatewayFixture, path: &str) -> BrowserAnswer {
+    pub(super) async fn send_get(&mut self, fixture: &GatewayFixture, path: &str) -> HttpAnswer {
         self.send_request(fixture, Method::GET, path, &[]).await
     }
 
@@ -116,7 +110,7 @@ impl Browser {
         self.send_get(fixture, &back).await.sign_in_result().to_owned()
     }
 
-    pub(super) async fn fetch_token(&mut self, fixture: &GatewayFixture) -> BrowserAnswer {
+    pub(super) async fn fetch_token(&mut self, fixture: &GatewayFixture) -> HttpAnswer {
         self.send_request(fixture, Method::POST, "/auth/oidc/token", &[]).await
     }
 }

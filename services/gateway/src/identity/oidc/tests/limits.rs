@@ -1,28 +1,24 @@
 //! Tests of the limits on sign-in attempts per address.
 
-use super::browser::{Browser, start_gateway};
-use super::provider::HostileProvider;
-use crate::testing::{AGENT_EMAIL, Fault, PASSWORD};
+use super::browser::{Browser, sign_in, start_provider_and_gateway};
+use crate::admission::peer_address::PeerAddress;
+use crate::identity::auth::sign_in_with_password;
+use crate::testing::agent_sign_in_request;
 use axum::http::StatusCode;
-use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
 #[tokio::test]
 async fn refused_provider_sign_ins_throttle_the_address() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     // Requests without a started sign-in do not count, because any page can cause them.
     for _ in 0..200 {
         let answer =
             Browser::default().send_get(&fixture, "/auth/oidc/callback?code=x&state=y").await;
         assert_eq!(answer.sign_in_result(), "expired");
     }
-    fixture.calls.inject(
-        "sign_in_with_provider",
-        Fault::Refuse(frontdesk_rpc::ApiError::Forbidden("linked".into())),
-    );
+    fixture.refuse_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
     let mut tried = 0;
-    while Browser::default().complete_sign_in(&fixture, &provider).await == "not-allowed" {
+    while sign_in(&fixture, &provider).await == "not-allowed" {
         tried += 1;
         assert!(tried < 150, "the attempts are not limited");
     }
@@ -30,39 +26,23 @@ async fn refused_provider_sign_ins_throttle_the_address() {
     tokio::time::pause();
     assert!(tried > 100, "{tried}");
     fixture.calls.heal();
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "busy");
+    assert_eq!(sign_in(&fixture, &provider).await, "busy");
     let limited = Browser::default().fetch_token(&fixture).await;
     assert_eq!(limited.status, StatusCode::TOO_MANY_REQUESTS);
     assert!(limited.headers.contains_key("retry-after"));
     // Passwords are throttled too, because the address is the same.
-    let request = v1::SignInRequest {
-        site: "demo".into(),
-        email: AGENT_EMAIL.into(),
-        password: PASSWORD.into(),
-        ..Default::default()
-    };
-    let address = crate::admission::peer_address::PeerAddress::default().0;
+    let request = agent_sign_in_request();
+    let shared = &fixture.gateway.shared;
     let refused =
-        crate::identity::auth::sign_in_with_password(&fixture.gateway.shared, address, &request)
-            .await
-            .map_err(|refusal| refusal.error);
-    assert!(matches!(refused, Err(ApiError::RateLimited { .. })), "{refused:?}");
+        sign_in_with_password(shared, PeerAddress::default().0, &request).await.unwrap_err();
+    assert!(matches!(refused.error, ApiError::RateLimited { .. }), "{refused:?}");
     let other_address = [192, 0, 2, 9].into();
-    assert!(
-        crate::identity::auth::sign_in_with_password(
-            &fixture.gateway.shared,
-            other_address,
-            &request
-        )
-        .await
-        .is_ok()
-    );
+    assert!(sign_in_with_password(shared, other_address, &request).await.is_ok());
 }
 
 #[tokio::test]
 async fn started_sign_ins_are_limited_per_address() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     let begin = async || {
         let answer =
             Browser::default().send_get(&fixture, "/auth/oidc/start?page=supervisor").await;

@@ -5,9 +5,16 @@ mod browser;
 mod limits;
 mod provider;
 
-use crate::testing::{AGENT_EMAIL, Fault, GatewayFixture, PASSWORD, test_agent_id};
+use crate::identity::auth::{authenticate_bearer, sign_in_with_password};
+use crate::testing::{
+    AGENT_EMAIL, GatewayFixture, agent_sign_in_request, override_fields, test_agent_id,
+};
 use axum::http::{Method, StatusCode};
-use browser::{Browser, ORIGIN, callback_path, oidc_settings, start_gateway, start_gateway_with};
+use browser::{
+    Browser, ORIGIN, callback_path, oidc_settings, sign_in, start_gateway, start_gateway_with,
+    start_provider_and_gateway,
+};
+use frontdesk_rpc::ApiError;
 use provider::{CLIENT_ID, CLIENT_SECRET, EMAIL, HostileProvider, SigningMode, parse_query};
 use serde_json::{Value, json};
 
@@ -23,22 +30,18 @@ async fn sign_in_works_across_gateways() {
     assert_eq!(browser.cookies.len(), 1, "only the ticket is left");
     let token = browser.fetch_token(&one).await;
     assert_eq!(token.status, StatusCode::OK);
-    assert_eq!(token.body["subject"]["id"], test_agent_id().to_string());
+    assert_eq!(token.json()["subject"]["id"], test_agent_id().to_string());
     assert_eq!(token.headers["cache-control"], "no-store");
     assert!(browser.cookies.is_empty(), "the ticket was used");
-    let authenticated = crate::identity::auth::authenticate_bearer(
-        &two.gateway.shared,
-        Default::default(),
-        token.body["token"].as_str().unwrap(),
-    );
+    let bearer = token.json()["token"].as_str().unwrap().to_owned();
+    let authenticated = authenticate_bearer(&two.gateway.shared, Default::default(), &bearer);
     assert_eq!(authenticated.await.unwrap().principal.id, test_agent_id().as_uuid());
     assert_eq!(browser.fetch_token(&one).await.status, StatusCode::UNAUTHORIZED);
 }
 
 #[tokio::test]
 async fn foreign_or_completed_sign_in_is_refused() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     provider.behaviour().accepts_used_codes = true;
     let mut browser = Browser::default();
     let back = browser.sign_in_at_provider(&fixture, &provider).await;
@@ -57,11 +60,8 @@ async fn foreign_or_completed_sign_in_is_refused() {
     assert_eq!(copy.fetch_token(&fixture).await.status, StatusCode::UNAUTHORIZED);
     for odd in ["", "?state=a&state=b", "?code=x", "?error=access_denied"] {
         let path = format!("/auth/oidc/callback{odd}");
-        assert_eq!(
-            Browser::default().send_get(&fixture, &path).await.sign_in_result(),
-            "expired",
-            "{odd}"
-        );
+        let answer = Browser::default().send_get(&fixture, &path).await;
+        assert_eq!(answer.sign_in_result(), "expired", "{odd}");
     }
 }
 
@@ -84,8 +84,7 @@ async fn used_or_invented_code_is_refused() {
 
 #[tokio::test]
 async fn id_tokens_of_other_sign_ins_are_refused() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     let seconds = crate::testing::system_time().as_millis() / 1_000;
     let wrong_values = [
         json!({ "nonce": "another" }),
@@ -106,15 +105,8 @@ async fn id_tokens_of_other_sign_ins_are_refused() {
         json!({ "at_hash": "another" }),
     ];
     for wrong_value in wrong_values {
-        let overrides = wrong_value.clone();
-        provider.behaviour().claims = Box::new(move |claims| {
-            claims.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
-        });
-        assert_eq!(
-            Browser::default().complete_sign_in(&fixture, &provider).await,
-            "refused",
-            "{wrong_value}"
-        );
+        provider.override_claims(wrong_value.clone());
+        assert_eq!(sign_in(&fixture, &provider).await, "refused", "{wrong_value}");
     }
     let good = [
         json!({ "aud": [CLIENT_ID, "another"], "azp": CLIENT_ID }),
@@ -123,11 +115,8 @@ async fn id_tokens_of_other_sign_ins_are_refused() {
         json!({ "at_hash": expected_access_token_hash() }),
     ];
     for overrides in good {
-        let shown = overrides.to_string();
-        provider.behaviour().claims = Box::new(move |claims| {
-            claims.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
-        });
-        assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok", "{shown}");
+        provider.override_claims(overrides.clone());
+        assert_eq!(sign_in(&fixture, &provider).await, "ok", "{overrides}");
     }
 }
 
@@ -139,34 +128,28 @@ fn expected_access_token_hash() -> String {
 
 #[tokio::test]
 async fn forged_signatures_are_refused() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     for signing in [SigningMode::Unsigned, SigningMode::SharedSecret, SigningMode::OtherKey] {
         provider.behaviour().signing = signing;
-        assert_eq!(
-            Browser::default().complete_sign_in(&fixture, &provider).await,
-            "refused",
-            "{signing:?}"
-        );
+        assert_eq!(sign_in(&fixture, &provider).await, "refused", "{signing:?}");
     }
     provider.behaviour().signing = SigningMode::Valid;
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
+    assert_eq!(sign_in(&fixture, &provider).await, "ok");
 }
 
 #[tokio::test]
 async fn unknown_keys_are_fetched_at_a_limited_rate() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
+    let (provider, fixture) = start_provider_and_gateway().await;
+    assert_eq!(sign_in(&fixture, &provider).await, "ok");
+    assert_eq!(sign_in(&fixture, &provider).await, "ok");
     assert_eq!(provider.behaviour().key_fetches, 1);
     provider.rotate_key("second");
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
+    assert_eq!(sign_in(&fixture, &provider).await, "ok");
     assert_eq!(provider.behaviour().key_fetches, 2);
     // Each token names a new key, but the number of requests stays limited.
     for n in 0..10 {
         provider.rotate_key(&format!("made up {n}"));
-        Browser::default().complete_sign_in(&fixture, &provider).await;
+        sign_in(&fixture, &provider).await;
     }
     assert!(provider.behaviour().key_fetches <= 5, "{}", provider.behaviour().key_fetches);
 }
@@ -182,13 +165,11 @@ async fn unverified_or_unknown_person_is_refused() {
         (json!({ "email": "stranger@example.com" }), "no-account"),
         (json!({}), "ok"),
     ] {
-        provider.behaviour().claims = Box::new(move |claims| {
-            claims.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
-        });
-        assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, result);
+        provider.override_claims(overrides);
+        assert_eq!(sign_in(&fixture, &provider).await, result);
     }
     fixture.desk.change_accounts(|account| account.disabled = true);
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "disabled");
+    assert_eq!(sign_in(&fixture, &provider).await, "disabled");
     // An account that is disabled just before the page asks gets no token either.
     fixture.desk.change_accounts(|account| account.disabled = false);
     let mut browser = Browser::default();
@@ -199,50 +180,42 @@ async fn unverified_or_unknown_person_is_refused() {
 
 #[tokio::test]
 async fn identity_reaches_desk_and_foreign_account_is_refused() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
+    let (provider, fixture) = start_provider_and_gateway().await;
+    assert_eq!(sign_in(&fixture, &provider).await, "ok");
     let identity = fixture.desk.provider_sign_ins.lock().remove(0).identity;
     assert_eq!((identity.issuer, &*identity.subject), (provider.issuer.clone(), "ana"));
     for odd in [json!("x".repeat(256)), json!("a\u{0}b")] {
         provider.behaviour().claims = Box::new(move |claims| claims["sub"] = odd.clone());
-        assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "refused");
+        assert_eq!(sign_in(&fixture, &provider).await, "refused");
     }
     provider.behaviour().claims = Box::new(|_| {});
-    fixture.calls.inject(
-        "sign_in_with_provider",
-        Fault::Refuse(frontdesk_rpc::ApiError::Forbidden("linked".into())),
-    );
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "not-allowed");
+    fixture.refuse_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
+    assert_eq!(sign_in(&fixture, &provider).await, "not-allowed");
 }
 
 #[tokio::test]
 async fn missing_claims_are_read_from_userinfo() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     provider.behaviour().claims = Box::new(|claims| {
         claims.as_object_mut().unwrap().retain(|name, _| !name.starts_with("email"));
     });
     let mut userinfo = json!({ "sub": "ana", "email": EMAIL, "email_verified": true });
     provider.behaviour().userinfo = userinfo.clone();
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "ok");
+    assert_eq!(sign_in(&fixture, &provider).await, "ok");
     userinfo["sub"] = json!("somebody else");
     provider.behaviour().userinfo = userinfo;
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "refused");
+    assert_eq!(sign_in(&fixture, &provider).await, "refused");
     provider.behaviour().userinfo = json!({ "sub": "ana", "email": EMAIL });
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "unverified");
+    assert_eq!(sign_in(&fixture, &provider).await, "unverified");
 }
 
 #[tokio::test]
 async fn failing_provider_is_reported_as_unavailable() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     provider.behaviour().error_status = Some(StatusCode::BAD_GATEWAY);
     let start = Browser::default().send_get(&fixture, "/auth/oidc/start?page=supervisor").await;
     assert_eq!(start.location(), "http://127.0.0.1:8080/supervisor/#sign-in=unavailable");
-    let (provider, fixture) = (HostileProvider::start().await, fixture);
-    drop(fixture);
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     let mut browser = Browser::default();
     let back = browser.sign_in_at_provider(&fixture, &provider).await;
     provider.behaviour().oversized_answer_bytes = 300 * 1024;
@@ -265,25 +238,18 @@ async fn untrusted_discovery_is_refused() {
         json!({ "authorization_endpoint": "javascript:alert(1)" }),
         json!({ "code_challenge_methods_supported": ["plain"] }),
     ] {
-        let provider = HostileProvider::start().await;
-        let fixture = start_gateway(&provider).await;
+        let (provider, fixture) = start_provider_and_gateway().await;
         let overrides = wrong_value.clone();
-        provider.behaviour().discovery = Box::new(move |document| {
-            document.as_object_mut().unwrap().extend(overrides.as_object().unwrap().clone());
-        });
+        provider.behaviour().discovery =
+            Box::new(move |document| override_fields(document, &overrides));
         let start = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
-        assert_eq!(
-            start.location(),
-            "http://127.0.0.1:8080/console/#sign-in=refused",
-            "{wrong_value}"
-        );
+        assert_eq!(start.location(), format!("{ORIGIN}/console/#sign-in=refused"), "{wrong_value}");
     }
 }
 
 #[tokio::test]
 async fn foreign_issuer_and_denial_give_different_results() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     for (name, value, result) in [
         ("iss", "https://another.example", "refused"),
         ("error", "access_denied", "denied"),
@@ -293,23 +259,19 @@ async fn foreign_issuer_and_denial_give_different_results() {
         let mut browser = Browser::default();
         let back = browser.sign_in_at_provider(&fixture, &provider).await;
         let back = format!("{back}&{name}={}", super::percent_encode(value));
-        assert_eq!(
-            browser.send_get(&fixture, &back).await.sign_in_result(),
-            result,
-            "{name}={value}"
-        );
+        let answer = browser.send_get(&fixture, &back).await;
+        assert_eq!(answer.sign_in_result(), result, "{name}={value}");
     }
     provider.behaviour().discovery = Box::new(|document| {
         document["authorization_response_iss_parameter_supported"] = json!(true);
     });
     let fixture = start_gateway(&provider).await;
-    assert_eq!(Browser::default().complete_sign_in(&fixture, &provider).await, "refused");
+    assert_eq!(sign_in(&fixture, &provider).await, "refused");
 }
 
 #[tokio::test]
 async fn requests_cannot_choose_redirects_or_steal_tokens() {
-    let provider = HostileProvider::start().await;
-    let fixture = start_gateway(&provider).await;
+    let (provider, fixture) = start_provider_and_gateway().await;
     let mut browser = Browser::default();
     for odd in ["page=https://evil.example", "page=//evil.example", "site=%2F%2Fevil"] {
         let answer = browser.send_get(&fixture, &format!("/auth/oidc/start?{odd}")).await;
@@ -334,7 +296,7 @@ async fn requests_cannot_choose_redirects_or_steal_tokens() {
 #[tokio::test]
 async fn sign_in_methods_follow_the_settings() {
     let plain = GatewayFixture::start().await;
-    let methods = Browser::default().send_get(&plain, "/auth/methods").await.body;
+    let methods = Browser::default().send_get(&plain, "/auth/methods").await.json();
     assert_eq!(methods, json!({ "password": true, "oidc": null }));
     for path in ["/auth/oidc/start", "/auth/oidc/callback"] {
         assert_eq!(Browser::default().send_get(&plain, path).await.status, StatusCode::NOT_FOUND);
@@ -343,18 +305,11 @@ async fn sign_in_methods_follow_the_settings() {
     let available_methods = async |password_emails: Value| {
         let overrides = json!({ "label": "Acme", "password_sign_in_emails": password_emails });
         let fixture = start_gateway_with(&provider, overrides).await;
-        let methods = Browser::default().send_get(&fixture, "/auth/methods").await.body;
+        let methods = Browser::default().send_get(&fixture, "/auth/methods").await.json();
         assert_eq!(methods["oidc"]["start"], "http://127.0.0.1:8080/auth/oidc/start");
-        let request = frontdesk_proto::v1::SignInRequest {
-            site: "demo".into(),
-            email: AGENT_EMAIL.into(),
-            password: PASSWORD.into(),
-            ..Default::default()
-        };
+        let request = agent_sign_in_request();
         let shared = &fixture.gateway.shared;
-        let signed_in =
-            crate::identity::auth::sign_in_with_password(shared, [127, 0, 0, 1].into(), &request)
-                .await;
+        let signed_in = sign_in_with_password(shared, [127, 0, 0, 1].into(), &request).await;
         (methods["password"].as_bool().unwrap(), signed_in.is_ok())
     };
     assert_eq!(available_methods(json!(null)).await, (true, true));

@@ -1,5 +1,6 @@
 //! A test provider that can be told to misbehave.
 
+use crate::testing::override_fields;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -123,6 +124,10 @@ impl HostileProvider {
 
     pub(super) fn behaviour(&self) -> MutexGuard<'_, ProviderBehaviour> {
         self.behaviour.lock().unwrap()
+    }
+
+    pub(super) fn override_claims(&self, overrides: Value) {
+        self.behaviour().claims = Box::new(move |claims| override_fields(claims, &overrides));
     }
 
     pub(super) fn rotate_key(&self, kid: &str) {

@@ -5,7 +5,7 @@ use crate::live::frames::codec::SharedPushEncoder;
 use crate::live::frames::outbox::{FollowSignal, FrameDurability, PushOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentProfile;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -57,7 +57,7 @@ impl AgentConnections {
                 needs_registration: false,
                 is_poll,
             };
-            self.lock_agent_connections().entry(key).or_default().push(connected);
+            self.connections_by_agent.lock().entry(key).or_default().push(connected);
         }
     }
 
@@ -69,7 +69,7 @@ impl AgentConnections {
         needs_registration: bool,
     ) -> bool {
         let Some(agent) = reader.principal.agent_id() else { return false };
-        let mut connections_by_agent = self.lock_agent_connections();
+        let mut connections_by_agent = self.connections_by_agent.lock();
         let connections = connections_by_agent.get_mut(&(reader.principal.site.clone(), agent));
         let mut connections = connections.into_iter().flatten();
         let found = connections.find(|c| c.reader.connection_id == reader.connection_id);
@@ -81,7 +81,13 @@ impl AgentConnections {
 
     /// The connections that presence must know.
     pub(crate) fn list_agent_connections(&self) -> Vec<AgentConnection> {
-        self.lock_agent_connections().values().flatten().filter(|c| !c.is_poll).cloned().collect()
+        self.connections_by_agent
+            .lock()
+            .values()
+            .flatten()
+            .filter(|c| !c.is_poll)
+            .cloned()
+            .collect()
     }
 
     pub(crate) fn remove_agent_connection(&self, reader: &ReaderConnection) {
@@ -89,7 +95,7 @@ impl AgentConnections {
             return;
         };
         let key = (reader.principal.site.clone(), agent);
-        let mut connections_by_agent = self.lock_agent_connections();
+        let mut connections_by_agent = self.connections_by_agent.lock();
         if let Some(readers) = connections_by_agent.get_mut(&key) {
             readers.retain(|c| c.reader.connection_id != reader.connection_id);
             if readers.is_empty() {
@@ -108,7 +114,7 @@ impl AgentConnections {
         assigned_conversation: Option<ConversationId>,
     ) -> DeliveryResult {
         let mut result = DeliveryResult::default();
-        let connections_by_agent = self.lock_agent_connections();
+        let connections_by_agent = self.connections_by_agent.lock();
         let Some(readers) = connections_by_agent.get(&(site.clone(), agent)) else {
             return result;
         };
@@ -134,16 +140,10 @@ impl AgentConnections {
 
     /// The agents that are connected to this gateway.
     pub(crate) fn connected_agents(&self) -> Vec<SiteAgentKey> {
-        self.lock_agent_connections().keys().cloned().collect()
+        self.connections_by_agent.lock().keys().cloned().collect()
     }
 
     pub(crate) fn is_agent_connected(&self, site: &SiteId, agent: AgentId) -> bool {
-        self.lock_agent_connections().contains_key(&(site.clone(), agent))
-    }
-
-    fn lock_agent_connections(
-        &self,
-    ) -> MutexGuard<'_, HashMap<SiteAgentKey, Vec<AgentConnection>>> {
-        self.connections_by_agent.lock()
+        self.connections_by_agent.lock().contains_key(&(site.clone(), agent))
     }
 }

@@ -62,7 +62,8 @@ impl ReaderRegistry {
                 };
                 if !keeps_following {
                     s.reader
-                        .lock_followed_conversations()
+                        .followed_conversations
+                        .lock()
                         .retain(|f| *f != live_event.conversation);
                 }
                 keeps_following

@@ -57,10 +57,6 @@ impl ReaderConnection {
             UserRole::Agent | UserRole::Supervisor => Audience::Internal,
         }
     }
-
-    fn lock_followed_conversations(&self) -> MutexGuard<'_, Vec<ConversationId>> {
-        self.followed_conversations.lock()
-    }
 }
 
 struct FollowingReader {
@@ -88,6 +84,7 @@ impl FollowedConversation {
 pub(crate) struct FollowLimitReached;
 
 /// The followers of each conversation.
+#[derive(Default)]
 pub(crate) struct ReaderRegistry {
     conversation_maps:
         [Mutex<HashMap<ConversationId, FollowedConversation>>; CONVERSATION_MAP_LOCKS],
@@ -95,13 +92,6 @@ pub(crate) struct ReaderRegistry {
 }
 
 impl ReaderRegistry {
-    pub(crate) fn new() -> Self {
-        Self {
-            conversation_maps: Default::default(),
-            agent_connections: AgentConnections::default(),
-        }
-    }
-
     /// Adds the reader to the followers of a conversation. It receives events after
     /// `start_delivery_after_attach` is called. Returns the lock to hold while attaching. Does
     /// nothing when the reader follows already.
@@ -118,7 +108,7 @@ impl ReaderRegistry {
         if let Some(topic) = conversations.get(&id).filter(|t| is_following(t)) {
             return Ok(topic.attach_lock.clone());
         }
-        let mut followed_conversations = reader.lock_followed_conversations();
+        let mut followed_conversations = reader.followed_conversations.lock();
         if followed_conversations.len() >= MAX_FOLLOWED_CONVERSATIONS {
             return Err(FollowLimitReached);
         }
@@ -226,7 +216,7 @@ impl ReaderRegistry {
     /// Removes a follower. Returns `true` when it was the last one, or the last connection of the
     /// visitor. The owner must then be notified.
     pub(crate) fn remove_follower(&self, id: ConversationId, reader: &ReaderConnection) -> bool {
-        reader.lock_followed_conversations().retain(|f| *f != id);
+        reader.followed_conversations.lock().retain(|f| *f != id);
         let mut conversations = self.lock_conversation_map(id);
         let Some(topic) = conversations.get_mut(&id) else {
             return false;
@@ -238,7 +228,7 @@ impl ReaderRegistry {
     /// Removes a connection that has ended. Returns the conversations whose owners must be
     /// notified.
     pub(crate) fn remove_reader(&self, reader: &ReaderConnection) -> Vec<ConversationId> {
-        let followed = std::mem::take(&mut *reader.lock_followed_conversations());
+        let followed = std::mem::take(&mut *reader.followed_conversations.lock());
         followed.into_iter().filter(|id| self.remove_follower(*id, reader)).collect()
     }
 

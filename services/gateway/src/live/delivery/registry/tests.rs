@@ -1,7 +1,7 @@
 //! Tests of who receives which events.
 
 use super::*;
-use crate::live::frames::codec::{self, WireFormat};
+use crate::live::frames::codec;
 use bytes::Bytes;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
@@ -9,22 +9,11 @@ use frontdesk_proto::convert::ReadAccessChange;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::EventPageEntry;
 use prost::Message as _;
+use std::ops::RangeInclusive;
 use uuid::Uuid;
 
 fn new_reader(role: UserRole, id: u128) -> Arc<ReaderConnection> {
-    let principal = Principal {
-        site: "demo".parse().unwrap(),
-        role,
-        id: Uuid::from_u128(id),
-        name: "".into(),
-        is_bot: false,
-    };
-    let connection = ConnectionId::from_uuid(Uuid::now_v7());
-    Arc::new(ReaderConnection::new(
-        connection,
-        principal,
-        Arc::new(Outbox::new(WireFormat::Protobuf)),
-    ))
+    crate::testing::new_reader(role, Uuid::from_u128(id))
 }
 
 fn conversation_id() -> ConversationId {
@@ -55,20 +44,6 @@ fn publish_event(
     seq: u32,
     previous_public_seq: u32,
     internal: bool,
-    assigned_agent: Option<u128>,
-) {
-    let rights = assigned_agent.map(|agent| ReadAccessChange::Assigned {
-        agent: agent_id(agent),
-        remaining_readers: vec![],
-    });
-    publish_event_with_rights(registry, seq, previous_public_seq, internal, rights);
-}
-
-fn publish_event_with_rights(
-    registry: &ReaderRegistry,
-    seq: u32,
-    previous_public_seq: u32,
-    internal: bool,
     rights: Option<ReadAccessChange>,
 ) {
     registry.deliver_event(&LiveEvent {
@@ -80,6 +55,24 @@ fn publish_event_with_rights(
         access_change: rights,
         trace: None,
     });
+}
+
+/// Delivers these events as the page that the reader must ask for. Returns its next step.
+fn read_history(
+    registry: &ReaderRegistry,
+    reader: &Arc<ReaderConnection>,
+    seqs: RangeInclusive<u32>,
+) -> Option<HistoryReadStep> {
+    let step = registry.next_history_step(conversation_id(), reader);
+    let Some(HistoryReadStep::ReadPage { after, read_number }) = step else { panic!("{step:?}") };
+    assert_eq!(after, Seq::new(seqs.start() - 1));
+    let event = |n| EventPageEntry {
+        seq: Seq::new(n),
+        previous_seq: Seq::new(n - 1),
+        encoded_event: encoded_event(n),
+    };
+    let page = EventPage { events: seqs.map(event).collect(), has_more: false };
+    registry.deliver_history_page(conversation_id(), reader, read_number, &page)
 }
 
 fn take_received_seqs(reader: &ReaderConnection) -> Vec<u32> {
@@ -99,7 +92,7 @@ fn take_received_seqs(reader: &ReaderConnection) -> Vec<u32> {
 
 #[test]
 fn visitor_never_receives_internal_events() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let (visitor, agent) = (new_reader(UserRole::Visitor, 1), new_reader(UserRole::Agent, 2));
     follow_live_after(&registry, &visitor, 2);
     follow_live_after(&registry, &agent, 2);
@@ -119,7 +112,7 @@ fn visitor_never_receives_internal_events() {
 
 #[test]
 fn reader_gets_no_hints_before_the_owner_allows_it() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let stranger = new_reader(UserRole::Visitor, 1);
     registry.add_follower(conversation_id(), &stranger, Seq::ZERO).unwrap();
     let typing = codec::build_push_frame(Frame::Typing(v1::TypingPush::default())).encode_to_vec();
@@ -128,34 +121,21 @@ fn reader_gets_no_hints_before_the_owner_allows_it() {
 
 #[test]
 fn missed_event_is_read_from_history() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let visitor = new_reader(UserRole::Visitor, 1);
     follow_live_after(&registry, &visitor, 2);
     publish_event(&registry, 4, 3, false, None);
     assert_eq!(visitor.outbox.take_signals(), [FollowSignal::CatchUp(conversation_id())]);
     assert!(take_received_seqs(&visitor).is_empty());
 
-    let Some(HistoryReadStep::ReadPage { after, read_number: generation }) =
-        registry.next_history_step(conversation_id(), &visitor)
-    else {
-        panic!("the reader must read history")
-    };
-    assert_eq!(after, Seq::new(2));
-    let event = |n| EventPageEntry {
-        seq: Seq::new(n),
-        previous_seq: Seq::new(n - 1),
-        encoded_event: encoded_event(n),
-    };
-    let page = EventPage { events: vec![event(3), event(4)], has_more: false };
-    let next = registry.deliver_history_page(conversation_id(), &visitor, generation, &page);
-    assert_eq!(next, Some(HistoryReadStep::UpToDate));
+    assert_eq!(read_history(&registry, &visitor, 3..=4), Some(HistoryReadStep::UpToDate));
     publish_event(&registry, 5, 4, false, None);
     assert_eq!(take_received_seqs(&visitor), [3, 4, 5]);
 }
 
 #[test]
 fn slow_reader_falls_behind_with_bounded_outbox() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let slow = new_reader(UserRole::Supervisor, 1);
     follow_live_after(&registry, &slow, 0);
     let mut seq = 0;
@@ -173,7 +153,7 @@ fn slow_reader_falls_behind_with_bounded_outbox() {
 
 #[test]
 fn replaced_agent_stops_following() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let (old_agent, new_agent) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 2));
     let (supervisor, visitor) =
         (new_reader(UserRole::Supervisor, 3), new_reader(UserRole::Visitor, 4));
@@ -181,44 +161,40 @@ fn replaced_agent_stops_following() {
         follow_live_after(&registry, r, 4);
     }
     publish_event(&registry, 5, 4, false, None);
-    publish_event(&registry, 6, 5, false, Some(2));
+    let assigned = ReadAccessChange::Assigned { agent: agent_id(2), remaining_readers: vec![] };
+    publish_event(&registry, 6, 5, false, Some(assigned));
     publish_event(&registry, 7, 6, false, None);
     assert_eq!(take_received_seqs(&old_agent), [5]);
     for r in [&new_agent, &supervisor, &visitor] {
         assert_eq!(take_received_seqs(r), [5, 6, 7]);
     }
     assert!(!registry.is_following(conversation_id(), &old_agent));
-    assert!(old_agent.lock_followed_conversations().is_empty());
+    assert!(old_agent.followed_conversations.lock().is_empty());
 }
 
 #[test]
 fn guests_keep_following_after_reassignment() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let (old_agent, guest) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 2));
     for r in [&old_agent, &guest] {
         follow_live_after(&registry, r, 4);
     }
     let rights =
         ReadAccessChange::Assigned { agent: agent_id(3), remaining_readers: vec![agent_id(2)] };
-    publish_event_with_rights(&registry, 5, 4, false, Some(rights));
+    publish_event(&registry, 5, 4, false, Some(rights));
     publish_event(&registry, 6, 5, false, None);
     assert_eq!((take_received_seqs(&old_agent), take_received_seqs(&guest)), (vec![], vec![5, 6]));
 }
 
 #[test]
 fn dismissed_guest_receives_dismissal_but_no_later_events() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
+    let dismissal = || Some(ReadAccessChange::GuestDismissed(agent_id(1)));
     let (dismissed, remaining) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 2));
     for r in [&dismissed, &remaining] {
         follow_live_after(&registry, r, 4);
     }
-    publish_event_with_rights(
-        &registry,
-        5,
-        4,
-        false,
-        Some(ReadAccessChange::GuestDismissed(agent_id(1))),
-    );
+    publish_event(&registry, 5, 4, false, dismissal());
     publish_event(&registry, 6, 5, false, None);
     assert_eq!(
         (take_received_seqs(&dismissed), take_received_seqs(&remaining)),
@@ -228,34 +204,14 @@ fn dismissed_guest_receives_dismissal_but_no_later_events() {
     // A reader who is behind still receives the events up to that point.
     let behind = new_reader(UserRole::Agent, 1);
     follow_live_after(&registry, &behind, 4);
-    publish_event_with_rights(
-        &registry,
-        8,
-        7,
-        false,
-        Some(ReadAccessChange::GuestDismissed(agent_id(1))),
-    );
-    let Some(HistoryReadStep::ReadPage { read_number: generation, .. }) =
-        registry.next_history_step(conversation_id(), &behind)
-    else {
-        panic!("the reader must read history")
-    };
-    let event = |n| EventPageEntry {
-        seq: Seq::new(n),
-        previous_seq: Seq::new(n - 1),
-        encoded_event: encoded_event(n),
-    };
-    let page = EventPage { events: (5..=10).map(event).collect(), has_more: false };
-    assert_eq!(
-        registry.deliver_history_page(conversation_id(), &behind, generation, &page),
-        Some(HistoryReadStep::AccessEnded)
-    );
+    publish_event(&registry, 8, 7, false, dismissal());
+    assert_eq!(read_history(&registry, &behind, 5..=10), Some(HistoryReadStep::AccessEnded));
     assert_eq!(take_received_seqs(&behind), [5, 6, 7, 8]);
 }
 
 #[test]
 fn last_visitor_connection_requires_detach() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let (agent, phone, laptop) = (
         new_reader(UserRole::Agent, 2),
         new_reader(UserRole::Visitor, 1),
@@ -280,7 +236,7 @@ fn last_visitor_connection_requires_detach() {
 
 #[test]
 fn last_follower_requires_detach() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let (a, b) = (new_reader(UserRole::Supervisor, 1), new_reader(UserRole::Agent, 2));
     follow_live_after(&registry, &a, 0);
     follow_live_after(&registry, &b, 0);
@@ -295,7 +251,7 @@ fn last_follower_requires_detach() {
 
 #[test]
 fn followed_conversations_per_connection_are_limited() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let reader = new_reader(UserRole::Supervisor, 1);
     for n in 1..=MAX_FOLLOWED_CONVERSATIONS as u128 {
         let id = ConversationId::from_uuid(Uuid::from_u128(n));
@@ -307,7 +263,7 @@ fn followed_conversations_per_connection_are_limited() {
 
 #[test]
 fn notices_reach_all_connections_of_one_agent() {
-    let registry = ReaderRegistry::new();
+    let registry = ReaderRegistry::default();
     let (phone, laptop) = (new_reader(UserRole::Agent, 1), new_reader(UserRole::Agent, 1));
     let other = new_reader(UserRole::Agent, 2);
     let profile = AgentProfile { name: "Ana".into(), capacity: 1, ..AgentProfile::default() };
@@ -315,24 +271,15 @@ fn notices_reach_all_connections_of_one_agent() {
         registry.agent_connections.add_agent_connection(r, &profile);
     }
     let frame = codec::build_push_frame(Frame::Offer(v1::OfferPush::default())).encode_to_vec();
-    let agent = AgentId::from_uuid(Uuid::from_u128(1));
-    let result = registry.agent_connections.notify_local_agent_connections(
-        &phone.principal.site,
-        agent,
-        &frame,
-        Some(conversation_id()),
-    );
-    assert_eq!(result.queued_count, 2);
+    let other_site = "other".parse().unwrap();
+    let (agents, agent) = (&registry.agent_connections, agent_id(1));
+    let notify =
+        |site, assigned| agents.notify_local_agent_connections(site, agent, &frame, assigned);
+    assert_eq!(notify(&phone.principal.site, Some(conversation_id())).queued_count, 2);
     assert_eq!(laptop.outbox.take_signals(), [FollowSignal::FollowConversation(conversation_id())]);
     assert_eq!(other.outbox.depth(), 0);
-    let other_site = "other".parse().unwrap();
-    assert_eq!(
-        registry
-            .agent_connections
-            .notify_local_agent_connections(&other_site, agent, &frame, None)
-            .queued_count,
-        0
-    );
+
+    assert_eq!(notify(&other_site, None).queued_count, 0);
     registry.agent_connections.remove_agent_connection(&phone);
     registry.agent_connections.remove_agent_connection(&laptop);
     assert!(!registry.agent_connections.is_agent_connected(&phone.principal.site, agent));
