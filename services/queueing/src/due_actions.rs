@@ -9,6 +9,7 @@ use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::queue::DueAction;
 use frontdesk_rpc::{ApiError, CommandEnvelope, Sessions};
+use frontdesk_telemetry::metric_catalog;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::sync::Arc;
@@ -110,7 +111,7 @@ async fn execute_due_action(
         }
         DueAction::ReturnTransfer { transferred_at } => {
             submit(Command::ReturnTransfer { transferred_at }).await?;
-            metrics::count_returned_transfer();
+            metric_catalog::QUEUEING_TRANSFERS_RETURNED.increment(1);
         }
         DueAction::AskOwner => {
             return call_with_deadline(

@@ -5,7 +5,6 @@
 use crate::abandoned_scan::AbandonedConversationScan;
 use crate::calls::call_with_deadline;
 use crate::finished_chats::FinishedChatReader;
-use crate::metrics;
 use crate::service::{QueueingDeps, SiteGroupMailboxes};
 use crate::site_configs::SiteConfigCache;
 use crate::site_group::{SiteGroupMessage, SummariesWithConfigs};
@@ -16,6 +15,7 @@ use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::PARKED_TIMER_HORIZON;
 use frontdesk_core::tickets::TicketFilter;
 use frontdesk_rpc::{ApiError, OpenConversationPager, PresenceChange};
+use frontdesk_telemetry::metric_catalog;
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -237,7 +237,7 @@ impl QueueingReconciler {
     /// known.
     async fn reconcile_site_groups(&mut self) -> bool {
         if let Err(e) = self.sync_queues_with_conversations().await {
-            metrics::count_failed_reconciliation();
+            metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             tracing::warn!(
                 event = "queueing.reconcile_failed",
                 error = %e,
@@ -251,7 +251,7 @@ impl QueueingReconciler {
             self.send_to_group(index, SiteGroupMessage::ListingComplete).await;
         }
         if let Err(e) = self.schedule_timers_of_parked_conversations().await {
-            metrics::count_failed_reconciliation();
+            metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             tracing::warn!(
                 event = "queueing.parked_list_failed",
                 error = %e,
@@ -326,7 +326,7 @@ impl QueueingReconciler {
         &self,
         missing: Vec<KnownOpenConversation>,
     ) -> Result<(), ApiError> {
-        metrics::count_stale_conversations(missing.len() as u64);
+        metric_catalog::QUEUEING_STALE_CONVERSATIONS.increment(missing.len() as u64);
         for (site, conversation, version) in missing {
             let call = self.deps.sessions.read_conversation_summary(conversation, None);
             match call_with_deadline("sessions.summary", call).await {

@@ -1,7 +1,6 @@
 //! The role's service: it passes each request to the group of its site.
 
 use crate::error::QueueingError;
-use crate::metrics;
 use crate::reconciler::{QueueingReconciler, ReconcileRequest};
 use crate::settings::QueueingSettings;
 use crate::site_configs::SiteConfigCache;
@@ -16,7 +15,7 @@ use frontdesk_rpc::{
     QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, Sessions, ShardHost,
     ShardOwnership, fair_channel,
 };
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::{metric_catalog, tasks};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -143,7 +142,7 @@ async fn ask_group<T>(
 }
 
 fn count_and_convert_send_error(e: mpsc::error::TrySendError<SiteGroupMessage>) -> QueueingError {
-    metrics::count_refused_mailbox_messages(1);
+    metric_catalog::QUEUEING_REFUSED.increment(1);
     match e {
         mpsc::error::TrySendError::Full(_) => QueueingError::MailboxFull,
         mpsc::error::TrySendError::Closed(_) => QueueingError::Stopping,

@@ -19,6 +19,7 @@ use frontdesk_rpc::{
     Clock, FairReceiver, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership,
     SiteConfig,
 };
+use frontdesk_telemetry::metric_catalog;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -203,7 +204,7 @@ impl SiteGroup {
         &mut self,
         updates: &[(Arc<ConversationSummary>, Arc<SiteConfig>)],
     ) {
-        metrics::count_conversation_updates(updates.len() as u64);
+        metric_catalog::QUEUEING_CONVERSATION_UPDATES.increment(updates.len() as u64);
         for (summary, config) in updates {
             if !self.owns_site(&summary.site) {
                 continue;
@@ -432,7 +433,7 @@ impl SiteGroup {
             let ended_at = Instant::now();
             site.next_position_update =
                 Some(now + MIN_POSITION_UPDATE_INTERVAL.max((ended_at - now) * CHECK_PAUSE_FACTOR));
-            metrics::count_position_updates(updates.len() as u64);
+            metric_catalog::QUEUEING_POSITION_UPDATES.increment(updates.len() as u64);
             for (conversation, position) in updates {
                 self.sessions.send_hint_to_gateways(
                     conversation,

@@ -4,7 +4,6 @@
 //! conversations.
 
 use crate::agent_views::AgentViews;
-use crate::metrics;
 use frontdesk_bus::{Bus, PublishOutcome};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Offer};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
@@ -12,6 +11,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::build_offer_push;
 use frontdesk_proto::internal::{AgentNotice, Delivery, DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_telemetry::metric_catalog;
 use prost::Message as _;
 
 /// If an assignment is older than this when routing first sees it, the agent has already been
@@ -165,7 +165,7 @@ fn publish_to_gateways_of_agent(
         DeliveryBatch { deliveries, published_at_ms: 0 }.encode_to_vec().into();
     for gateway in agent_views.connected_gateways(recipient.0, recipient.1) {
         if bus.publish_to_gateway(&gateway, payload.clone()) != PublishOutcome::Accepted {
-            metrics::count_dropped_notice();
+            metric_catalog::ROUTING_NOTICES_DROPPED.increment(1);
         }
     }
 }

@@ -3,7 +3,6 @@
 
 use crate::error::RoutingError;
 use crate::matching_input::MatchingInput;
-use crate::metrics;
 use crate::reconcile::ReconcileData;
 use crate::routed_conversations::HeldCapacity;
 use crate::saga::{OfferPlan, SagaReport, SagaRunner};
@@ -11,7 +10,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::{ApiError, QueueKey};
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::{metric_catalog, tasks};
 use std::collections::{HashMap, VecDeque};
 use std::future::Future;
 use tokio::sync::oneshot;
@@ -110,7 +109,7 @@ impl OperationRunner {
         };
         let site = operation.site().clone();
         if self.slots.free_slots(&site, limit) == 0 {
-            metrics::count_refused_request();
+            metric_catalog::ROUTING_REFUSED.increment(1);
             operation.reply_with_error(RoutingError::Overloaded);
             return Err(RoutingError::Overloaded);
         }
@@ -135,7 +134,7 @@ impl OperationRunner {
             RoutingTaskResult::OperationFinished(conversation, Box::new(report))
         });
         self.results_after_panic.insert(task.id(), after_panic);
-        metrics::set_running_operations(self.running_operations.len());
+        metric_catalog::ROUTING_RUNNING_OPERATIONS.set(self.running_operations.len() as f64);
     }
 
     /// Ends an operation and starts the next one of the same conversation. Returns true if there is
@@ -153,7 +152,8 @@ impl OperationRunner {
             None => {
                 self.slots.release_slot(&running.site);
                 self.running_operations.remove(&conversation);
-                metrics::set_running_operations(self.running_operations.len());
+                metric_catalog::ROUTING_RUNNING_OPERATIONS
+                    .set(self.running_operations.len() as f64);
                 true
             }
         }
@@ -210,7 +210,7 @@ impl RunningOperation {
             }
         }
         if self.queued_operations.len() >= MAX_QUEUED_PER_CONVERSATION {
-            metrics::count_refused_request();
+            metric_catalog::ROUTING_REFUSED.increment(1);
             operation.reply_with_error(RoutingError::ConversationBusy);
             return Err(RoutingError::ConversationBusy);
         }

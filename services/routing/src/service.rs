@@ -1,7 +1,6 @@
 //! The role's service: it passes requests to the router's task and waits for the answers.
 
 use crate::error::RoutingError;
-use crate::metrics;
 use crate::operations::{ConversationOperation, OperationReplySender};
 use crate::router::{MAILBOX_CAPACITY, Router, RouterMessage};
 use crate::settings::RoutingSettings;
@@ -15,7 +14,7 @@ use frontdesk_rpc::{
     AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, Queueing,
     Routing, RoutingExplanation, Sessions, ShardHost, ShardOwnership, fair_channel,
 };
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::{metric_catalog, tasks};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
@@ -93,7 +92,7 @@ impl RoutingService {
     fn send_to_router(&self, site: &SiteId, message: RouterMessage) -> Result<(), RoutingError> {
         self.mailbox.try_send(Some(site.clone()), message).map_err(|e| match e {
             mpsc::error::TrySendError::Full(_) => {
-                metrics::count_refused_request();
+                metric_catalog::ROUTING_REFUSED.increment(1);
                 RoutingError::Overloaded
             }
             mpsc::error::TrySendError::Closed(_) => RoutingError::Stopping,

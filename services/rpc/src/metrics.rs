@@ -1,9 +1,10 @@
 //! Metrics of shard placement, and of commands to shards of other processes.
 
 use frontdesk_core::presence::NodeRole;
-use metrics::{counter, gauge};
+use frontdesk_telemetry::metric_catalog;
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(crate) enum ShardMoveStep {
     Acquired,
     Released,
@@ -19,29 +20,19 @@ pub(crate) fn record_shard_move(
     shards: usize,
     owned_shards: usize,
 ) {
-    let step = match move_step {
-        ShardMoveStep::Acquired => "acquired",
-        ShardMoveStep::Released => "released",
-        ShardMoveStep::ReleaseReported => "release_reported",
-        ShardMoveStep::AcquireFailed => "acquire_failed",
-    };
     let role = role.as_str();
-    counter!("frontdesk_placement_moves_total", "shard_role" => role, "step" => step)
-        .increment(shards as u64);
-    gauge!("frontdesk_placement_owned_shards", "shard_role" => role).set(owned_shards as f64);
+    metric_catalog::PLACEMENT_MOVES.with_labels([role, move_step.into()]).increment(shards as u64);
+    metric_catalog::PLACEMENT_OWNED_SHARDS.with_labels([role]).set(owned_shards as f64);
 }
 
 /// Why a command could not be sent.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(crate) enum CommandRefusal {
     OwnerQueueFull,
     NoOwner,
 }
 
 pub(crate) fn count_refused_command(refusal: CommandRefusal) {
-    let reason = match refusal {
-        CommandRefusal::OwnerQueueFull => "owner_queue_full",
-        CommandRefusal::NoOwner => "no_owner",
-    };
-    counter!("frontdesk_commands_refused_total", "reason" => reason).increment(1);
+    metric_catalog::COMMANDS_REFUSED.with_labels([refusal.into()]).increment(1);
 }

@@ -1,7 +1,7 @@
 //! The metrics of this role.
 
 use frontdesk_core::conversation::{CommandError, CommandOutcome};
-use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
+use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
 
 #[derive(Clone)]
 pub(crate) struct SessionsMetrics {
@@ -28,7 +28,7 @@ pub(crate) struct SessionsMetrics {
 
 impl SessionsMetrics {
     pub(crate) fn new() -> Self {
-        let commands = |name| counter!("frontdesk_sessions_commands_total", "outcome" => name);
+        let commands = |name| metric_catalog::SESSIONS_COMMANDS.with_labels([name]);
         Self {
             commands_done: commands("done"),
             messages_sent: commands("sent"),
@@ -41,21 +41,21 @@ impl SessionsMetrics {
                 "wrong_state",
                 "missing_predecessor",
             ]
-            .map(|reason| counter!("frontdesk_sessions_rejections_total", "reason" => reason)),
+            .map(|reason| metric_catalog::SESSIONS_REJECTIONS.with_labels([reason])),
             commands_unavailable: commands("unavailable"),
-            requests_refused_by_full_mailbox: counter!("frontdesk_sessions_mailbox_refused_total"),
-            conversations_loaded: counter!("frontdesk_sessions_loads_total"),
-            conversations_evicted: counter!("frontdesk_sessions_evictions_total"),
-            conversations_reloaded: counter!("frontdesk_sessions_reloads_total"),
-            append_conflicts: counter!("frontdesk_sessions_conflicts_total"),
-            lost_events: counter!("frontdesk_sessions_events_lost_total"),
-            shards_fenced: counter!("frontdesk_sessions_shards_fenced_total"),
-            lost_publishes: counter!("frontdesk_sessions_publishes_lost_total"),
-            dropped_notifications: counter!("frontdesk_sessions_notifications_dropped_total"),
-            conversations_in_memory: gauge!("frontdesk_sessions_conversations_in_memory"),
-            mailbox_depth: gauge!("frontdesk_sessions_mailbox_depth"),
-            mailbox_limit: gauge!("frontdesk_sessions_mailbox_limit"),
-            commit_seconds: histogram!("frontdesk_sessions_commit_seconds"),
+            requests_refused_by_full_mailbox: metric_catalog::SESSIONS_MAILBOX_REFUSED.handle(),
+            conversations_loaded: metric_catalog::SESSIONS_LOADS.handle(),
+            conversations_evicted: metric_catalog::SESSIONS_EVICTIONS.handle(),
+            conversations_reloaded: metric_catalog::SESSIONS_RELOADS.handle(),
+            append_conflicts: metric_catalog::SESSIONS_CONFLICTS.handle(),
+            lost_events: metric_catalog::SESSIONS_EVENTS_LOST.handle(),
+            shards_fenced: metric_catalog::SESSIONS_SHARDS_FENCED.handle(),
+            lost_publishes: metric_catalog::SESSIONS_PUBLISHES_LOST.handle(),
+            dropped_notifications: metric_catalog::SESSIONS_NOTIFICATIONS_DROPPED.handle(),
+            conversations_in_memory: metric_catalog::SESSIONS_CONVERSATIONS_IN_MEMORY.handle(),
+            mailbox_depth: metric_catalog::SESSIONS_MAILBOX_DEPTH.handle(),
+            mailbox_limit: metric_catalog::SESSIONS_MAILBOX_LIMIT.handle(),
+            commit_seconds: metric_catalog::SESSIONS_COMMIT_SECONDS.handle(),
         }
     }
 

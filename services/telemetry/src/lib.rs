@@ -1,5 +1,5 @@
 //! Logs, metrics and traces of a process. The binary sets them up once; every role uses them
-//! through `tracing`, `metrics` and `traces`. This crate holds no state of any role.
+//! through `tracing`, `metric_catalog` and `traces`. This crate holds no state of any role.
 
 mod log_limit;
 mod logs;

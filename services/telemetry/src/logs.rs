@@ -3,7 +3,7 @@
 //!
 //! Never logs events of libraries below `info`: they may contain messages and names.
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::io::IsTerminal as _;
@@ -94,7 +94,7 @@ struct TemporaryLogLevel {
 
 impl LogControl {
     pub fn current_level(&self) -> LogLevelStatus {
-        let temporary_level = self.0.lock_temporary_level();
+        let temporary_level = self.0.temporary_level.lock();
         let configured = self.0.configured.clone();
         match &*temporary_level {
             Some(TemporaryLogLevel { level, until, .. }) => {
@@ -119,7 +119,7 @@ impl LogControl {
             return Err(LogError::InvalidDuration);
         }
         let filter = parse_level_filter(level)?;
-        let mut temporary_level = self.0.lock_temporary_level();
+        let mut temporary_level = self.0.temporary_level.lock();
         self.0.filter.reload(filter).map_err(|_| LogError::LoggerGone)?;
         let until = Instant::now() + duration;
         let inner = self.0.clone();
@@ -143,7 +143,7 @@ impl LogControl {
 
     /// Restores the configured level at once.
     pub fn restore_level(&self) {
-        if let Some(temporary) = self.0.lock_temporary_level().take() {
+        if let Some(temporary) = self.0.temporary_level.lock().take() {
             temporary.restore_task.abort();
         }
         self.0.restore_if_expired();
@@ -151,12 +151,8 @@ impl LogControl {
 }
 
 impl LogControlState {
-    fn lock_temporary_level(&self) -> MutexGuard<'_, Option<TemporaryLogLevel>> {
-        self.temporary_level.lock()
-    }
-
     fn restore_if_expired(&self) {
-        let mut temporary_level = self.lock_temporary_level();
+        let mut temporary_level = self.temporary_level.lock();
         // The task may have been replaced by a newer change while it waited for the lock. Then the
         // newer change is still in force.
         if temporary_level.as_ref().is_some_and(|temporary| temporary.until > Instant::now()) {

@@ -1,6 +1,9 @@
 //! Resource usage of the process, under the metric names that all Prometheus clients use. Read from
 //! `/proc` when the metrics are rendered.
 
+use crate::metric_catalog::{
+    Metric, PROCESS_CPU_SECONDS, PROCESS_OPEN_FDS, PROCESS_RESIDENT_MEMORY_BYTES,
+};
 use std::fmt::Write;
 use std::fs;
 
@@ -16,17 +19,15 @@ pub(crate) fn append_process_metrics(page: &mut String) {
     // Reading the directory opens a file descriptor too; it is not counted.
     let files = fs::read_dir("/proc/self/fd").ok().map(|entries| entries.count().saturating_sub(1));
     let cpu = cpu.map(|seconds| format!("{seconds:.2}"));
-    append_metric(page, "process_cpu_seconds_total", "counter", cpu);
-    append_metric(page, "process_resident_memory_bytes", "gauge", resident);
-    append_metric(page, "process_open_fds", "gauge", files);
+    append_metric(page, PROCESS_CPU_SECONDS.metric, cpu);
+    append_metric(page, PROCESS_RESIDENT_MEMORY_BYTES.metric, resident);
+    append_metric(page, PROCESS_OPEN_FDS.metric, files);
 }
 
-fn append_metric<T: ToString>(page: &mut String, name: &str, kind: &str, value: Option<T>) {
+fn append_metric<T: ToString>(page: &mut String, metric: Metric, value: Option<T>) {
     if let Some(value) = value {
+        let (Metric { name, kind, help, .. }, value) = (metric, value.to_string());
         // Writing to a String cannot fail.
-        let help =
-            crate::metric_catalog::find_metric_of_series(name).map_or("", |metric| metric.help);
-        let value = value.to_string();
         let _ = write!(page, "# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}\n\n");
     }
 }

@@ -2,13 +2,16 @@
 //! A step that is fast costs one comparison.
 
 use crate::LogLimit;
+use crate::metric_catalog;
 use std::fmt::Display;
 use std::time::Duration;
+use strum::VariantNames;
 
 const SLOW_STEP: Duration = Duration::from_secs(1);
 
 /// A step between a client's message and its acknowledgement or delivery.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 pub enum MessageStep {
     /// From the gateway's receipt to its answer. Contains the next four steps.
     Acknowledgement,
@@ -28,23 +31,10 @@ pub enum MessageStep {
     ClientSocket,
 }
 
-static LOG_LIMITS: [LogLimit; MessageStep::NAMES.len()] =
-    [const { LogLimit::new() }; MessageStep::NAMES.len()];
+static LOG_LIMITS: [LogLimit; MessageStep::VARIANTS.len()] =
+    [const { LogLimit::new() }; MessageStep::VARIANTS.len()];
 
 impl MessageStep {
-    /// In the order of the variants.
-    pub(crate) const NAMES: [&str; 9] = [
-        "acknowledgement",
-        "owner_answer",
-        "owner_lookup",
-        "conversation_load",
-        "journal_commit",
-        "bus_transit",
-        "lost_delivery",
-        "history_read",
-        "client_socket",
-    ];
-
     /// `subject` is the kind and the id of what has waited, such as `("shard", 7)`.
     #[inline]
     pub fn report_if_slow(self, duration: Duration, subject: (&str, impl Display)) {
@@ -55,8 +45,8 @@ impl MessageStep {
 
     #[cold]
     fn report_slow_step(self, duration: Duration, kind: &str, id: &dyn Display) {
-        let step = Self::NAMES[self as usize];
-        ::metrics::counter!("frontdesk_slow_steps_total", "step" => step).increment(1);
+        let step = Self::VARIANTS[self as usize];
+        metric_catalog::SLOW_STEPS.with_labels([step]).increment(1);
         if let Some(skipped_lines) = LOG_LIMITS[self as usize].admit_line() {
             tracing::warn!(
                 event = "message.slow_step",

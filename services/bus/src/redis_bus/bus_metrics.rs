@@ -1,7 +1,7 @@
 //! Metrics of the bus over Redis.
 
 use crate::PublishOutcome;
-use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
+use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
 
 /// The handles are looked up once, so that a publish costs one atomic operation.
 #[derive(Debug)]
@@ -27,20 +27,19 @@ pub(super) struct BusMetrics {
 
 impl BusMetrics {
     pub(super) fn new() -> Self {
-        let outcome =
-            |name| counter!("frontdesk_bus_publishes_total", "mode" => "redis", "outcome" => name);
-        let reconnects = |side| counter!("frontdesk_bus_reconnects_total", "side" => side);
+        let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["redis", name]);
+        let reconnects = |side| metric_catalog::BUS_RECONNECTS.with_labels([side]);
         Self {
             accepted: outcome("accepted"),
             queue_full: outcome("queue_full"),
             no_subscriber: outcome("no_subscriber"),
             unavailable: outcome("unavailable"),
-            dropped_batches: counter!("frontdesk_bus_batches_dropped_total"),
-            undecodable_messages: counter!("frontdesk_bus_messages_unreadable_total"),
-            forged_messages: counter!("frontdesk_bus_messages_forged_total"),
-            connected: gauge!("frontdesk_bus_connected"),
-            probe_seconds: histogram!("frontdesk_bus_probe_seconds"),
-            probe_age: gauge!("frontdesk_bus_probe_age_seconds"),
+            dropped_batches: metric_catalog::BUS_BATCHES_DROPPED.handle(),
+            undecodable_messages: metric_catalog::BUS_MESSAGES_UNREADABLE.handle(),
+            forged_messages: metric_catalog::BUS_MESSAGES_FORGED.handle(),
+            connected: metric_catalog::BUS_CONNECTED.handle(),
+            probe_seconds: metric_catalog::BUS_PROBE_SECONDS.handle(),
+            probe_age: metric_catalog::BUS_PROBE_AGE_SECONDS.handle(),
             publisher_reconnects: reconnects("publisher"),
             subscriber_reconnects: reconnects("subscriber"),
         }

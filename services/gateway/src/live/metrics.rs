@@ -3,7 +3,7 @@
 
 use crate::live::frames::outbox::HARD_LIMIT_FRAMES;
 use frontdesk_proto::client_errors::CloseCode;
-use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
+use frontdesk_telemetry::metric_catalog::{self, Counter, Gauge, Histogram};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum TransportKind {
@@ -62,27 +62,27 @@ pub(crate) struct GatewayMetrics {
 
 impl GatewayMetrics {
     pub(crate) fn new() -> Self {
-        gauge!("frontdesk_gateway_outbox_limit").set(HARD_LIMIT_FRAMES as f64);
+        metric_catalog::GATEWAY_OUTBOX_LIMIT.set(HARD_LIMIT_FRAMES as f64);
         Self {
             transports: TransportKind::ALL.map(|kind| {
                 let name = kind.as_str();
                 TransportMetrics {
-                    connections: gauge!("frontdesk_gateway_connections", "transport" => name),
-                    batches_in: counter!("frontdesk_gateway_received_batches_total", "transport" => name),
-                    bytes_in: counter!("frontdesk_gateway_received_bytes_total", "transport" => name),
-                    frames_in: counter!("frontdesk_gateway_received_frames_total", "transport" => name),
-                    bytes_out: counter!("frontdesk_gateway_sent_bytes_total", "transport" => name),
+                    connections: metric_catalog::GATEWAY_CONNECTIONS.with_labels([name]),
+                    batches_in: metric_catalog::GATEWAY_RECEIVED_BATCHES.with_labels([name]),
+                    bytes_in: metric_catalog::GATEWAY_RECEIVED_BYTES.with_labels([name]),
+                    frames_in: metric_catalog::GATEWAY_RECEIVED_FRAMES.with_labels([name]),
+                    bytes_out: metric_catalog::GATEWAY_SENT_BYTES.with_labels([name]),
                 }
             }),
-            delivered_frames: counter!("frontdesk_gateway_delivered_frames_total"),
-            dropped_hints: counter!("frontdesk_gateway_hints_dropped_total"),
-            catch_up_pages: counter!("frontdesk_gateway_history_pages_total"),
-            bus_losses: counter!("frontdesk_gateway_bus_losses_total"),
-            detected_gaps: counter!("frontdesk_gateway_gaps_detected_total"),
-            undecodable_deliveries: counter!("frontdesk_gateway_unreadable_deliveries_total"),
-            outbox_depth: histogram!("frontdesk_gateway_outbox_depth"),
-            acknowledgement_time: histogram!("frontdesk_gateway_acknowledgement_seconds"),
-            delivery_time: histogram!("frontdesk_gateway_delivery_seconds"),
+            delivered_frames: metric_catalog::GATEWAY_DELIVERED_FRAMES.handle(),
+            dropped_hints: metric_catalog::GATEWAY_HINTS_DROPPED.handle(),
+            catch_up_pages: metric_catalog::GATEWAY_HISTORY_PAGES.handle(),
+            bus_losses: metric_catalog::GATEWAY_BUS_LOSSES.handle(),
+            detected_gaps: metric_catalog::GATEWAY_GAPS_DETECTED.handle(),
+            undecodable_deliveries: metric_catalog::GATEWAY_UNREADABLE_DELIVERIES.handle(),
+            outbox_depth: metric_catalog::GATEWAY_OUTBOX_DEPTH.handle(),
+            acknowledgement_time: metric_catalog::GATEWAY_ACKNOWLEDGEMENT_SECONDS.handle(),
+            delivery_time: metric_catalog::GATEWAY_DELIVERY_SECONDS.handle(),
         }
     }
 
@@ -92,6 +92,6 @@ impl GatewayMetrics {
 
     /// Counts a connection that the gateway ended.
     pub(crate) fn count_connection_closed_by_gateway(&self, code: CloseCode) {
-        counter!("frontdesk_gateway_closes_total", "reason" => code.metric_label()).increment(1);
+        metric_catalog::GATEWAY_CLOSES.with_labels([code.metric_label()]).increment(1);
     }
 }

@@ -2,10 +2,9 @@
 //! leader. A voter that cannot write does not count as the leader: it may not learn that it was
 //! replaced, and would then take all nodes for dead.
 
-use super::metrics;
 use super::node_liveness::NodeLiveness;
 use super::types::TypeConfig;
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::{metric_catalog, tasks};
 use openraft::async_runtime::WatchReceiver;
 use openraft::type_config::alias::WatchReceiverOf;
 use openraft::{LogIdOptionExt, RaftMetrics};
@@ -24,13 +23,17 @@ pub(crate) fn watch_leadership(
     // The group owns this task and waits for its end in `shutdown`.
     let task = tasks::spawn("raft.leadership", async move {
         loop {
-            let mut gauges = read_raft_gauges(&raft_metrics.borrow_watched());
-            gauges.is_leader &= *can_write.borrow_and_update();
-            metrics::set_raft_gauges(&gauges);
-            if *is_leader_sender.borrow() != gauges.is_leader {
+            let leads = {
+                let state = raft_metrics.borrow_watched();
+                let is_writable = *can_write.borrow_and_update();
+                let leads = state.state.is_leader() && state.running_state.is_ok() && is_writable;
+                set_raft_gauges(&state, leads);
+                leads
+            };
+            if *is_leader_sender.borrow() != leads {
                 // Must be reset before any task starts to act as the leader.
-                liveness.reset_for_leadership(gauges.is_leader, Instant::now());
-                is_leader_sender.send_replace(gauges.is_leader);
+                liveness.reset_for_leadership(leads, Instant::now());
+                is_leader_sender.send_replace(leads);
             }
             let has_stopped = tokio::select! {
                 biased;
@@ -46,13 +49,11 @@ pub(crate) fn watch_leadership(
     (is_leader, task)
 }
 
-fn read_raft_gauges(raft_metrics: &RaftMetrics<TypeConfig>) -> metrics::RaftGauges {
-    metrics::RaftGauges {
-        is_leader: raft_metrics.state.is_leader() && raft_metrics.running_state.is_ok(),
-        has_leader: raft_metrics.current_leader.is_some(),
-        term: raft_metrics.current_term,
-        last_log_index: raft_metrics.last_log_index.unwrap_or(0),
-        applied_index: raft_metrics.last_applied.index().unwrap_or(0),
-        snapshot_index: raft_metrics.snapshot.index().unwrap_or(0),
-    }
+fn set_raft_gauges(state: &RaftMetrics<TypeConfig>, is_leader: bool) {
+    metric_catalog::RAFT_IS_LEADER.set(f64::from(is_leader));
+    metric_catalog::RAFT_HAS_LEADER.set(f64::from(state.current_leader.is_some()));
+    metric_catalog::RAFT_TERM.set(state.current_term as f64);
+    metric_catalog::RAFT_LAST_LOG_INDEX.set(state.last_log_index.unwrap_or(0) as f64);
+    metric_catalog::RAFT_APPLIED_INDEX.set(state.last_applied.index().unwrap_or(0) as f64);
+    metric_catalog::RAFT_SNAPSHOT_INDEX.set(state.snapshot.index().unwrap_or(0) as f64);
 }

@@ -11,7 +11,6 @@ mod leadership;
 mod local_router;
 mod local_voter;
 mod membership;
-mod metrics;
 mod network;
 mod node_liveness;
 mod presence_group;

@@ -11,8 +11,7 @@ use super::node_liveness::NodeLiveness;
 use super::storage::VoterDisk;
 use super::types::Raft;
 use super::{
-    GroupError, GroupSettings, RaftTransport, VoterAddress, VoterRequest, leadership, metrics,
-    storage,
+    GroupError, GroupSettings, RaftTransport, VoterAddress, VoterRequest, leadership, storage,
 };
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{
@@ -20,6 +19,7 @@ use frontdesk_core::presence::{
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{Clock, MembershipChange, PresenceChange, PresenceGroupStatus, VoterId};
+use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use openraft::BasicNode;
@@ -153,7 +153,7 @@ impl PresenceGroup {
     ) -> BoxFuture<'_, Result<PresenceReply, GroupError>> {
         async move {
             let Ok(_permit) = self.inner.proposal_permits.try_acquire() else {
-                metrics::count_failed_proposal();
+                metric_catalog::RAFT_PROPOSALS_FAILED.increment(1);
                 return Err(GroupError::Overloaded);
             };
             let started = Instant::now();
@@ -161,8 +161,8 @@ impl PresenceGroup {
             let reply = timeout(deadline, self.inner.voter.propose_action(request, action)).await;
             let reply = reply.unwrap_or(Err(GroupError::Timeout(deadline)));
             match &reply {
-                Ok(_) => metrics::record_proposal_time(started.elapsed()),
-                Err(_) => metrics::count_failed_proposal(),
+                Ok(_) => metric_catalog::RAFT_PROPOSE_SECONDS.record(started.elapsed()),
+                Err(_) => metric_catalog::RAFT_PROPOSALS_FAILED.increment(1),
             }
             reply
         }

@@ -1,12 +1,12 @@
 //! Starts the repair of conversations whose state contradicts that of their agents.
 
 use super::{RETRY_PAUSE, Router};
-use crate::metrics;
 use crate::operations::ConversationOperation;
 use crate::reconcile::{self, Inconsistency, ReconcileData};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentView, ReservationState};
 use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::metric_catalog;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -83,7 +83,7 @@ impl Router {
         let data = match data {
             Ok(data) => data,
             Err(e) => {
-                metrics::count_failed_reconciliation();
+                metric_catalog::ROUTING_RECONCILE_FAILURES.increment(1);
                 tracing::warn!(
                     event = "routing.reconcile_failed",
                     error = %e,
@@ -110,7 +110,7 @@ impl Router {
                 && !self.operations.has_running_operation(*conversation)
                 && !self.is_inconsistency_resolved(*conversation, inconsistency)
         });
-        metrics::count_interrupted_operations(inconsistencies.len());
+        metric_catalog::ROUTING_INTERRUPTED_ASSIGNMENTS.increment(inconsistencies.len() as u64);
         for (conversation, inconsistency) in inconsistencies {
             self.start_repair(conversation, inconsistency.site, inconsistency.agents_to_check);
         }

@@ -6,7 +6,6 @@ mod matching_rounds;
 
 use crate::agent_notices;
 use crate::agent_views::{AgentUpdateEffect, AgentViews};
-use crate::metrics;
 use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResult};
 use crate::reconcile;
 use crate::routed_conversations::RoutedConversations;
@@ -20,6 +19,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{FairReceiver, PresenceChange, RoutingExplanation};
+use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
@@ -261,7 +261,7 @@ impl Router {
         let is_at_rest = self.operations.finish_and_start_next_operation(conversation);
         match report.check_again_in {
             Some(wait) => {
-                metrics::count_postponed_step();
+                metric_catalog::ROUTING_POSTPONED_STEPS.increment(1);
                 self.conversations.schedule_check(conversation, now + wait);
             }
             None if is_at_rest => self.repair_if_inconsistent(conversation),

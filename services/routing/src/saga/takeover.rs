@@ -5,7 +5,6 @@ use super::offer_answer::{ReportAndAnswer, report_with_summary};
 use super::site_configs::find_queue_config;
 use super::{SagaReport, SagaRunner};
 use crate::calls;
-use crate::metrics;
 use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
@@ -13,6 +12,7 @@ use frontdesk_core::presence::AgentQueueLimit;
 use frontdesk_core::principal::{Participant, Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, ReserveRequest};
+use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 
 /// Limit for confirming the reservation.
@@ -108,7 +108,7 @@ impl SagaRunner {
         if !is_assigned_to(&summary, agent) {
             return (self.repair_conversation(conversation, site, agents_to_check).await, answer);
         }
-        metrics::count_takeover();
+        metric_catalog::ROUTING_TAKEN_OVER.increment(1);
         if let Some(former_agent) = former_agent {
             match self.release_former_agent_capacity(&previous, former_agent).await {
                 // Already released. A second release would end the wrap-up time.

@@ -2,7 +2,7 @@
 
 use super::AttachmentError;
 use frontdesk_core::ids::AttachmentId;
-use metrics::{counter, histogram};
+use frontdesk_telemetry::metric_catalog;
 use std::time::Instant;
 
 /// Measures an operation on a file, and reports a failure of the store.
@@ -13,8 +13,7 @@ pub async fn measure_file_operation<T>(
 ) -> Result<T, AttachmentError> {
     let started_at = Instant::now();
     let result = work.await;
-    histogram!("frontdesk_file_operation_seconds", "operation" => operation)
-        .record(started_at.elapsed());
+    metric_catalog::FILE_OPERATION_SECONDS.with_labels([operation]).record(started_at.elapsed());
     if let Err(AttachmentError::Unavailable(error)) = &result {
         report_failed_file_operation(operation, attachment_id, error);
     }
@@ -27,7 +26,7 @@ pub fn report_failed_file_operation(
     attachment_id: AttachmentId,
     error: &std::io::Error,
 ) {
-    counter!("frontdesk_file_operation_failures_total", "operation" => operation).increment(1);
+    metric_catalog::FILE_OPERATION_FAILURES.with_labels([operation]).increment(1);
     tracing::warn!(
         event = "files.operation_failed",
         operation,

@@ -2,6 +2,7 @@
 //! person, an address) is never a label.
 
 use super::MetricLabel;
+use strum::VariantNames as _;
 
 const fn define_metric_label(name: &'static str, values: &'static [&'static str]) -> MetricLabel {
     MetricLabel { name, values }
@@ -135,4 +136,4 @@ pub(super) const SPAN_DROP_REASON: MetricLabel =
 pub(super) const RELOAD_OUTCOME: MetricLabel = define_metric_label("outcome", &["done", "failed"]);
 
 pub(super) const MESSAGE_STEP: MetricLabel =
-    define_metric_label("step", &crate::slow_steps::MessageStep::NAMES);
+    define_metric_label("step", crate::slow_steps::MessageStep::VARIANTS);

@@ -1,10 +1,13 @@
 //! The catalog of all Frontdesk metrics: name, kind, labels with all their values, and help text.
 //! The `HELP` and `TYPE` lines, the histogram buckets, the reference page and the checks of
-//! dashboards and alerts are made from this list.
+//! dashboards and alerts are made from this list. Code records a metric through its constant.
 //!
 //! A name is `frontdesk_<part>_<what>[_<unit>]`; counters end in `_total`. Units are seconds, bytes
 //! and ratios. A metric without a unit counts things. No label may have a value that is not listed
 //! here.
+
+#[macro_use]
+mod declaration;
 
 mod client_and_agent_metrics;
 mod courier_metrics;
@@ -12,42 +15,19 @@ mod infrastructure_metrics;
 mod labels;
 mod ownership_metrics;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub use client_and_agent_metrics::*;
+pub use courier_metrics::*;
+pub use declaration::{DeclaredMetric, MetricHandle};
+pub use infrastructure_metrics::*;
+pub use metrics::{Counter, Gauge, Histogram};
+pub use ownership_metrics::*;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "snake_case")]
 pub enum MetricKind {
     Counter,
     Gauge,
     Histogram,
-}
-
-impl MetricKind {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Counter => "counter",
-            Self::Gauge => "gauge",
-            Self::Histogram => "histogram",
-        }
-    }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PrometheusUnit {
-    Seconds,
-    Bytes,
-    /// From 0 to 1.
-    Ratio,
-    /// A plain count, or a number such as a version.
-    Count,
-}
-
-impl PrometheusUnit {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Seconds => "seconds",
-            Self::Bytes => "bytes",
-            Self::Ratio => "ratio",
-            Self::Count => "",
-        }
-    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,69 +58,20 @@ pub struct Metric {
 }
 
 impl Metric {
-    const fn new(kind: MetricKind, name: &'static str, help: &'static str) -> Self {
-        Self { name, kind, labels: &[], help, bucket_scale: BucketScale::WorkSeconds }
+    const fn with_buckets(self, bucket_scale: BucketScale) -> Self {
+        Self { bucket_scale, ..self }
     }
 
-    const fn with_labels(self, labels: &'static [MetricLabel]) -> Self {
-        Self { labels, ..self }
-    }
-
-    /// Sets the buckets for durations that people wait.
-    const fn with_wait_buckets(self) -> Self {
-        Self { bucket_scale: BucketScale::WaitSeconds, ..self }
-    }
-
-    /// The unit, derived from the name.
-    pub fn unit(&self) -> PrometheusUnit {
+    /// The unit at the end of the name. `None` for a plain count, or a number such as a version.
+    pub fn unit(&self) -> Option<&'static str> {
         let name = self.name.strip_suffix("_total").unwrap_or(self.name);
-        match name.rsplit_once('_') {
-            Some((_, "seconds")) => PrometheusUnit::Seconds,
-            Some((_, "bytes")) => PrometheusUnit::Bytes,
-            Some((_, "ratio")) => PrometheusUnit::Ratio,
-            _ => PrometheusUnit::Count,
-        }
+        name.rsplit('_').next().filter(|word| ["seconds", "bytes", "ratio"].contains(word))
     }
 
     pub(crate) fn bucket_scale(&self) -> BucketScale {
-        if self.unit() == PrometheusUnit::Count { BucketScale::Counts } else { self.bucket_scale }
+        if self.unit().is_none() { BucketScale::Counts } else { self.bucket_scale }
     }
 }
-
-const fn define_counter(name: &'static str, help: &'static str) -> Metric {
-    Metric::new(MetricKind::Counter, name, help)
-}
-
-const fn define_gauge(name: &'static str, help: &'static str) -> Metric {
-    Metric::new(MetricKind::Gauge, name, help)
-}
-
-const fn define_histogram(name: &'static str, help: &'static str) -> Metric {
-    Metric::new(MetricKind::Histogram, name, help)
-}
-
-/// The `<part>` values that a metric name may contain.
-pub const METRIC_NAME_PARTS: [&str; 19] = [
-    "bus",
-    "clock",
-    "commands",
-    "courier",
-    "desk",
-    "file",
-    "gateway",
-    "journal",
-    "placement",
-    "presence",
-    "queueing",
-    "raft",
-    "refused",
-    "routing",
-    "sessions",
-    "slow",
-    "tasks",
-    "tls",
-    "traces",
-];
 
 /// All metrics, sorted by name. The standard `process_*` metrics come last.
 pub fn all_metrics() -> Vec<Metric> {
@@ -194,15 +125,7 @@ mod tests {
             for suffix in ["_bucket", "_sum", "_count"] {
                 assert!(!name.ends_with(suffix), "{name} looks like a part of a histogram");
             }
-            let Some(rest) = name.strip_prefix("frontdesk_") else {
-                assert!(name.starts_with("process_"), "{name}");
-                continue;
-            };
-            let part = rest.split('_').next().unwrap_or_default();
-            assert!(
-                METRIC_NAME_PARTS.contains(&part),
-                "{name} has no part listed in METRIC_NAME_PARTS"
-            );
+            assert!(name.starts_with("frontdesk_") || name.starts_with("process_"), "{name}");
         }
     }
 

@@ -1,140 +1,77 @@
 //! Metrics of conversation ownership: shards, mailboxes, placement and the presence group.
 
-use super::labels::{
-    COMMAND_OUTCOME, COMMAND_REFUSAL_REASON, PRESENCE_COMMAND, PRESENCE_COMMAND_OUTCOME,
-    REJECTION_REASON, SHARD_MOVE_STEP, SHARD_ROLE,
-};
-use super::{Metric, define_counter, define_gauge, define_histogram};
-
-pub(super) const METRICS: &[Metric] = &[
-    define_counter(
-        "frontdesk_sessions_commands_total",
-        "Requests to conversations, by result. sent: a new message. unavailable: failed, the \
-         client retries.",
-    )
-    .with_labels(&[COMMAND_OUTCOME]),
-    define_counter(
-        "frontdesk_sessions_rejections_total",
-        "Requests that a conversation rejected as not allowed or invalid, by reason.",
-    )
-    .with_labels(&[REJECTION_REASON]),
-    define_counter(
-        "frontdesk_sessions_mailbox_refused_total",
-        "Requests refused because a shard's request queue was full. Any increase means overload.",
-    ),
-    define_gauge(
-        "frontdesk_sessions_mailbox_depth",
-        "Requests waiting in the queues of this process's shards.",
-    ),
-    define_gauge(
-        "frontdesk_sessions_mailbox_limit",
-        "Maximum number of requests that the queues of this process's shards can hold.",
-    ),
-    define_gauge("frontdesk_sessions_conversations_in_memory", "Conversations held in memory."),
-    define_counter("frontdesk_sessions_loads_total", "Conversations loaded into memory."),
-    define_counter(
-        "frontdesk_sessions_evictions_total",
-        "Conversations removed from memory, usually because they were idle.",
-    ),
-    define_counter(
-        "frontdesk_sessions_reloads_total",
-        "Conversations reloaded from the journal because a write had failed.",
-    ),
-    define_counter(
-        "frontdesk_sessions_events_lost_total",
-        "Acknowledged events that the database no longer has, as after a failover to a replica \
-         that was behind. Counts only losses that the owner has noticed.",
-    ),
-    define_counter(
-        "frontdesk_gateway_readers_restarted_total",
-        "Readers who had received events that the database has lost, and must read again.",
-    ),
-    define_counter(
-        "frontdesk_sessions_conflicts_total",
-        "Writes refused because the journal already held these or newer events.",
-    ),
-    define_counter(
-        "frontdesk_sessions_shards_fenced_total",
-        "Shards that this process still served after another process had taken them over.",
-    ),
-    define_counter(
-        "frontdesk_sessions_publishes_lost_total",
-        "Batches of events that could not be sent to a gateway.",
-    ),
-    define_counter(
-        "frontdesk_sessions_notifications_dropped_total",
-        "Conversation updates for queueing and routing that were dropped because too many were \
-         waiting. These roles find the changes later.",
-    ),
-    define_histogram(
-        "frontdesk_sessions_commit_seconds",
-        "Time until the journal confirms a write, including the wait for its turn.",
-    ),
-    define_counter(
-        "frontdesk_commands_refused_total",
-        "Requests refused on the way to a shard's owner. owner_queue_full: too many wait for this \
-         owner. no_owner: too many wait because the shard has no owner.",
-    )
-    .with_labels(&[COMMAND_REFUSAL_REASON]),
-    define_gauge("frontdesk_placement_owned_shards", "Shards that this process owns, by role.")
-        .with_labels(&[SHARD_ROLE]),
-    define_counter(
-        "frontdesk_placement_moves_total",
-        "Shards that this process acquired or released, by role and step. release_reported: the \
-         next owner may take over. acquire_failed: it is retried.",
-    )
-    .with_labels(&[SHARD_ROLE, SHARD_MOVE_STEP]),
-    define_counter(
-        "frontdesk_presence_commands_total",
-        "Commands to the presence group, by command and result.",
-    )
-    .with_labels(&[PRESENCE_COMMAND, PRESENCE_COMMAND_OUTCOME]),
-    define_histogram(
-        "frontdesk_presence_command_seconds",
-        "Time until the presence group answers a command, including failures.",
-    )
-    .with_labels(&[PRESENCE_COMMAND]),
-    define_gauge("frontdesk_raft_is_leader", "1 if this voter is the Raft leader, otherwise 0."),
-    define_gauge(
-        "frontdesk_raft_has_leader",
-        "1 if this voter knows a Raft leader, otherwise 0. Without a leader, waiting visitors \
-         get no agent.",
-    ),
-    define_gauge(
-        "frontdesk_raft_term",
-        "Current Raft term of this voter. It rises with each election.",
-    ),
-    define_gauge(
-        "frontdesk_raft_last_log_index",
-        "Index of the last entry in this voter's Raft log.",
-    ),
-    define_gauge(
-        "frontdesk_raft_applied_index",
-        "Index of the last Raft log entry that this voter has applied. It lags on a slow voter.",
-    ),
-    define_gauge(
-        "frontdesk_raft_snapshot_index",
-        "Index of the last Raft log entry in this voter's snapshot.",
-    ),
-    define_histogram(
-        "frontdesk_raft_propose_seconds",
-        "Time from proposing a command to the Raft group until it is applied.",
-    ),
-    define_counter(
-        "frontdesk_raft_proposals_failed_total",
-        "Commands that the Raft group did not confirm, for example without a leader or in \
-         overload.",
-    ),
-    define_histogram(
-        "frontdesk_raft_disk_commit_seconds",
-        "Time to write to the Raft log on disk, including fsync and retries.",
-    ),
-    define_histogram(
-        "frontdesk_raft_disk_commit_entries",
-        "Changes written to the Raft log on disk at once.",
-    ),
-    define_counter(
-        "frontdesk_raft_disk_commit_failures_total",
-        "Failed writes to the Raft log on disk. The voter does not vote until a retry succeeds.",
-    ),
-];
+declare_metrics! {
+    /// Requests to conversations, by result. sent: a new message. unavailable: failed, the client
+    /// retries.
+    SESSIONS_COMMANDS: Counter = "frontdesk_sessions_commands_total", labels [COMMAND_OUTCOME];
+    /// Requests that a conversation rejected as not allowed or invalid, by reason.
+    SESSIONS_REJECTIONS: Counter = "frontdesk_sessions_rejections_total", labels [REJECTION_REASON];
+    /// Requests refused because a shard's request queue was full. Any increase means overload.
+    SESSIONS_MAILBOX_REFUSED: Counter = "frontdesk_sessions_mailbox_refused_total";
+    /// Requests waiting in the queues of this process's shards.
+    SESSIONS_MAILBOX_DEPTH: Gauge = "frontdesk_sessions_mailbox_depth";
+    /// Maximum number of requests that the queues of this process's shards can hold.
+    SESSIONS_MAILBOX_LIMIT: Gauge = "frontdesk_sessions_mailbox_limit";
+    /// Conversations held in memory.
+    SESSIONS_CONVERSATIONS_IN_MEMORY: Gauge = "frontdesk_sessions_conversations_in_memory";
+    /// Conversations loaded into memory.
+    SESSIONS_LOADS: Counter = "frontdesk_sessions_loads_total";
+    /// Conversations removed from memory, usually because they were idle.
+    SESSIONS_EVICTIONS: Counter = "frontdesk_sessions_evictions_total";
+    /// Conversations reloaded from the journal because a write had failed.
+    SESSIONS_RELOADS: Counter = "frontdesk_sessions_reloads_total";
+    /// Acknowledged events that the database no longer has, as after a failover to a replica that
+    /// was behind. Counts only losses that the owner has noticed.
+    SESSIONS_EVENTS_LOST: Counter = "frontdesk_sessions_events_lost_total";
+    /// Readers who had received events that the database has lost, and must read again.
+    GATEWAY_READERS_RESTARTED: Counter = "frontdesk_gateway_readers_restarted_total";
+    /// Writes refused because the journal already held these or newer events.
+    SESSIONS_CONFLICTS: Counter = "frontdesk_sessions_conflicts_total";
+    /// Shards that this process still served after another process had taken them over.
+    SESSIONS_SHARDS_FENCED: Counter = "frontdesk_sessions_shards_fenced_total";
+    /// Batches of events that could not be sent to a gateway.
+    SESSIONS_PUBLISHES_LOST: Counter = "frontdesk_sessions_publishes_lost_total";
+    /// Conversation updates for queueing and routing that were dropped because too many were
+    /// waiting. These roles find the changes later.
+    SESSIONS_NOTIFICATIONS_DROPPED: Counter = "frontdesk_sessions_notifications_dropped_total";
+    /// Time until the journal confirms a write, including the wait for its turn.
+    SESSIONS_COMMIT_SECONDS: Histogram = "frontdesk_sessions_commit_seconds";
+    /// Requests refused on the way to a shard's owner. owner_queue_full: too many wait for this
+    /// owner. no_owner: too many wait because the shard has no owner.
+    COMMANDS_REFUSED: Counter = "frontdesk_commands_refused_total", labels [COMMAND_REFUSAL_REASON];
+    /// Shards that this process owns, by role.
+    PLACEMENT_OWNED_SHARDS: Gauge = "frontdesk_placement_owned_shards", labels [SHARD_ROLE];
+    /// Shards that this process acquired or released, by role and step. release_reported: the next
+    /// owner may take over. acquire_failed: it is retried.
+    PLACEMENT_MOVES: Counter =
+        "frontdesk_placement_moves_total", labels [SHARD_ROLE, SHARD_MOVE_STEP];
+    /// Commands to the presence group, by command and result.
+    PRESENCE_COMMANDS: Counter =
+        "frontdesk_presence_commands_total", labels [PRESENCE_COMMAND, PRESENCE_COMMAND_OUTCOME];
+    /// Time until the presence group answers a command, including failures.
+    PRESENCE_COMMAND_SECONDS: Histogram =
+        "frontdesk_presence_command_seconds", labels [PRESENCE_COMMAND];
+    /// 1 if this voter is the Raft leader, otherwise 0.
+    RAFT_IS_LEADER: Gauge = "frontdesk_raft_is_leader";
+    /// 1 if this voter knows a Raft leader, otherwise 0. Without a leader, waiting visitors get no
+    /// agent.
+    RAFT_HAS_LEADER: Gauge = "frontdesk_raft_has_leader";
+    /// Current Raft term of this voter. It rises with each election.
+    RAFT_TERM: Gauge = "frontdesk_raft_term";
+    /// Index of the last entry in this voter's Raft log.
+    RAFT_LAST_LOG_INDEX: Gauge = "frontdesk_raft_last_log_index";
+    /// Index of the last Raft log entry that this voter has applied. It lags on a slow voter.
+    RAFT_APPLIED_INDEX: Gauge = "frontdesk_raft_applied_index";
+    /// Index of the last Raft log entry in this voter's snapshot.
+    RAFT_SNAPSHOT_INDEX: Gauge = "frontdesk_raft_snapshot_index";
+    /// Time from proposing a command to the Raft group until it is applied.
+    RAFT_PROPOSE_SECONDS: Histogram = "frontdesk_raft_propose_seconds";
+    /// Commands that the Raft group did not confirm, for example without a leader or in overload.
+    RAFT_PROPOSALS_FAILED: Counter = "frontdesk_raft_proposals_failed_total";
+    /// Time to write to the Raft log on disk, including fsync and retries.
+    RAFT_DISK_COMMIT_SECONDS: Histogram = "frontdesk_raft_disk_commit_seconds";
+    /// Changes written to the Raft log on disk at once.
+    RAFT_DISK_COMMIT_ENTRIES: Histogram = "frontdesk_raft_disk_commit_entries";
+    /// Failed writes to the Raft log on disk. The voter does not vote until a retry succeeds.
+    RAFT_DISK_COMMIT_FAILURES: Counter = "frontdesk_raft_disk_commit_failures_total";
+}

@@ -12,7 +12,7 @@ mod tests;
 pub use panics::install_panic_logger;
 pub use task_statistics::TaskGroupStatistics;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use pin_project_lite::pin_project;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -68,7 +68,7 @@ where
 
 /// Statistics of all tasks, one group per name, sorted by name.
 pub fn all_task_group_statistics() -> Vec<TaskGroupStatistics> {
-    let kinds: Vec<Arc<TaskKind>> = lock_task_kinds().values().cloned().collect();
+    let kinds: Vec<Arc<TaskKind>> = TASK_KINDS.lock().values().cloned().collect();
     let now = Instant::now();
     kinds.iter().map(|kind| kind.compute_statistics(now)).collect()
 }
@@ -78,14 +78,9 @@ fn running_task_name() -> Option<&'static str> {
     RUNNING_TASK_NAME.get()
 }
 
-fn lock_task_kinds() -> MutexGuard<'static, BTreeMap<&'static str, Arc<TaskKind>>> {
-    // The map is always consistent, also after a panic.
-    TASK_KINDS.lock()
-}
-
 fn wrap_with_measurement<F: Future>(name: &'static str, task: F) -> MeasuredTask<F> {
     let kind =
-        lock_task_kinds().entry(name).or_insert_with(|| Arc::new(TaskKind::new(name))).clone();
+        TASK_KINDS.lock().entry(name).or_insert_with(|| Arc::new(TaskKind::new(name))).clone();
     MeasuredTask {
         task,
         entry: LiveTaskRegistration { statistics: kind.register_task(Instant::now()), kind },

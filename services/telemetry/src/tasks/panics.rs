@@ -3,7 +3,7 @@
 //! chat text.
 
 use super::running_task_name;
-use metrics::counter;
+use crate::metric_catalog;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::panic::{self, PanicHookInfo};
 use std::thread;
@@ -12,7 +12,7 @@ use std::thread;
 /// it after logs and metrics have been set up.
 pub fn install_panic_logger() {
     // Creates the series before the first panic, so that Prometheus can compute its rate.
-    counter!("frontdesk_tasks_panics_total").increment(0);
+    metric_catalog::TASKS_PANICS.increment(0);
     panic::set_hook(Box::new(log_panic));
 }
 
@@ -22,7 +22,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
     let location = panic.location().map(ToString::to_string).unwrap_or_default();
     let panic_message = panic.payload().downcast_ref::<&'static str>().copied();
     let panic_message = panic_message.unwrap_or("(formatted message, not shown)");
-    counter!("frontdesk_tasks_panics_total").increment(1);
+    metric_catalog::TASKS_PANICS.increment(1);
     // Captured only when RUST_BACKTRACE is set.
     let backtrace = Backtrace::capture();
     let backtrace =

@@ -1,7 +1,7 @@
 //! Statistics of single tasks and of all tasks with the same name. Only the thread that runs a task
 //! writes its statistics; any thread may read them.
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -114,7 +114,7 @@ impl TaskKind {
     }
 
     pub(super) fn register_task(&self, started_at: Instant) -> Arc<TaskStatistics> {
-        let mut state = self.lock_state();
+        let mut state = self.state.lock();
         state.last_number += 1;
         let task = Arc::new(TaskStatistics {
             task_number: state.last_number,
@@ -129,7 +129,7 @@ impl TaskKind {
     }
 
     pub(super) fn unregister_task(&self, task: &TaskStatistics) {
-        let mut state = self.lock_state();
+        let mut state = self.state.lock();
         state.live_tasks.remove(&task.task_number);
         state.ended_totals.add_task(task);
     }
@@ -139,7 +139,7 @@ impl TaskKind {
     }
 
     pub(super) fn compute_statistics(&self, now: Instant) -> TaskGroupStatistics {
-        let state = self.lock_state();
+        let state = self.state.lock();
         let mut totals = state.ended_totals;
         let (mut busiest, mut running) = (0_f64, Duration::ZERO);
         for task in state.live_tasks.values() {
@@ -166,10 +166,6 @@ impl TaskKind {
             )),
             running_for_ms: duration_to_rounded_millis(running),
         }
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, TaskKindState> {
-        self.state.lock()
     }
 }
 

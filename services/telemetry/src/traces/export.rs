@@ -3,7 +3,7 @@
 
 use super::per_second_limit::PerSecondLimit;
 use super::{ProcessIdentity, TraceSettings, TracesError};
-use metrics::{Counter, counter};
+use crate::metric_catalog::{self, Counter};
 use opentelemetry::KeyValue;
 use opentelemetry_otlp::{SpanExporter, WithExportConfig as _};
 use opentelemetry_sdk::Resource;
@@ -99,8 +99,7 @@ pub(super) fn start_exporter(
     exporter.set_resource(&Resource::builder_empty().with_attributes(resource_attributes).build());
     let (spans, queued_spans) = mpsc::channel(settings.queue_spans);
     let (stop_sender, stop_receiver) = oneshot::channel();
-    let drop_counter =
-        |reason| counter!("frontdesk_traces_dropped_spans_total", "reason" => reason);
+    let drop_counter = |reason| metric_catalog::TRACES_DROPPED_SPANS.with_labels([reason]);
     let span_queue = SpanQueue::new(spans, drop_counter);
     // `SpanExporterTask::stop` ends this task.
     let task = crate::tasks::spawn(
@@ -151,7 +150,7 @@ impl SpanExportLoop {
         let result = result.map_err(|_| "the collector did not answer in time".to_owned());
         let result = result.and_then(|result| result.map_err(|error| error.to_string()));
         let outcome = if result.is_ok() { "sent" } else { "failed" };
-        counter!("frontdesk_traces_exported_spans_total", "outcome" => outcome).increment(count);
+        metric_catalog::TRACES_EXPORTED_SPANS.with_labels([outcome]).increment(count);
         match result {
             Err(error) if self.is_collector_available => {
                 tracing::warn!(

@@ -7,8 +7,8 @@
 
 use super::SnapshotBytes;
 use super::sqlite_file::{RaftFile, StorageChange, is_temporary_error};
-use crate::raft::metrics;
 use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig};
+use frontdesk_telemetry::metric_catalog;
 use openraft::storage::IOFlushed;
 #[cfg(feature = "simulation")]
 use parking_lot::Mutex;
@@ -253,7 +253,7 @@ impl RaftWriterThread {
             let changes = batch.iter().map(|(change, _)| change).chain(&self.lazy_changes);
             match self.file.commit_changes(changes) {
                 Err(e) if is_temporary_error(&e) && !self.queue.is_closed() => {
-                    metrics::count_failed_disk_commit();
+                    metric_catalog::RAFT_DISK_COMMIT_FAILURES.increment(1);
                     if self.can_write.send_replace(false) {
                         tracing::error!(
                             event = "presence.log_write_failed",
@@ -271,7 +271,8 @@ impl RaftWriterThread {
             tracing::info!(waited = ?started.elapsed(), "the Raft log can be written again");
         }
         self.lazy_changes.clear();
-        metrics::record_disk_commit(batch.len(), started.elapsed());
+        metric_catalog::RAFT_DISK_COMMIT_SECONDS.record(started.elapsed());
+        metric_catalog::RAFT_DISK_COMMIT_ENTRIES.record(batch.len() as f64);
         for (_, callback) in batch {
             callback.report_write_result(result.as_ref().copied().map_err(clone_io_error));
         }

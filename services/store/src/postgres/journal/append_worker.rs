@@ -7,7 +7,7 @@ use super::append_statement::BatchAppender;
 use crate::journal::{Append, AppendOutcome};
 use crate::postgres::connection_pool::PostgresPool;
 use frontdesk_core::cluster::shard::ShardId;
-use metrics::{counter, histogram};
+use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -69,11 +69,10 @@ impl AppendWorker {
         while !group.is_empty() {
             match self.appender.append_batches(group.as_batches()).await {
                 Ok(refused) if refused.is_empty() => {
-                    counter!("frontdesk_journal_groups_total").increment(1);
-                    counter!("frontdesk_journal_records_total").increment(group.record_count());
-                    histogram!("frontdesk_journal_group_records")
-                        .record(group.record_count() as f64);
-                    histogram!("frontdesk_journal_commit_seconds").record(started_at.elapsed());
+                    metric_catalog::JOURNAL_GROUPS.increment(1);
+                    metric_catalog::JOURNAL_RECORDS.increment(group.record_count());
+                    metric_catalog::JOURNAL_GROUP_RECORDS.record(group.record_count() as f64);
+                    metric_catalog::JOURNAL_COMMIT_SECONDS.record(started_at.elapsed());
                     group.send_outcome_to_all(&AppendOutcome::Ok);
                     break;
                 }
@@ -90,8 +89,8 @@ impl AppendWorker {
                     group = remaining_group;
                 }
                 Err(group_outcome) => {
-                    counter!("frontdesk_journal_group_failures_total").increment(1);
-                    outcome = Err(group_outcome.as_str());
+                    metric_catalog::JOURNAL_GROUP_FAILURES.increment(1);
+                    outcome = Err(<&str>::from(&group_outcome));
                     group.send_outcome_to_all(&group_outcome);
                     break;
                 }

@@ -2,7 +2,7 @@
 //! the last part when it is small. The log can only be used from its start again when all of it is
 //! copied and nobody appends to it.
 
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use parking_lot::{Condvar, Mutex};
 use rusqlite::Connection;
 use rusqlite::hooks::Wal;
@@ -209,7 +209,7 @@ fn run_passive_checkpoint(connection: &Connection) -> Option<i64> {
             Some(pages - copied)
         }
         Err(error) => {
-            counter!("frontdesk_journal_checkpoint_failures_total").increment(1);
+            metric_catalog::JOURNAL_CHECKPOINT_FAILURES.increment(1);
             tracing::warn!(
                 event = "journal.checkpoint_failed",
                 %error,

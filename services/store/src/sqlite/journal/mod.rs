@@ -42,9 +42,9 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use metrics::counter;
 use parking_lot::Mutex;
 use rusqlite::Connection;
 use std::sync::Arc;
@@ -186,7 +186,7 @@ impl SqliteJournal {
     fn enqueue_job(&self, job: WriterJob) {
         self.write_queue.push_job(job, |job, reason| {
             if matches!(job, WriterJob::Append(_)) {
-                counter!("frontdesk_journal_appends_total", "outcome" => "queue_full").increment(1);
+                metric_catalog::JOURNAL_APPENDS.with_labels(["queue_full"]).increment(1);
             }
             job.send_failure(&GroupCommitError::NotCommitted(reason.to_string()));
         });

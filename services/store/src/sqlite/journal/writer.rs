@@ -14,7 +14,7 @@ use crate::commit_spans::GroupCommitSpans;
 use crate::journal::{AppendOutcome, JournalError, PayloadReplacement};
 use crate::sqlite::database_file::truncate_wal;
 use crate::sqlite::error::is_certainly_not_committed;
-use metrics::{counter, gauge, histogram};
+use frontdesk_telemetry::metric_catalog;
 use rusqlite::Connection;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -74,11 +74,11 @@ impl JournalWriter {
     pub(super) fn run_commit_loop(mut self, queue: Arc<WriteQueue>) -> Connection {
         let queue_guard = CloseQueueOnExit(queue);
         let mut group = Vec::with_capacity(MAX_GROUP_RECORDS);
-        gauge!("frontdesk_journal_queue_limit").set(MAX_WAITING_JOBS as f64);
+        metric_catalog::JOURNAL_QUEUE_LIMIT.set(MAX_WAITING_JOBS as f64);
         while let Some(still_waiting) =
             queue_guard.0.wait_and_take_group(&mut group, self.delay_of_idle_work())
         {
-            gauge!("frontdesk_journal_queue_depth").set(still_waiting as f64);
+            metric_catalog::JOURNAL_QUEUE_DEPTH.set(still_waiting as f64);
             if group.is_empty() {
                 self.do_idle_work();
             } else {
@@ -122,15 +122,15 @@ impl JournalWriter {
         let result = self.commit_group(group);
         spans.finish_commit_spans(
             filter_append_jobs(group).count(),
-            result.as_ref().map(drop).map_err(GroupCommitError::as_str),
+            result.as_ref().map(drop).map_err(Into::into),
         );
         if let Ok(records) = result {
-            histogram!("frontdesk_journal_commit_seconds").record(started_at.elapsed());
-            histogram!("frontdesk_journal_group_records").record(records as f64);
-            counter!("frontdesk_journal_groups_total").increment(1);
-            counter!("frontdesk_journal_records_total").increment(records as u64);
+            metric_catalog::JOURNAL_COMMIT_SECONDS.record(started_at.elapsed());
+            metric_catalog::JOURNAL_GROUP_RECORDS.record(records as f64);
+            metric_catalog::JOURNAL_GROUPS.increment(1);
+            metric_catalog::JOURNAL_RECORDS.increment(records as u64);
         } else {
-            counter!("frontdesk_journal_group_failures_total").increment(1);
+            metric_catalog::JOURNAL_GROUP_FAILURES.increment(1);
         }
         log_health_change(&mut self.is_healthy, result.as_ref().err());
         let post_commit_jobs: Vec<WriterJob> = match result {
@@ -275,7 +275,7 @@ fn count_append_outcomes(group: &[WriterJob], result: &Result<(), GroupCommitErr
     let appends = || filter_append_jobs(group);
     let add_to_counter = |outcome: &'static str, n: usize| {
         if n > 0 {
-            counter!("frontdesk_journal_appends_total", "outcome" => outcome).increment(n as u64);
+            metric_catalog::JOURNAL_APPENDS.with_labels([outcome]).increment(n as u64);
         }
     };
     match result {
