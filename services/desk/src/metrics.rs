@@ -1,9 +1,9 @@
 //! The role's metrics.
 
-use metrics::{counter, histogram};
-use std::time::Duration;
+use frontdesk_telemetry::metric_catalog;
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(crate) enum SignInOutcome {
     Ok,
     /// Wrong site, address or password, or a disabled account.
@@ -14,23 +14,12 @@ pub(crate) enum SignInOutcome {
     Throttled,
 }
 
-pub(crate) fn count_sign_in(sign_in_outcome: SignInOutcome) {
-    let outcome = match sign_in_outcome {
-        SignInOutcome::Ok => "ok",
-        SignInOutcome::Refused => "refused",
-        SignInOutcome::Overloaded => "overloaded",
-        SignInOutcome::Throttled => "throttled",
-    };
-    counter!("frontdesk_desk_sign_ins_total", "outcome" => outcome).increment(1);
+pub(crate) fn count_sign_in(outcome: SignInOutcome) {
+    metric_catalog::DESK_SIGN_INS.with_labels([outcome.into()]).increment(1);
 }
 
 /// Counts data that was erased after its retention time. `data_kind` is `conversations` or
 /// `attachments`.
 pub(crate) fn count_erased_expired_data(data_kind: &'static str, count: u32) {
-    counter!("frontdesk_desk_expired_data_erased_total", "kind" => data_kind)
-        .increment(count.into());
-}
-
-pub(crate) fn record_password_hash_time(duration: Duration) {
-    histogram!("frontdesk_desk_password_check_seconds").record(duration);
+    metric_catalog::DESK_EXPIRED_DATA_ERASED.with_labels([data_kind]).increment(count.into());
 }

@@ -15,16 +15,41 @@ use frontdesk_store::sqlite::DataFolder;
 use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
+use tempfile::TempDir;
 use uuid::Uuid;
 
 pub(crate) async fn start_desk(folder: &Path) -> DeskService {
     let store =
         DeskDatabase::open_sqlite(&DataFolder::lock(folder).unwrap(), crate::DESK_SCHEMAS).unwrap();
-    let settings = DeskSettings {
-        password_cost: PasswordCost { memory_kib: 64, passes: 1 },
-        ..DeskSettings::default()
-    };
-    DeskService::new(store, &settings).await.unwrap()
+    DeskService::new(store, &cheap_hash_settings()).await.unwrap()
+}
+
+/// A desk with the site `demo`, and the folder of its database.
+pub(crate) async fn start_demo_desk() -> (DeskService, TempDir) {
+    let folder = tempfile::tempdir().unwrap();
+    let desk = start_desk(folder.path()).await;
+    desk.ensure_dev_site().await.unwrap();
+    (desk, folder)
+}
+
+pub(crate) fn cheap_hash_settings() -> DeskSettings {
+    let password_cost = PasswordCost { memory_kib: 64, passes: 1 };
+    DeskSettings { password_cost, ..DeskSettings::default() }
+}
+
+/// Signs in to the site `demo`.
+async fn sign_in(
+    desk: &DeskService,
+    email: &str,
+    password: &str,
+) -> Result<AgentAccount, ApiError> {
+    desk.sign_in_with_password(password_sign_in("demo", email, password)).await
+}
+
+/// The audit log of the site `demo`, newest first.
+pub(crate) async fn read_audit_log(desk: &DeskService) -> Vec<AuditEntry> {
+    desk.refused_sign_in_log.wait_for_writes().await;
+    desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap()
 }
 
 pub(crate) fn demo_site_id() -> SiteId {
@@ -93,10 +118,7 @@ async fn dev_site_is_created_once() {
     for created in first.accounts {
         let password = created.password.unwrap();
         let account = &created.account;
-        let signed_in = desk
-            .sign_in_with_password(password_sign_in("demo", &account.email, password.reveal()))
-            .await
-            .unwrap();
+        let signed_in = sign_in(&desk, &account.email, password.reveal()).await.unwrap();
         assert_eq!(signed_in, created.account);
         assert_eq!(
             *desk.find_agent_account(&demo_site_id(), account.id).await.unwrap().unwrap(),
@@ -122,9 +144,7 @@ async fn example_sites_have_own_keys_and_accounts() {
             .await
             .is_ok()
     );
-    assert!(
-        desk.sign_in_with_password(password_sign_in("demo", emails[0], password)).await.is_err()
-    );
+    assert!(sign_in(&desk, emails[0], password).await.is_err());
 }
 
 #[tokio::test]
@@ -146,15 +166,9 @@ async fn new_origins_are_added_to_existing_site() {
 
 #[tokio::test]
 async fn refused_sign_in_does_not_reveal_the_reason() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     desk.create_agent(sample_new_agent("Kim@Demo.example")).await.unwrap();
-    assert!(
-        desk.sign_in_with_password(password_sign_in("demo", " kim@demo.EXAMPLE", "correct horse"))
-            .await
-            .is_ok()
-    );
+    assert!(sign_in(&desk, " kim@demo.EXAMPLE", "correct horse").await.is_ok());
     let mut refusals = Vec::new();
     for (site, email, password) in [
         ("demo", "kim@demo.example", "wrong horse"),
@@ -169,34 +183,18 @@ async fn refused_sign_in_does_not_reveal_the_reason() {
     }
     assert!(matches!(refusals[0], ApiError::Unauthenticated(_)));
     assert!(refusals.iter().all(|refusal| *refusal == refusals[0]));
-    let long = desk
-        .sign_in_with_password(password_sign_in("demo", "kim@demo.example", &"x".repeat(2_000)))
-        .await;
+    let long = sign_in(&desk, "kim@demo.example", &"x".repeat(2_000)).await;
     assert!(matches!(long, Err(ApiError::InvalidArgument(_))));
 }
 
 #[tokio::test]
 async fn password_reset_invalidates_old_password() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
     let new_password =
         desk.reset_password(&demo_site_id(), "KIM@demo.example", operator_author()).await.unwrap();
-    assert!(
-        desk.sign_in_with_password(password_sign_in(
-            "demo",
-            "kim@demo.example",
-            new_password.reveal()
-        ))
-        .await
-        .is_ok()
-    );
-    assert!(
-        desk.sign_in_with_password(password_sign_in("demo", "kim@demo.example", "correct horse"))
-            .await
-            .is_err()
-    );
+    assert!(sign_in(&desk, "kim@demo.example", new_password.reveal()).await.is_ok());
+    assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_err());
     let missing =
         desk.reset_password(&demo_site_id(), "nobody@demo.example", operator_author()).await;
     assert_eq!(missing, Err(DeskError::NotFound("account")));
@@ -204,9 +202,7 @@ async fn password_reset_invalidates_old_password() {
 
 #[tokio::test]
 async fn invalid_new_accounts_are_refused() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let valid_agent = || sample_new_agent("kim@demo.example");
     let bad = [
         NewAgent { email: "kim".into(), ..valid_agent() },
@@ -232,9 +228,7 @@ async fn invalid_new_accounts_are_refused() {
 
 #[tokio::test]
 async fn attachment_is_found_only_in_its_site() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let record = AttachmentRecord {
         id: AttachmentId::from_uuid(Uuid::now_v7()),
         site: demo_site_id(),
@@ -265,56 +259,35 @@ async fn attachment_is_found_only_in_its_site() {
 
 #[tokio::test(start_paused = true)]
 async fn failed_sign_ins_are_throttled_even_without_account() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
     let limited = ApiError::RateLimited { retry_after: Duration::from_secs(1) };
     for email in ["kim@demo.example", "nobody@demo.example"] {
         for _ in 0..6 {
-            let refused = desk
-                .sign_in_with_password(password_sign_in("demo", email, "a wrong password"))
-                .await
-                .unwrap_err();
+            let refused = sign_in(&desk, email, "a wrong password").await.unwrap_err();
             assert!(matches!(refused, ApiError::Unauthenticated(_)), "{email}: {refused:?}");
         }
         // The correct password is refused too. Otherwise the answer would reveal it.
-        let refused = desk
-            .sign_in_with_password(password_sign_in("demo", &email.to_uppercase(), "correct horse"))
-            .await;
+        let refused = sign_in(&desk, &email.to_uppercase(), "correct horse").await;
         assert_eq!(refused.unwrap_err(), limited, "{email}");
     }
-    let other = desk
-        .sign_in_with_password(password_sign_in("demo", "agent@demo.example", "a wrong password"))
-        .await;
+    let other = sign_in(&desk, "agent@demo.example", "a wrong password").await;
     assert!(matches!(other, Err(ApiError::Unauthenticated(_))));
     tokio::time::advance(Duration::from_secs(1)).await;
-    assert!(
-        desk.sign_in_with_password(password_sign_in("demo", "kim@demo.example", "correct horse"))
-            .await
-            .is_ok()
-    );
-    assert!(
-        desk.sign_in_with_password(password_sign_in("demo", "kim@demo.example", "correct horse"))
-            .await
-            .is_ok()
-    );
+    assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
+    assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
 }
 
 /// The log of a site, oldest first: each action with its details.
 async fn read_actions_and_details(desk: &DeskService) -> Vec<(AuditAction, serde_json::Value)> {
-    desk.refused_sign_in_log.wait_for_writes().await;
-    let log =
-        desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap();
+    let log = read_audit_log(desk).await;
     let details = |entry: &AuditEntry| serde_json::from_str(&entry.details).unwrap();
     log.iter().rev().map(|entry| (entry.action.clone(), details(entry))).collect()
 }
 
 #[tokio::test]
 async fn sign_in_fails_unless_it_is_logged() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let kim = desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
     let correct_sign_in = password_sign_in("demo", "kim@demo.example", "correct horse");
     let unwritable = SignInTimeAndAddress { client_address: "x".repeat(300), ..sign_in_origin() };
@@ -329,8 +302,7 @@ async fn sign_in_fails_unless_it_is_logged() {
         desk.sign_in_with_password(correct_sign_in).await.is_ok(),
         "refusals without a log entry do not count as failures"
     );
-    let log =
-        desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap();
+    let log = read_audit_log(&desk).await;
     let [entry] = log.as_slice() else { panic!("{log:?}") };
     assert_eq!((&entry.action, &*entry.subject), (&AuditAction::SIGN_IN, &*kim.id.to_string()));
     assert_eq!(
@@ -345,17 +317,11 @@ async fn sign_in_fails_unless_it_is_logged() {
 
 #[tokio::test(start_paused = true)]
 async fn refusal_series_is_logged_once_for_existing_accounts() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let kim = desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
     let fail_sign_ins = async |email: &str, times: usize| {
         for _ in 0..times {
-            assert!(
-                desk.sign_in_with_password(password_sign_in("demo", email, "a wrong password"))
-                    .await
-                    .is_err()
-            );
+            assert!(sign_in(&desk, email, "a wrong password").await.is_err());
         }
     };
     fail_sign_ins("kim@demo.example", 5).await;
@@ -378,9 +344,7 @@ async fn refusal_series_is_logged_once_for_existing_accounts() {
 
     // A successful sign-in or a quiet time ends the series.
     tokio::time::advance(Duration::from_secs(60)).await;
-    desk.sign_in_with_password(password_sign_in("demo", "kim@demo.example", "correct horse"))
-        .await
-        .unwrap();
+    sign_in(&desk, "kim@demo.example", "correct horse").await.unwrap();
     fail_sign_ins("kim@demo.example", 20).await;
     let sign_in_entry = (AuditAction::SIGN_IN, json!({ "method": "password" }));
     assert_eq!(
@@ -397,13 +361,7 @@ async fn refusal_series_is_logged_once_for_existing_accounts() {
     for _ in 0..2 {
         tokio::time::advance(Duration::from_secs(15 * 60)).await;
         for _ in 0..20 {
-            let refused = desk
-                .sign_in_with_password(password_sign_in(
-                    "demo",
-                    "kim@demo.example",
-                    "correct horse",
-                ))
-                .await;
+            let refused = sign_in(&desk, "kim@demo.example", "correct horse").await;
             assert!(refused.is_err());
         }
     }
@@ -414,18 +372,12 @@ async fn refusal_series_is_logged_once_for_existing_accounts() {
 
 #[tokio::test]
 async fn password_reset_fails_unless_it_is_logged() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
     let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..operator_author() };
     let refused = desk.reset_password(&demo_site_id(), "kim@demo.example", unwritable).await;
     assert!(refused.is_err());
-    assert!(
-        desk.sign_in_with_password(password_sign_in("demo", "kim@demo.example", "correct horse"))
-            .await
-            .is_ok()
-    );
+    assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
     desk.reset_password(&demo_site_id(), "kim@demo.example", operator_author()).await.unwrap();
     let (action, details) = read_actions_and_details(&desk).await.remove(0);
     assert_eq!(

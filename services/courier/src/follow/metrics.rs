@@ -4,7 +4,7 @@
 use super::followed_site::FollowedSite;
 use super::records::CursorCounts;
 use frontdesk_core::time::Timestamp;
-use metrics::{counter, gauge};
+use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 
 const SUBSCRIBER_KINDS: [&str; 4] = ["search", "mail", "rules", "webhook"];
@@ -18,7 +18,7 @@ pub(super) struct LaneBacklog {
 }
 
 pub(super) fn count_batch(kind: &'static str, outcome: &'static str) {
-    counter!("frontdesk_courier_batches_total", "kind" => kind, "outcome" => outcome).increment(1);
+    metric_catalog::COURIER_BATCHES.with_labels([kind, outcome]).increment(1);
 }
 
 pub(super) fn publish_backlog_gauges(sites: &[Arc<FollowedSite>], now: Timestamp) {
@@ -30,8 +30,8 @@ pub(super) fn publish_backlog_gauges(sites: &[Arc<FollowedSite>], now: Timestamp
         let oldest_due = backlogs.iter().filter_map(|b| b.oldest_due).min();
         let oldest_failure = backlogs.iter().filter_map(|b| b.counts.oldest_failure).min();
         let stuck: u64 = backlogs.iter().map(|b| b.counts.stuck).sum();
-        gauge!("frontdesk_courier_lag_seconds", "kind" => kind).set(age(oldest_due));
-        gauge!("frontdesk_courier_failing_seconds", "kind" => kind).set(age(oldest_failure));
-        gauge!("frontdesk_courier_stuck_conversations", "kind" => kind).set(stuck as f64);
+        metric_catalog::COURIER_LAG_SECONDS.with_labels([kind]).set(age(oldest_due));
+        metric_catalog::COURIER_FAILING_SECONDS.with_labels([kind]).set(age(oldest_failure));
+        metric_catalog::COURIER_STUCK_CONVERSATIONS.with_labels([kind]).set(stuck as f64);
     }
 }

@@ -3,11 +3,14 @@
 use super::MAIL_CHANNEL;
 use frontdesk_core::conversation::{Activity, Event, EventBody};
 use frontdesk_core::ids::{ClientMsgId, Seq};
+use strum::{Display, EnumString, IntoStaticStr};
 
 const ACTIVITY_KIND: &str = "delivery";
 const MAX_REASON_BYTES: usize = 500;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The names appear in activities, Message-IDs and metrics.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Display, EnumString, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub(crate) enum MailKind {
     /// Messages of the staff that the visitor has not read.
     Answers,
@@ -19,25 +22,8 @@ pub(crate) enum MailKind {
     Incoming,
 }
 
-impl MailKind {
-    pub(super) fn from_name(name: &str) -> Option<Self> {
-        let all = [Self::Answers, Self::Transcript, Self::Rule, Self::AutoReply, Self::Incoming];
-        all.into_iter().find(|kind| kind.as_str() == name)
-    }
-
-    /// The name in activities, Message-IDs and metrics.
-    pub(super) const fn as_str(self) -> &'static str {
-        match self {
-            Self::Answers => "answers",
-            Self::Transcript => "transcript",
-            Self::Rule => "rule",
-            Self::AutoReply => "auto-reply",
-            Self::Incoming => "incoming",
-        }
-    }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Display, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(super) enum MailState {
     /// The SMTP server has accepted the mail.
     Sent,
@@ -51,19 +37,8 @@ pub(super) enum MailState {
     Refused,
 }
 
-impl MailState {
-    pub(super) const fn as_str(self) -> &'static str {
-        match self {
-            Self::Sent => "sent",
-            Self::Delayed => "delayed",
-            Self::Failed => "failed",
-            Self::Bounced => "bounced",
-            Self::Refused => "refused",
-        }
-    }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(super) enum MailProblem {
     /// The SMTP server is not set or cannot be reached, or has asked to try later.
     ServerAway,
@@ -77,21 +52,6 @@ pub(super) enum MailProblem {
     AutomaticReply,
     /// An incoming mail is not from the conversation's visitor.
     OtherSender,
-}
-
-impl MailProblem {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::ServerAway => "server_away",
-            Self::Rejected => "rejected",
-            Self::TooManyMails => "too_many_mails",
-            Self::Unsubscribed => "unsubscribed",
-            Self::NoAddress => "no_address",
-            Self::TemplateMissing => "template_missing",
-            Self::AutomaticReply => "automatic_reply",
-            Self::OtherSender => "other_sender",
-        }
-    }
 }
 
 /// `kind` and `seq` identify an outgoing mail within its conversation.
@@ -112,7 +72,7 @@ pub(super) struct MailStatus {
 
 impl MailStatus {
     pub(super) fn of_outgoing_mail(kind: MailKind, seq: Seq, state: MailState) -> Self {
-        let id = format!("mail:{}.{seq}.{}", kind.as_str(), state.as_str());
+        let id = format!("mail:{kind}.{seq}.{state}");
         let id = id.parse().expect("three words and a number are a valid id");
         Self { id, kind, state, problem: None, first_seq: seq, seq, reason: String::new() }
     }
@@ -132,14 +92,14 @@ impl MailStatus {
     pub(super) fn to_activity(&self) -> Activity {
         let data = [
             ("channel", MAIL_CHANNEL),
-            ("content", self.kind.as_str()),
-            ("state", self.state.as_str()),
-            ("problem", self.problem.map_or("", MailProblem::as_str)),
+            ("content", self.kind.into()),
+            ("state", self.state.into()),
+            ("problem", self.problem.map_or("", Into::into)),
             ("first_seq", &self.first_seq.to_string()),
             ("seq", &self.seq.to_string()),
             ("reason", &self.reason),
         ];
-        let text = format!("mail {} {}", self.state.as_str(), self.reason);
+        let text = format!("mail {} {}", self.state, self.reason);
         Activity::for_staff(self.id.clone(), ACTIVITY_KIND, &data, text.trim_end())
     }
 }
@@ -153,8 +113,8 @@ pub(super) fn mail_status_activity(event: &Event) -> Option<&Activity> {
 
 /// The kind and the `seq` of the mail that the event shows as sent or as given up.
 pub(super) fn finished_mail(event: &Event) -> Option<(MailKind, Seq)> {
-    let is_final = |status: &&Activity| status.value("state") != MailState::Delayed.as_str();
+    let is_final = |status: &&Activity| status.value("state") != <&str>::from(MailState::Delayed);
     let status = mail_status_activity(event).filter(is_final)?;
     let seq = Seq::new(status.value("seq").parse().ok()?);
-    Some((MailKind::from_name(status.value("content"))?, seq))
+    Some((status.value("content").parse().ok()?, seq))
 }

@@ -4,16 +4,15 @@
 //! runtime's threads.
 
 use crate::error::DeskError;
-use crate::metrics;
 use crate::settings::DeskSettings;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};
+use frontdesk_telemetry::metric_catalog;
 use rand::RngExt;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Instant;
-use tokio::sync::{Semaphore, TryAcquireError};
+use tokio::sync::Semaphore;
 
 /// Lower-case letters and digits that are not easily confused.
 const PASSWORD_ALPHABET: &[u8] = b"abcdefghjkmnpqrstuvwxyz23456789";
@@ -23,7 +22,8 @@ const RANDOM_PASSWORD_CHARS: usize = 20;
 const ARGON2_LANES: u32 = 1;
 
 /// A password in plain text. Only `reveal` shows it.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq)]
+#[debug("Password(hidden)")]
 pub struct Password(String);
 
 impl Password {
@@ -43,12 +43,6 @@ impl Password {
     /// Returns the plain text, to show it to the account's owner.
     pub fn reveal(&self) -> &str {
         &self.0
-    }
-}
-
-impl fmt::Debug for Password {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Password(hidden)")
     }
 }
 
@@ -119,11 +113,8 @@ impl PasswordChecker {
         password: &str,
         hash: Option<String>,
     ) -> Result<Result<bool, PasswordQueueFull>, DeskError> {
-        let admission_permit = match self.admission_permits.clone().try_acquire_owned() {
-            Ok(permit) => permit,
-            Err(TryAcquireError::NoPermits | TryAcquireError::Closed) => {
-                return Ok(Err(PasswordQueueFull));
-            }
+        let Ok(admission_permit) = self.admission_permits.clone().try_acquire_owned() else {
+            return Ok(Err(PasswordQueueFull));
         };
         let Ok(running_permit) = self.running_permits.clone().acquire_owned().await else {
             return Ok(Err(PasswordQueueFull));
@@ -136,7 +127,7 @@ impl PasswordChecker {
             let _permits = (admission_permit, running_permit);
             let began = Instant::now();
             let matches = password_matches_hash(&argon2, &password, &hash);
-            metrics::record_password_hash_time(began.elapsed());
+            metric_catalog::DESK_PASSWORD_CHECK_SECONDS.record(began.elapsed());
             matches
         });
         let matches = checked
@@ -159,20 +150,19 @@ fn password_matches_hash(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::settings::PasswordCost;
+    use crate::tests::cheap_hash_settings;
 
-    fn cheap_hash_settings() -> DeskSettings {
+    fn one_check_settings() -> DeskSettings {
         DeskSettings {
             max_concurrent_sign_ins: 1,
             max_waiting_sign_ins: 1,
-            password_cost: PasswordCost { memory_kib: 64, passes: 1 },
-            ..DeskSettings::default()
+            ..cheap_hash_settings()
         }
     }
 
     #[tokio::test]
     async fn only_the_correct_password_is_accepted() {
-        let checker = PasswordChecker::new(&cheap_hash_settings()).await.unwrap();
+        let checker = PasswordChecker::new(&one_check_settings()).await.unwrap();
         let right = Password::random();
         let hash = checker.hash_password(&right).await.unwrap();
         assert!(hash.starts_with("$argon2id$"), "{hash}");
@@ -188,7 +178,7 @@ mod tests {
 
     #[tokio::test]
     async fn excess_password_checks_are_refused() {
-        let checker = PasswordChecker::new(&cheap_hash_settings()).await.unwrap();
+        let checker = PasswordChecker::new(&one_check_settings()).await.unwrap();
         let permits = checker.admission_permits.clone().try_acquire_many_owned(2).unwrap();
         assert_eq!(checker.check_password("x", None).await, Ok(Err(PasswordQueueFull)));
         drop(permits);

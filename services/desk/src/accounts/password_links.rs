@@ -1,7 +1,7 @@
 //! Links with which people accept an invitation or choose a new password. Only the hash of a
 //! link's token is stored.
 
-use crate::audit::{SignInMethod, account_change_audit_entry};
+use crate::audit::{SignInMethod, account_as_author, account_change_audit_entry};
 use crate::error::DeskError;
 use crate::service::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
@@ -70,13 +70,7 @@ impl DeskService {
     ) -> Result<AgentAccount, DeskError> {
         let mut account = self.load_usable_password_link(token_hash, origin.at).await?.account;
         let name = name.as_deref().map(validate::normalize_name).transpose()?;
-        let author = AuditAuthor {
-            at: origin.at,
-            id: account.id,
-            name: account.profile.name.clone(),
-            role: account.role,
-            network_address: origin.client_address.as_str().into(),
-        };
+        let author = account_as_author(&account, &origin);
         let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
         if let Some(name) = name.filter(|name| **name != *account.profile.name) {
             account.profile.name = name.into();

@@ -58,14 +58,7 @@ pub(crate) fn config_change_audit_entry(
     let shown: Vec<&str> = shown.map(String::as_str).collect();
     let omitted = changes.len() - shown.len();
     let details = json!({ "version": version, "changes": shown, "omitted_changes": omitted });
-    AuditEntry {
-        id: AuditId::from_uuid(Uuid::now_v7()),
-        subject: site.to_string(),
-        site,
-        author,
-        action: AuditAction::APPLY_CONFIGURATION,
-        details: details.to_string(),
-    }
+    site_change_audit_entry(&site, AuditAction::APPLY_CONFIGURATION, author, &details)
 }
 
 /// The entry for a change that concerns the whole site.
@@ -92,14 +85,8 @@ pub(crate) fn account_change_audit_entry(
     author: AuditAuthor,
     details: Value,
 ) -> AuditEntry {
-    AuditEntry {
-        id: AuditId::from_uuid(Uuid::now_v7()),
-        site: account.site.clone(),
-        author,
-        action,
-        subject: account.id.to_string(),
-        details: details.to_string(),
-    }
+    let entry = site_change_audit_entry(&account.site, action, author, &details);
+    AuditEntry { subject: account.id.to_string(), ..entry }
 }
 
 /// The entry for erasing a visitor's conversations, with their number.
@@ -109,14 +96,9 @@ pub(crate) fn visitor_erasure_audit_entry(
     author: AuditAuthor,
     conversations: usize,
 ) -> AuditEntry {
-    AuditEntry {
-        id: AuditId::from_uuid(Uuid::now_v7()),
-        site: site.clone(),
-        author,
-        action: AuditAction::ERASE_VISITOR,
-        subject: visitor.to_string(),
-        details: json!({ "conversations": conversations }).to_string(),
-    }
+    let details = json!({ "conversations": conversations });
+    let entry = site_change_audit_entry(site, AuditAction::ERASE_VISITOR, author, &details);
+    AuditEntry { subject: visitor.to_string(), ..entry }
 }
 
 /// The method of a sign-in.
@@ -146,13 +128,7 @@ pub(crate) fn sign_in_audit_entry(
     method: &SignInMethod,
     origin: &SignInTimeAndAddress,
 ) -> AuditEntry {
-    let author = AuditAuthor {
-        at: origin.at,
-        id: account.id,
-        name: account.profile.name.clone(),
-        role: account.role,
-        network_address: Arc::from(origin.client_address.as_str()),
-    };
+    let author = account_as_author(account, origin);
     account_change_audit_entry(account, AuditAction::SIGN_IN, author, method.audit_details())
 }
 
@@ -182,14 +158,17 @@ pub(crate) fn provider_change_audit_entry(
         UserRole::Supervisor,
         &origin_of_provider_sign_in(sign_in),
     );
-    let (id, site) = (AuditId::from_uuid(Uuid::now_v7()), sign_in.site.clone());
-    AuditEntry {
-        id,
-        site,
-        author,
-        action,
-        subject: subject.to_owned(),
-        details: details.to_string(),
+    let entry = site_change_audit_entry(&sign_in.site, action, author, &details);
+    AuditEntry { subject: subject.to_owned(), ..entry }
+}
+
+pub(crate) fn account_as_author(
+    account: &AgentAccount,
+    origin: &SignInTimeAndAddress,
+) -> AuditAuthor {
+    AuditAuthor {
+        id: account.id,
+        ..author_without_account(&account.profile.name, account.role, origin)
     }
 }
 
@@ -212,8 +191,7 @@ pub(crate) fn origin_of_provider_sign_in(sign_in: &ProviderSignIn) -> SignInTime
 mod tests {
     use super::*;
     use crate::test_api::TestApi;
-    use crate::tests::{demo_site_id, start_desk};
-    use frontdesk_core::audit::AuditQuery;
+    use crate::tests::{demo_site_id, read_audit_log, start_demo_desk};
     use frontdesk_core::ids::AgentId;
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Timestamp;
@@ -272,9 +250,7 @@ mod tests {
 
     #[tokio::test]
     async fn config_change_is_logged_before_it_applies() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         let text = "title: New\nqueues: [{ name: general }]\n";
         let options =
             crate::configuration::outcome::ApplyOptions { prune: true, ..Default::default() };
@@ -289,9 +265,7 @@ mod tests {
         );
 
         let planned = desk.apply_site_config(&demo_site_id(), text, options, None).await.unwrap();
-        let log = async || {
-            desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap()
-        };
+        let log = async || read_audit_log(&desk).await;
         assert_eq!(log().await, [], "a preview is not recorded");
         let done = desk
             .apply_site_config(&demo_site_id(), text, options, Some(author_at(2)))

@@ -11,17 +11,12 @@ pub struct SiteConfigProblem {
     pub reason: String,
 }
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(derive_more::Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CreatedAccountWithPassword {
     pub(crate) email: String,
     /// The only copy in plain text: only its hash is stored.
+    #[debug(skip)]
     pub(crate) password: String,
-}
-
-impl std::fmt::Debug for CreatedAccountWithPassword {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("CreatedAccount").field("email", &self.email).finish_non_exhaustive()
-    }
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -44,14 +44,12 @@ impl DeskService {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::{demo_site_id, start_desk};
+    use crate::tests::{demo_site_id, start_demo_desk};
     use frontdesk_rpc::{ApiError, Desk as _};
 
     #[tokio::test]
     async fn link_opens_its_conversation_until_it_expires() {
-        let temp = tempfile::tempdir().unwrap();
-        let (desk, site) = (start_desk(temp.path()).await, demo_site_id());
-        desk.ensure_dev_site().await.unwrap();
+        let ((desk, _temp), site) = (start_demo_desk().await, demo_site_id());
         let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
         let now = Timestamp::from_millis(1_000);
         let secret = desk.create_conversation_link(&site, id, "ada@shop.test", now).await.unwrap();

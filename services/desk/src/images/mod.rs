@@ -84,7 +84,7 @@ fn check_image(content: &[u8]) -> Result<(), DeskError> {
 mod tests {
     use super::*;
     use crate::configuration::tests::apply_document;
-    use crate::tests::{demo_site_id, start_desk};
+    use crate::tests::{demo_site_id, start_demo_desk, start_desk};
 
     fn png(last_byte: u8) -> Vec<u8> {
         vec![0x89, b'P', b'N', b'G', last_byte]
@@ -109,9 +109,7 @@ mod tests {
 
     #[tokio::test]
     async fn sweep_keeps_the_logo_and_the_latest_uploads() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         let site = demo_site_id();
         let logo = desk.store_uploaded_image(&site, png(0)).await.unwrap();
         let text = format!("queues: [{{ name: a }}]\nwidget: {{ logo: '{logo}' }}");

@@ -9,7 +9,7 @@
 
 use frontdesk_core::limits::Network;
 use frontdesk_core::limits::failure_throttle::{FailureThrottle, FailureThrottleLimits};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -65,36 +65,28 @@ impl Default for AccountLoginThrottle {
 impl AccountLoginThrottle {
     /// Starts an attempt. If it is too early, returns the remaining delay.
     pub(crate) fn begin_attempt(&self, key: &SignInThrottleKey) -> Result<(), Duration> {
-        self.lock_failures_mutex().begin_attempt(key.clone(), self.started_at.elapsed())
+        self.failures.lock().begin_attempt(key.clone(), self.started_at.elapsed())
     }
 
     /// Returns whether this refusal is the first of its series.
     pub(crate) fn mark_refusal_reported(&self, key: &SignInThrottleKey) -> bool {
-        self.lock_failures_mutex().mark_refusal_reported(key)
+        self.failures.lock().mark_refusal_reported(key)
     }
 
     /// Clears the failures after a correct password.
     pub(crate) fn clear_failures(&self, key: &SignInThrottleKey) {
-        self.lock_failures_mutex().clear_failures(key);
+        self.failures.lock().clear_failures(key);
     }
 
     /// The attempt does not count as failed, for example because the password was not checked.
     pub(crate) fn take_back_attempt(&self, key: &SignInThrottleKey) {
-        self.lock_failures_mutex().take_back_attempt(key);
-    }
-
-    fn lock_failures_mutex(&self) -> MutexGuard<'_, FailureThrottle<SignInThrottleKey>> {
-        self.failures.lock()
+        self.failures.lock().take_back_attempt(key);
     }
 }
 
 /// The site and the address as one text, whether or not such an account exists.
 pub(crate) fn typed_account_name(site: &str, email: &str) -> String {
     let mut key = format!("{site}/{}", email.trim().to_lowercase());
-    let mut end = key.len().min(MAX_THROTTLE_KEY_BYTES);
-    while !key.is_char_boundary(end) {
-        end -= 1;
-    }
-    key.truncate(end);
+    key.truncate(key.floor_char_boundary(MAX_THROTTLE_KEY_BYTES));
     key
 }

@@ -119,8 +119,10 @@ fn parse_site_id_and_email(site: &str, email: &str) -> Option<(SiteId, String)> 
 
 #[cfg(test)]
 mod tests {
-    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_desk};
-    use crate::{DeskService, DeskSettings, PasswordCost};
+    use crate::DeskService;
+    use crate::tests::{
+        cheap_hash_settings, demo_site_id, password_sign_in, sample_new_agent, start_demo_desk,
+    };
     use frontdesk_rpc::{ApiError, Desk as _};
     use frontdesk_store::desk::DeskDatabase;
     use frontdesk_store::sqlite::DataFolder;
@@ -144,18 +146,13 @@ mod tests {
             assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })), "{address}");
             desk.refused_sign_in_log.wait_for_writes().await;
         };
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
         sign_in(&desk, HOME, false, "correct horse").await.unwrap();
 
         // Another process knows the network only from the audit log.
-        let settings = DeskSettings {
-            password_cost: PasswordCost { memory_kib: 64, passes: 1 },
-            ..DeskSettings::default()
-        };
-        let other_desk = DeskService::new((*desk.store).clone(), &settings).await.unwrap();
+        let other_desk =
+            DeskService::new((*desk.store).clone(), &cheap_hash_settings()).await.unwrap();
         for desk in [&desk, &other_desk] {
             guess_until_throttled(desk, STRANGER).await;
             assert_eq!(sign_in(desk, "2001:db8::2", false, "correct horse").await, Ok(()));
@@ -167,9 +164,7 @@ mod tests {
 
     #[tokio::test]
     async fn old_browser_token_cannot_lock_out_a_known_network() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
         let sign_in_with_token = async |address: &str, password: &str| {
             let mut attempt = password_sign_in("demo", "kim@demo.example", password);
@@ -193,11 +188,8 @@ mod tests {
         let store =
             DeskDatabase::open_sqlite(&DataFolder::lock(temp.path()).unwrap(), crate::DESK_SCHEMAS)
                 .unwrap();
-        let settings = DeskSettings {
-            password_cost: PasswordCost { memory_kib: 64, passes: 1 },
-            ..DeskSettings::default()
-        };
-        let desk = DeskService::new(store.clone(), &settings).await.unwrap();
+
+        let desk = DeskService::new(store.clone(), &cheap_hash_settings()).await.unwrap();
         let account = desk.ensure_dev_site().await.unwrap().accounts.remove(0).account;
         let fail_sign_in = async || {
             let sign_in = password_sign_in("demo", &account.email, "correct horse");

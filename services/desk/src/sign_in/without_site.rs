@@ -131,7 +131,7 @@ impl DeskService {
 mod tests {
     use super::*;
     use crate::NewAgent;
-    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_desk};
+    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_demo_desk};
     use frontdesk_rpc::Desk as _;
 
     const EMAIL: &str = "kim@demo.example";
@@ -158,9 +158,7 @@ mod tests {
 
     #[tokio::test]
     async fn site_is_required_only_if_address_and_password_fit_several() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
         assert_eq!(sign_in(&desk, EMAIL, "correct horse").await.unwrap(), "demo");
         add_site_with_account(&desk, "one", "battery staple").await;
@@ -174,9 +172,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn stranger_cannot_lock_out_a_known_network() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         add_site_with_account(&desk, "one", "battery staple").await;
         assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
         let mut guess = password_sign_in("", EMAIL, "a wrong password");
@@ -192,9 +188,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn account_in_another_site_gives_no_unlimited_guesses() {
-        let temp = tempfile::tempdir().unwrap();
-        let desk = start_desk(temp.path()).await;
-        desk.ensure_dev_site().await.unwrap();
+        let (desk, _temp) = start_demo_desk().await;
         desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
         add_site_with_account(&desk, "one", "battery staple").await;
         for _ in 0..10 {

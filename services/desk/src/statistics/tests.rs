@@ -2,7 +2,7 @@
 
 use super::StatisticsService;
 use crate::test_chats::TestChats;
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -13,19 +13,15 @@ use std::time::Duration;
 use uuid::Uuid;
 
 async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir) {
-    let (folder, sessions) = (tempfile::tempdir().unwrap(), TestChats::new());
-    let desk = Arc::new(start_desk(folder.path()).await);
-    desk.ensure_dev_site().await.unwrap();
+    let ((desk, folder), sessions) = (start_demo_desk().await, TestChats::new());
+    let desk = Arc::new(desk);
     (StatisticsService::new(desk, sessions.role.clone(), sessions.clock.clone()), sessions, folder)
 }
 
 #[tokio::test]
 async fn report_and_arrivals_cover_the_same_conversations() {
-    let folder = tempfile::tempdir().unwrap();
-    let desk = Arc::new(start_desk(folder.path()).await);
-    let accounts = desk.ensure_dev_site().await.unwrap().accounts.len();
-    let sessions = TestChats::new();
-    let statistics = StatisticsService::new(desk, sessions.role.clone(), sessions.clock.clone());
+    let (statistics, sessions, _folder) = start_statistics().await;
+    let accounts = statistics.desk.list_accounts(&demo_site_id()).await.unwrap().len();
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
     for minute in 1..=5 {
         sessions.clock.set(at_minute(minute));

@@ -42,7 +42,7 @@ impl VisitorDataService {
 
     /// Erases expired data and continues unfinished erasures. Never returns. The task may be
     /// aborted at any time.
-    pub async fn run_background_erasures(&self) {
+    pub async fn run_background_erasures(self: Arc<Self>) {
         tokio::join!(self.run_retention_checks(), self.resume_erasures_periodically());
     }
 }

@@ -94,7 +94,7 @@ fn build_received_message(
     let mut omissions = mail.omissions.clone();
     omissions.extend((text.len() > MAX_TEXT_BYTES).then_some(MailOmission::TextShortened));
     omissions.extend(has_refused_files.then_some(MailOmission::FilesRefused));
-    let omissions = Vec::from_iter(omissions.into_iter().map(MailOmission::as_str)).join(" ");
+    let omissions = Vec::from_iter(omissions.into_iter().map(<&str>::from)).join(" ");
     let data = [("subject", mail.subject.trim()), ("omissions", &omissions)];
     let data = data.into_iter().filter(|(_, value)| !value.is_empty());
     let sender: Arc<str> = personal.from.as_str().into();

@@ -3,7 +3,7 @@
 use frontdesk_core::limits::{
     Counting, LimitExceeded, LimitSettings, RateBudgets, Requester, Resource,
 };
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use tokio::time::Instant;
@@ -41,7 +41,7 @@ impl MailBudgets {
         let mut rates = self.rates.lock();
         let Some(budgets) = rates.get_mut(&resource) else { return Ok(()) };
         budgets.spend(requester, amount, self.started_at.elapsed()).inspect_err(|refusal| {
-            counter!("frontdesk_refused_total", "limit" => refusal.limit.name).increment(1);
+            metric_catalog::REFUSED.with_labels([refusal.limit.name]).increment(1);
         })
     }
 

@@ -14,8 +14,7 @@ use frontdesk_core::mail::incoming::{
 };
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail};
 use frontdesk_store::desk::DeskStoreError;
-use frontdesk_telemetry::LogLimit;
-use metrics::{counter, gauge};
+use frontdesk_telemetry::{LogLimit, metric_catalog};
 use std::collections::HashMap;
 use std::convert::Infallible;
 use std::fmt::Display;
@@ -73,7 +72,7 @@ pub(super) struct MailboxReader<'a> {
 }
 
 pub(super) fn report_mailbox_away_time(time: Duration) {
-    gauge!("frontdesk_courier_mailbox_away_seconds").set(time.as_secs_f64());
+    metric_catalog::COURIER_MAILBOX_AWAY_SECONDS.set(time.as_secs_f64());
 }
 
 /// The UID lets the operator find the mail, which stays in the mailbox.
@@ -149,7 +148,7 @@ impl<'a> MailboxReader<'a> {
             }
             if uids.is_empty() {
                 self.report_progress();
-                counter!("frontdesk_courier_mailbox_checks_total").increment(1);
+                metric_catalog::COURIER_MAILBOX_CHECKS.increment(1);
                 connection = connection.wait_for_mail(poll_time).await?;
             }
         }

@@ -30,7 +30,8 @@ pub(super) struct MailFile {
 }
 
 /// Why a message has less than its mail.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(super) enum MailOmission {
     TextShortened,
     /// Only the beginning of the mail was read.
@@ -39,17 +40,6 @@ pub(super) enum MailOmission {
     TooComplex,
     /// Files were too many, too large, or of a type that the site does not accept.
     FilesRefused,
-}
-
-impl MailOmission {
-    pub(super) const fn as_str(self) -> &'static str {
-        match self {
-            Self::TextShortened => "text_shortened",
-            Self::TooLarge => "too_large",
-            Self::TooComplex => "too_complex",
-            Self::FilesRefused => "files_refused",
-        }
-    }
 }
 
 pub(super) struct ParsedMail {

@@ -22,7 +22,7 @@ use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail, SiteConfig, with_deadline};
-use metrics::counter;
+use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
@@ -86,8 +86,8 @@ impl MailReceiver {
             Some(mail) => self.receive_parsed_mail(site, &mail, file_need).await,
             None => Ok(refusal("this is not a mail that can be read")),
         };
-        let outcome = result.as_ref().map_or("postponed", MailReceipt::outcome_name);
-        counter!("frontdesk_courier_incoming_mails_total", "outcome" => outcome).increment(1);
+        let outcome = result.as_ref().map_or("postponed", <&str>::from);
+        metric_catalog::COURIER_INCOMING_MAILS.with_labels([outcome]).increment(1);
         result
     }
 

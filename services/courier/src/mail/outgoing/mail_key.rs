@@ -60,7 +60,7 @@ impl MailKey {
 
     /// Without angle brackets.
     pub(crate) fn message_id(&self, mail: MailReference, domain: &str) -> String {
-        let (kind, conversation) = (mail.kind.as_str(), mail.conversation.as_uuid().simple());
+        let (kind, conversation) = (mail.kind, mail.conversation.as_uuid().simple());
         let name = format!("{}.{kind}.{}.{conversation}", mail.recipient.id_prefix(), mail.seq);
         format!("{name}.{}@{domain}", self.mac_text("message", &name))
     }
@@ -75,7 +75,7 @@ impl MailKey {
         let (kind, seq, conversation) = (parts.next()?, parts.next()?, parts.next()?);
         Some(MailReference {
             conversation: conversation.parse().ok()?,
-            kind: MailKind::from_name(kind)?,
+            kind: kind.parse().ok()?,
             seq: Seq::new(seq.parse().ok()?),
             recipient: MailRecipient::ALL.into_iter().find(|known| known.id_prefix() == prefix)?,
         })

@@ -15,6 +15,7 @@ use frontdesk_core::mail::{MailAddress, MailClass, MailLimit};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::SentMailRecord;
+use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
 
@@ -199,6 +200,5 @@ pub(super) fn sender_address(site: &SiteConfig) -> Result<&MailAddress, MailFail
 }
 
 pub(super) fn count_mail(kind: &'static str, state: &'static str) {
-    metrics::counter!("frontdesk_courier_mails_total", "kind" => kind, "state" => state)
-        .increment(1);
+    metric_catalog::COURIER_MAILS.with_labels([kind, state]).increment(1);
 }

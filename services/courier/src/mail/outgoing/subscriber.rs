@@ -128,7 +128,7 @@ impl MailSubscriber {
         status: MailStatus,
         events: &[Event],
     ) -> Result<(), ApiError> {
-        count_mail(status.kind.as_str(), status.state.as_str());
+        count_mail(status.kind.into(), status.state.into());
         if events.iter().filter_map(mail_status_activity).any(|known| known.id == status.id) {
             return Ok(());
         }
@@ -137,7 +137,7 @@ impl MailSubscriber {
                 event = "mail.not_sent",
                 site = %summary.site,
                 conversation = %summary.id,
-                state = status.state.as_str(),
+                state = <&str>::from(status.state),
                 ?problem,
                 "failed to send a mail, the conversation shows the reason"
             );

@@ -1,11 +1,11 @@
 //! Tests documents with agents' queues, languages and limits.
 
+use super::read_demo_site;
 use crate::configuration::outcome::ApplySiteConfigResult;
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_core::matching::{AcceptanceMode, LanguageRequirement, SelectionPolicy};
 use frontdesk_core::site::language::Language;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::Desk as _;
 
 const VALID_DOCUMENT: &str = "
 away_after_missed: 3
@@ -29,9 +29,7 @@ async fn apply_document(desk: &crate::DeskService, text: &str) -> ApplySiteConfi
 
 #[tokio::test]
 async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let applied = apply_document(&desk, VALID_DOCUMENT).await;
     assert!(applied.problems.is_empty(), "{:?}", applied.problems);
     for line in [
@@ -47,7 +45,7 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
             applied.change_lines
         );
     }
-    let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
+    let site = read_demo_site(&desk).await;
     assert_eq!(site.away_after_missed, Some(3));
     let (general, tax) = (&site.queues[0].rules, &site.queues[1].rules);
     assert_eq!(
@@ -71,9 +69,7 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
 /// Each document with the line that must be refused and a word of the reason. Nothing may change.
 #[tokio::test]
 async fn invalid_agent_queue_rules_are_refused_with_line() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let agent = |fields: &str| {
         format!("queues: [{{ name: a }}]\nagents:\n  - {{ email: a@b, name: A, {fields} }}\n")
     };
@@ -127,7 +123,7 @@ async fn invalid_agent_queue_rules_are_refused_with_line() {
     }
     assert!(failures.is_empty(), "{failures:#?}");
     assert_eq!(
-        desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().away_after_missed,
+        read_demo_site(&desk).await.away_after_missed,
         None,
         "a refused document changes nothing"
     );

@@ -4,7 +4,7 @@
 use super::{VALID_DOCUMENT, apply_document};
 use crate::configuration::export::{export_json, json_to_yaml};
 use crate::preview_config;
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_rpc::{AgentAccount, SiteConfig};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -52,9 +52,7 @@ agents:
 
 #[tokio::test]
 async fn export_has_no_defaults_and_changes_nothing() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let export = async || desk.export_site_document(&demo_site_id(), 0).await.unwrap();
     assert_eq!(apply_document(&desk, TIDY_DOCUMENT, false).await.problems, []);
     assert_eq!(export().await.yaml, TIDY_DOCUMENT);

@@ -4,17 +4,9 @@ use super::{DEMO_MAIL, VALID_DOCUMENT, apply_document, supervisor_author};
 use crate::DeskError;
 use crate::DeskService;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult};
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_proto::v1;
 use frontdesk_rpc::Desk;
-use tempfile::TempDir;
-
-async fn start_demo_desk() -> (DeskService, TempDir) {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
-    (desk, temp)
-}
 
 async fn apply_without_prune(
     desk: &DeskService,

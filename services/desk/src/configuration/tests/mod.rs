@@ -15,7 +15,7 @@ mod webhooks;
 use super::change_lines::describe_changes;
 use super::export::export_json;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult, SiteConfigProblem};
-use crate::tests::{demo_site_id, password_sign_in, start_desk};
+use crate::tests::{demo_site_id, password_sign_in, start_demo_desk, start_desk};
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::matching::SelectionPolicy;
@@ -70,6 +70,10 @@ fn supervisor_author() -> AuditAuthor {
     }
 }
 
+async fn read_demo_site(desk: &crate::DeskService) -> std::sync::Arc<SiteConfig> {
+    desk.find_site_config(&demo_site_id()).await.unwrap().unwrap()
+}
+
 fn check_text(text: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
     crate::preview_config(text, &demo_site_id(), &[]).map(|preview| preview.site)
 }
@@ -92,9 +96,7 @@ pub(crate) async fn apply_document(
 
 #[tokio::test]
 async fn document_is_previewed_then_applied_once() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
 
     let document = format!("{VALID_DOCUMENT}{DEMO_MAIL}");
     let planned = apply_document(&desk, &document, true).await;
@@ -120,17 +122,13 @@ async fn document_is_previewed_then_applied_once() {
             "~ title: Demo shop -> Möbel",
         ]
     );
-    assert_eq!(
-        desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().title,
-        "Demo shop",
-        "a preview changes nothing"
-    );
+    assert_eq!(read_demo_site(&desk).await.title, "Demo shop", "a preview changes nothing");
 
     let applied = apply_document(&desk, &document, false).await;
     assert_eq!(applied.change_lines, planned.change_lines);
     assert_eq!(applied.version, planned.version + 1);
     assert_eq!(applied.created_accounts.len(), 1);
-    let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
+    let site = read_demo_site(&desk).await;
     let tax = &site.queues[1];
     assert_eq!((tax.weight, tax.priority_minutes), (2, 5));
     assert_eq!(tax.rules.policy, SelectionPolicy::BestProficiency);
@@ -163,9 +161,7 @@ async fn document_is_previewed_then_applied_once() {
 
 #[tokio::test]
 async fn origins_are_normalized() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let text = "
 origins:
   - HTTPS://Shop.Example/
@@ -177,8 +173,7 @@ queues: [{ name: general }, { name: sales }]
         applied.change_lines,
         [r#"~ origins: [] -> ["https://shop.example","https://*.example.com"]"#]
     );
-    let origins =
-        async || desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().origins.len();
+    let origins = async || read_demo_site(&desk).await.origins.len();
     assert_eq!(origins().await, 2);
     let without = format!("queues: [{{ name: general }}, {{ name: sales }}]{DEMO_MAIL}");
     assert_eq!(apply_document(&desk, &without, false).await.change_lines.len(), 1);
@@ -192,9 +187,7 @@ fn document_with_alarm(rule: &str) -> String {
 /// Each document with the line that must be refused and a word of the reason. Nothing may change.
 #[tokio::test]
 async fn invalid_documents_are_refused_with_line() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let mut failures = Vec::new();
     let agent = "agents:\n  - { email: a@b, name: A, skills: { tax: 3 } }\n";
     for (line, word, text) in [
@@ -350,18 +343,12 @@ async fn invalid_documents_are_refused_with_line() {
         assert!(applied.change_lines.is_empty());
     }
     assert!(failures.is_empty(), "{failures:#?}");
-    assert_eq!(
-        desk.find_site_config(&demo_site_id()).await.unwrap().unwrap().queues.len(),
-        2,
-        "refused documents change nothing"
-    );
+    assert_eq!(read_demo_site(&desk).await.queues.len(), 2, "refused documents change nothing");
 }
 
 #[tokio::test]
 async fn alarms_are_stored() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let text = "
 queues:
   - name: general
@@ -385,7 +372,7 @@ queues:
         alarms
             .contains("[{\"after\":\"5m\",\"do\":[{\"queue\":\"general\"}],\"on\":\"long-wait\"}]")
     );
-    let site = desk.find_site_config(&demo_site_id()).await.unwrap().unwrap();
+    let site = read_demo_site(&desk).await;
     let (general, sales) = (&site.queues[0], &site.queues[1]);
     let raise = RuleAction::Priority(PriorityChange::AddMinutes(10));
     assert_eq!(general.alarms[0].actions, [raise, RuleAction::Notify]);
@@ -402,9 +389,7 @@ queues:
 
 #[tokio::test]
 async fn bots_are_identified_by_email() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let bot_emails = async || {
         let accounts = desk.list_accounts(&demo_site_id()).await.unwrap();
         let bots = accounts.into_iter().filter(|account| account.profile.bot);

@@ -1,7 +1,7 @@
 //! Tests retention, consent and the accepted page parameters and files in a document.
 
 use super::apply_document;
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::Desk;
 
@@ -9,9 +9,7 @@ const QUEUES_YAML: &str = "queues: [{ name: general }]\n";
 
 #[tokio::test]
 async fn retention_and_consent_are_applied_and_removed() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     apply_document(&desk, QUEUES_YAML, false).await;
     let text = "retention: { closed: 365d, attachments: 90d }
 consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 'https://shop.example/p' }
@@ -40,9 +38,7 @@ consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 
 
 #[tokio::test]
 async fn invalid_retention_and_consent_are_refused_with_line() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     for (text, expected_reason) in [
         ("retention: { closed: 5m }", "closed 5m is not within 1h to"),
         ("retention: { closed: 1d, attachments: 2d }", "attachments cannot be kept longer"),

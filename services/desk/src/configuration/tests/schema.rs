@@ -3,7 +3,7 @@
 use super::{check_text, supervisor_author};
 use crate::configuration::export::export_json;
 use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_core::site::schema::SITE_SCHEMA;
 use serde_json::Value;
 
@@ -67,9 +67,7 @@ widget: { color: #7a1fa2
 
 #[tokio::test]
 async fn paths_of_problems_do_not_count_kept_items() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let (site, text) = (demo_site_id(), "queues: [{ name: new, hours: night }]");
     let options = ApplyOptions::default();
     let applied = desk.apply_site_config(&site, text, options, Some(supervisor_author())).await;

@@ -1,7 +1,7 @@
 //! Tests priorities, fields and targets in a document.
 
 use super::{apply_document, check_text};
-use crate::tests::{demo_site_id, start_desk};
+use crate::tests::{demo_site_id, start_demo_desk};
 
 const TICKET_DOCUMENT: &str = "
 priorities: [{ name: urgent, title: Urgent, minutes: 240 }, { name: low, minutes: -60 }]
@@ -15,9 +15,7 @@ rules:
 
 #[tokio::test]
 async fn ticket_settings_are_exported_and_their_changes_described() {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    let (desk, _temp) = start_demo_desk().await;
     let applied = apply_document(&desk, TICKET_DOCUMENT, false).await;
     assert_eq!(applied.problems, []);
     for line in ["+ priority low", "+ field cause", "~ queue general: reply_within null -> 4h"] {

@@ -104,11 +104,14 @@ impl DeskService {
         email: &str,
         identity: &OidcIdentity,
     ) -> Result<(AccountCandidates, Option<AgentAccount>), DeskError> {
-        if let Some(account) = self.store.find_account_by_identity(&sign_in.site, identity).await? {
-            return Ok((
+        let bound = |account: AgentAccount| {
+            (
                 AccountCandidates { bound_account: Some(account.id), email_account: None },
                 Some(account),
-            ));
+            )
+        };
+        if let Some(account) = self.store.find_account_by_identity(&sign_in.site, identity).await? {
+            return Ok(bound(account));
         }
         let Some(account) = self.store.find_account_by_email(&sign_in.site, email).await? else {
             return Ok((AccountCandidates::default(), None));
@@ -117,10 +120,7 @@ impl DeskService {
             self.store.list_account_identities(&sign_in.site, account.id).await?;
         if bound_identities.contains(identity) {
             // Another sign-in of the same person has linked the account since the first check.
-            return Ok((
-                AccountCandidates { bound_account: Some(account.id), email_account: None },
-                Some(account),
-            ));
+            return Ok(bound(account));
         }
         let is_bound = bound_identities.iter().any(|other| other.issuer == identity.issuer);
         Ok((
@@ -140,13 +140,8 @@ impl DeskService {
         let OidcIdentity { issuer, subject } = identity;
         let details = json!({ "email": account.email, "issuer": issuer, "subject": subject });
         let id = account.id.to_string();
-        self.write_audit_entry(provider_change_audit_entry(
-            sign_in,
-            AuditAction::LINK_PROVIDER,
-            &id,
-            details,
-        ))
-        .await?;
+        let entry = provider_change_audit_entry(sign_in, AuditAction::LINK_PROVIDER, &id, details);
+        self.write_audit_entry(entry).await?;
         match self.store.bind_identity(&sign_in.site, account.id, identity).await {
             Ok(()) => Ok(true),
             Err(DeskStoreError::Taken(_)) => Ok(false),
@@ -165,13 +160,9 @@ impl DeskService {
         }
         let role = sign_in.role.unwrap_or(UserRole::Agent);
         let details = json!({ "email": email, "role": role });
-        self.write_audit_entry(provider_change_audit_entry(
-            sign_in,
-            AuditAction::CREATE_ACCOUNT,
-            email,
-            details,
-        ))
-        .await?;
+        let entry =
+            provider_change_audit_entry(sign_in, AuditAction::CREATE_ACCOUNT, email, details);
+        self.write_audit_entry(entry).await?;
         let creation = self.create_agent(NewAgent {
             site: sign_in.site.clone(),
             email: email.to_owned(),
@@ -205,13 +196,9 @@ impl DeskService {
         if account.role != role {
             let details = json!({ "email": account.email, "role": sign_in.role });
             let subject = account.id.to_string();
-            self.write_audit_entry(provider_change_audit_entry(
-                sign_in,
-                AuditAction::CHANGE_ROLE,
-                &subject,
-                details,
-            ))
-            .await?;
+            let entry =
+                provider_change_audit_entry(sign_in, AuditAction::CHANGE_ROLE, &subject, details);
+            self.write_audit_entry(entry).await?;
             account.role = role;
             account.profile.supervisor = role == UserRole::Supervisor;
             self.store.change_account(account.clone()).await?;

@@ -2,26 +2,15 @@
 
 use super::*;
 use crate::test_api::TestApi;
-use crate::tests::{demo_site_id, start_desk};
-use frontdesk_core::audit::AuditQuery;
+use crate::tests::{demo_site_id, read_audit_log, start_demo_desk};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::Desk as _;
 use futures::future::join_all;
-use tempfile::TempDir;
-
-async fn start_desk_with_dev_site() -> (DeskService, TempDir) {
-    let temp = tempfile::tempdir().unwrap();
-    let desk = start_desk(temp.path()).await;
-    desk.ensure_dev_site().await.unwrap();
-    (desk, temp)
-}
 
 /// The log, oldest first.
 async fn read_actions_and_subjects(desk: &DeskService) -> Vec<(String, String)> {
-    desk.refused_sign_in_log.wait_for_writes().await;
-    let log =
-        desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap();
+    let log = read_audit_log(desk).await;
     log.into_iter().rev().map(|entry| (entry.action.to_string(), entry.subject)).collect()
 }
 
@@ -52,7 +41,7 @@ fn agent_sign_in(subject: &str) -> ProviderSignIn {
 
 #[tokio::test]
 async fn account_is_found_created_or_refused() {
-    let (desk, _temp) = start_desk_with_dev_site().await;
+    let (desk, _temp) = start_demo_desk().await;
     let supervisor = desk
         .sign_in_with_provider(provider_sign_in("sam", "Supervisor@demo.example"))
         .await
@@ -90,7 +79,7 @@ async fn account_is_found_created_or_refused() {
 
 #[tokio::test]
 async fn account_stays_bound_when_addresses_change() {
-    let (desk, _temp) = start_desk_with_dev_site().await;
+    let (desk, _temp) = start_demo_desk().await;
     let alex = desk.sign_in_with_provider(agent_sign_in("alex")).await.unwrap();
     // The person's address has changed, even to that of another account.
     for email in ["alexandra@demo.example", "supervisor@demo.example"] {
@@ -112,8 +101,7 @@ async fn account_stays_bound_when_addresses_change() {
         read_audit_actions(&desk).await,
         ["link_provider", "sign_in", "sign_in", "sign_in", "refused_sign_in"]
     );
-    let log =
-        desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap();
+    let log = read_audit_log(&desk).await;
     let refused = &log[0];
     let details: serde_json::Value = serde_json::from_str(&refused.details).unwrap();
     let (method, reason) = (&details["method"], &details["reason"]);
@@ -162,7 +150,7 @@ async fn unbound_account_can_be_bound_to_another_person() {
 
 #[tokio::test]
 async fn only_one_concurrent_first_sign_in_binds_account() {
-    let (desk, _temp) = start_desk_with_dev_site().await;
+    let (desk, _temp) = start_demo_desk().await;
     let subjects: Vec<String> = (0..6).map(|n| format!("subject {n}")).collect();
     let all =
         join_all(subjects.iter().map(|subject| desk.sign_in_with_provider(agent_sign_in(subject))))
@@ -183,7 +171,7 @@ async fn only_one_concurrent_first_sign_in_binds_account() {
 
 #[tokio::test]
 async fn provider_role_applies_at_once() {
-    let (desk, _temp) = start_desk_with_dev_site().await;
+    let (desk, _temp) = start_demo_desk().await;
     for role in [UserRole::Supervisor, UserRole::Supervisor, UserRole::Agent] {
         let sign_in = ProviderSignIn { role: Some(role), ..agent_sign_in("alex") };
         let account = desk.sign_in_with_provider(sign_in).await.unwrap();
@@ -203,7 +191,7 @@ async fn provider_role_applies_at_once() {
 
 #[tokio::test]
 async fn disabled_account_can_neither_sign_in_nor_be_bound() {
-    let (desk, _temp) = start_desk_with_dev_site().await;
+    let (desk, _temp) = start_demo_desk().await;
     let stored =
         desk.store.find_account_by_email(&demo_site_id(), "agent@demo.example").await.unwrap();
     let stored = AgentAccount { disabled: true, ..stored.unwrap() };
