@@ -13,8 +13,8 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval};
+use tokio_util::task::AbortOnDropHandle;
 
 /// Interval of checking the key file.
 const KEY_FILE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -68,27 +68,16 @@ fn parse_key_file(path: &Path, text: &str) -> Result<Vec<TokenKey>, TokenKeysErr
         .ok_or_else(|| TokenKeysError::InvalidFormat(path.display().to_string()))
 }
 
-/// Reloads the key file until this is dropped.
-pub(crate) struct KeyReloadTask(JoinHandle<()>);
-
-impl Drop for KeyReloadTask {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
-
 /// Gives the gateway new keys whenever the file changes. If the new keys are invalid, the current
-/// ones stay in use.
+/// ones stay in use. Dropping the handle ends this.
 pub(crate) fn reload_keys_on_change(
     ring: TokenKeyring,
     settings: &GatewaySettings,
-) -> Option<KeyReloadTask> {
+) -> Option<AbortOnDropHandle<()>> {
     let path = settings.token_keys_file.clone()?;
     let current_text = read_key_file(&path).unwrap_or_default();
-    Some(KeyReloadTask(tasks::spawn(
-        "gateway.token_keys",
-        watch_key_file(ring, path, current_text),
-    )))
+    let task = tasks::spawn("gateway.token_keys", watch_key_file(ring, path, current_text));
+    Some(AbortOnDropHandle::new(task))
 }
 
 async fn watch_key_file(ring: TokenKeyring, path: PathBuf, mut current_text: String) {
@@ -201,14 +190,13 @@ mod tests {
 
     #[test]
     fn token_key_is_created_once_and_private() {
-        let folder = std::env::temp_dir().join(format!("frontdesk-keys-{}", std::process::id()));
-        fs::create_dir_all(&folder).unwrap();
-        let first = load_or_create_token_key(&folder).unwrap();
-        assert_eq!(load_or_create_token_key(&folder).unwrap(), first);
+        let temp = tempfile::tempdir().unwrap();
+        let folder = temp.path();
+        let first = load_or_create_token_key(folder).unwrap();
+        assert_eq!(load_or_create_token_key(folder).unwrap(), first);
         let mode = fs::metadata(folder.join(TOKEN_KEY_FILE)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         fs::write(folder.join(TOKEN_KEY_FILE), b"short").unwrap();
-        assert!(load_or_create_token_key(&folder).is_err());
-        fs::remove_dir_all(&folder).unwrap();
+        assert!(load_or_create_token_key(folder).is_err());
     }
 }

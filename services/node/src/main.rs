@@ -18,6 +18,7 @@ mod keys;
 mod local_cluster;
 mod open_file_limit;
 mod operator_identity;
+mod plural;
 mod private_folder;
 mod reference;
 mod secrets;
@@ -25,7 +26,7 @@ mod settings;
 mod sign_in;
 
 use clap::Parser as _;
-use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterArgs, LocalClusterCommand, RoleProcessArgs};
+use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterCommand, RoleProcessArgs};
 use cluster::ProcessRole;
 use std::process::ExitCode;
 
@@ -66,38 +67,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
         FrontdeskCommand::Queueing(args) => run_role(ProcessRole::Queueing, &args).await,
         FrontdeskCommand::Desk(args) => run_role(ProcessRole::Desk, &args).await,
         FrontdeskCommand::Courier(args) => run_role(ProcessRole::Courier, &args).await,
-        FrontdeskCommand::Cluster(LocalClusterArgs { command: LocalClusterCommand::Up(args) }) => {
-            result_to_exit_code("cluster up", local_cluster::run_local_cluster(&args).await)
-        }
-        FrontdeskCommand::Cluster(LocalClusterArgs {
-            command: LocalClusterCommand::Signal(args),
-        }) => result_to_exit_code("cluster signal", local_cluster::send_signal(&args).await),
-        FrontdeskCommand::Cluster(LocalClusterArgs {
-            command: LocalClusterCommand::Disconnect(args),
-        }) => result_to_exit_code(
-            "cluster disconnect",
-            local_cluster::disconnect_processes(&args).await,
-        ),
-        FrontdeskCommand::Cluster(LocalClusterArgs {
-            command: LocalClusterCommand::Reconnect(args),
-        }) => result_to_exit_code(
-            "cluster reconnect",
-            local_cluster::reconnect_processes(&args).await,
-        ),
-        FrontdeskCommand::Cluster(LocalClusterArgs {
-            command: LocalClusterCommand::Certificates { folder },
-        }) => {
-            result_to_exit_code("cluster certificates", cluster::create_local_certificates(&folder))
-        }
-        FrontdeskCommand::Cluster(LocalClusterArgs {
-            command: LocalClusterCommand::Demo(args),
-        }) => match settings::load_settings(&args.settings) {
-            Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
-            Ok(settings) => result_to_exit_code(
-                "cluster demo",
-                local_cluster::create_and_print_demo_site(&settings, &args).await,
-            ),
-        },
+        FrontdeskCommand::Cluster(args) => run_local_cluster_command(args.command).await,
         FrontdeskCommand::Config(args) => match settings::load_settings(&args) {
             Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
             Ok(settings) => result_to_exit_code(
@@ -125,11 +95,35 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
     }
 }
 
+async fn run_local_cluster_command(command: LocalClusterCommand) -> ExitCode {
+    let (name, result) = match command {
+        LocalClusterCommand::Up(args) => ("up", local_cluster::run_local_cluster(&args).await),
+        LocalClusterCommand::Signal(args) => ("signal", local_cluster::send_signal(&args).await),
+        LocalClusterCommand::Disconnect(args) => {
+            ("disconnect", local_cluster::disconnect_processes(&args).await)
+        }
+        LocalClusterCommand::Reconnect(args) => {
+            ("reconnect", local_cluster::reconnect_processes(&args).await)
+        }
+        LocalClusterCommand::Certificates { folder } => {
+            let result = cluster::create_local_certificates(&folder);
+            return result_to_exit_code("cluster certificates", result);
+        }
+        LocalClusterCommand::Demo(args) => match settings::load_settings(&args.settings) {
+            Err(error) => return print_error_and_return_code("settings", &error, EXIT_USAGE),
+            Ok(settings) => {
+                ("demo", local_cluster::create_and_print_demo_site(&settings, &args).await)
+            }
+        },
+    };
+    result_to_exit_code(&format!("cluster {name}"), result)
+}
+
 async fn run_role(role: ProcessRole, args: &RoleProcessArgs) -> ExitCode {
     match settings::load_role_settings(args) {
         Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
         Ok(settings) => {
-            result_to_exit_code(role.as_str(), cluster::run_cluster_role(role, settings).await)
+            result_to_exit_code(role.into(), cluster::run_cluster_role(role, settings).await)
         }
     }
 }

@@ -119,6 +119,13 @@ pub(crate) fn load_settings(args: &SettingsArgs) -> Result<FrontdeskSettings, Se
     Ok(settings)
 }
 
+/// For commands that take no flags for single settings.
+pub(crate) fn load_settings_file(
+    config: Option<PathBuf>,
+) -> Result<FrontdeskSettings, SettingsError> {
+    load_settings(&SettingsArgs { config, ..SettingsArgs::default() })
+}
+
 /// Reads and checks the settings of one process of a cluster.
 pub(crate) fn load_role_settings(
     args: &RoleProcessArgs,
@@ -201,16 +208,11 @@ mod tests {
     #[expect(clippy::result_large_err, reason = "the closure's signature is figment's")]
     fn passwords_are_taken_as_they_are_and_never_printed() {
         figment::Jail::expect_with(|jail| {
-            let args = || SettingsArgs {
-                config: Some("f.toml".into()),
-                data: None,
-                listen: None,
-                log: None,
-            };
+            let load = || load_settings_file(Some("f.toml".into()));
             jail.create_file("f.toml", "[redis]\nhost = \"r\"\n")?;
             for password in ["p@s/s#w:r%d", "4711", "[x]", "\"quoted\""] {
                 jail.set_env("FRONTDESK_REDIS__PASSWORD", password);
-                let settings = load_settings(&args()).map_err(|e| e.to_string())?;
+                let settings = load().map_err(|e| e.to_string())?;
                 assert_eq!(settings.redis.password.as_deref(), Some(password));
                 let printed = printable_settings(&settings).unwrap();
                 assert!(printed.contains("(hidden)") && !printed.contains(password), "{printed}");
@@ -225,7 +227,7 @@ mod tests {
             ];
             for text in invalid_files {
                 jail.create_file("f.toml", text)?;
-                let error = load_settings(&args()).unwrap_err().to_string();
+                let error = load().unwrap_err().to_string();
                 assert!(!error.contains("4711") && !error.contains('\n'), "{error}");
                 assert!(error.contains("f.toml") || error.contains("line 2"), "{error}");
             }
@@ -245,8 +247,7 @@ mod tests {
             let args = SettingsArgs {
                 config: Some("f.toml".into()),
                 data: Some("elsewhere".into()),
-                listen: None,
-                log: None,
+                ..SettingsArgs::default()
             };
             let settings = load_settings(&args).map_err(|e| e.to_string())?;
             assert_eq!(settings.gateway.listen.port(), 1);
@@ -263,12 +264,10 @@ mod tests {
     #[expect(clippy::result_large_err, reason = "the closure's signature is figment's")]
     fn gateway_settings_errors_name_the_key() {
         figment::Jail::expect_with(|jail| {
-            let args =
-                SettingsArgs { config: Some("f.toml".into()), data: None, listen: None, log: None };
             let load_gateway_section =
                 |text: &str| -> figment::error::Result<Result<FrontdeskSettings, String>> {
                     jail.create_file("f.toml", &format!("[gateway]\n{text}\n"))?;
-                    Ok(load_settings(&args).map_err(|e| e.to_string()))
+                    Ok(load_settings_file(Some("f.toml".into())).map_err(|e| e.to_string()))
                 };
             let tls =
                 load_gateway_section("tls = { cert = \"tls.crt\", key = \"tls.key\" }")?.unwrap();

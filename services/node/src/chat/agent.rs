@@ -1,14 +1,15 @@
 //! The agent's side of `frontdesk chat`: it goes online, accepts offers and writes in one chat at a
 //! time.
 
-use super::{ChatAction, ChatHandler, generate_uuid, staff_commands, terminal};
+use super::{ChatAction, ChatHandler, build_send_request, staff_commands, terminal};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
     AcceptOffer, AgentState, AgentStatus, Cursor, DeclineOffer, ListConversations, ListTeam,
-    OfferPush, SendMessage, SetStatus, Subscribe,
+    OfferPush, SetStatus, Subscribe,
 };
 
+#[derive(Default)]
 pub(super) struct AgentChatHandler {
     own_agent_id: String,
     conversation_ids: Vec<String>,
@@ -30,15 +31,7 @@ const AGENT_COMMANDS_HELP: &str = "/accept, /decline [reason], /chats, /chat N, 
 
 impl AgentChatHandler {
     pub(super) fn new(auto_accept: bool) -> Self {
-        Self {
-            own_agent_id: String::new(),
-            conversation_ids: Vec::new(),
-            current_index: 0,
-            offers: Vec::new(),
-            invited_conversation_ids: Vec::new(),
-            team: Vec::new(),
-            auto_accept,
-        }
+        Self { auto_accept, ..Self::default() }
     }
 
     fn build_set_status_request(status: AgentStatus) -> Request {
@@ -101,18 +94,6 @@ impl AgentChatHandler {
         self.invited_conversation_ids.push(conversation);
     }
 
-    fn build_send_message_request(&mut self, text: &str) -> Option<Request> {
-        let conversation_id = self.current_conversation_id()?;
-        Some(Request::Send(SendMessage {
-            conversation_id,
-            client_msg_id: generate_uuid(),
-            text: text.to_owned(),
-            attachment_ids: vec![],
-            previous_client_msg_id: String::new(),
-            answer: None,
-        }))
-    }
-
     fn print_conversations(&self) {
         for (n, id) in self.conversation_ids.iter().enumerate() {
             let mark = if n == self.current_index { '*' } else { ' ' };
@@ -173,7 +154,9 @@ impl ChatHandler for AgentChatHandler {
             (command, arguments) if staff_commands::STAFF_COMMANDS.contains(&command) => {
                 self.build_staff_command_request(command, arguments).into_iter().collect()
             }
-            _ => self.build_send_message_request(line).into_iter().collect(),
+            _ => Vec::from_iter(
+                self.current_conversation_id().map(|id| build_send_request(id, line)),
+            ),
         };
         ChatAction::Send(requests)
     }

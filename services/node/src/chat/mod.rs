@@ -11,6 +11,7 @@ use frontdesk_client::{
     ClientSession, ClientSessionError, ClientSessionSettings, GatewayAddress, GatewayAddressError,
     Login, SessionUpdate, TooManyRequestsError, Transport,
 };
+use frontdesk_proto::v1::SendMessage;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use std::time::Duration;
@@ -144,6 +145,11 @@ fn handle_received_data(handler: &mut impl ChatHandler, incoming: SessionUpdate)
             ChatAction::Send(Vec::new())
         }
     }
+}
+
+fn build_send_request(conversation_id: String, text: &str) -> Request {
+    let (client_msg_id, text) = (generate_uuid(), text.to_owned());
+    Request::Send(SendMessage { conversation_id, client_msg_id, text, ..Default::default() })
 }
 
 /// Returns a new `client_msg_id`.

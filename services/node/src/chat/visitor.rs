@@ -1,14 +1,14 @@
 //! The visitor's side of `frontdesk chat`: it answers the site's consent question, opens one
 //! conversation and writes in it.
 
-use super::{ChatAction, ChatError, ChatHandler, generate_uuid, terminal};
+use super::{ChatAction, ChatError, ChatHandler, build_send_request, generate_uuid, terminal};
 use crate::cli::ChatArgs;
 use frontdesk_core::conversation::LocalizedText;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
     CloseConversation, ConsentText, ProvideContact, RateConversation, ReopenConversation,
-    SendMessage, StartConversation,
+    StartConversation,
 };
 
 /// The language of the terminal: `de_AT.UTF-8` becomes `de-AT`.
@@ -155,14 +155,7 @@ impl ChatHandler for VisitorChatHandler {
                     text,
                 })])
             }
-            _ => ChatAction::Send(vec![Request::Send(SendMessage {
-                conversation_id,
-                client_msg_id: generate_uuid(),
-                text: line.to_owned(),
-                attachment_ids: vec![],
-                previous_client_msg_id: String::new(),
-                answer: None,
-            })]),
+            _ => ChatAction::Send(vec![build_send_request(conversation_id, line)]),
         }
     }
 

@@ -92,7 +92,7 @@ pub(crate) enum ReferencePage {
 }
 
 /// Settings from the command line. They override `FRONTDESK_…` variables, which override the file.
-#[derive(Debug, Args, Clone)]
+#[derive(Debug, Args, Clone, Default)]
 pub(crate) struct SettingsArgs {
     /// Settings file (TOML).
     #[arg(long, value_name = "FILE", env = "FRONTDESK_CONFIG")]

@@ -6,10 +6,12 @@ use bytes::Bytes;
 use frontdesk_bus::{Bus, FallbackBus, RedisBus, SendDirectlyFn};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
+use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::{ClusterClient, DirectDeliverySender};
 use frontdesk_store::attachments::{AttachmentStore, MigratingAttachments};
 use frontdesk_store::postgres::{PostgresAttachments, PostgresOpenError, PostgresSettings};
 use frontdesk_store::s3::S3Attachments;
+use futures::FutureExt as _;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -113,6 +115,11 @@ pub(super) fn check_cluster_joined(joined: &watch::Receiver<bool>) -> Result<(),
     } else {
         Err("this process has not joined the cluster yet".into())
     }
+}
+
+pub(super) fn cluster_joined_readiness_check(cluster: &ClusterClient) -> ReadinessCheck {
+    let has_joined = cluster.watch_joined();
+    Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed())
 }
 
 /// A readiness check: succeeds if every shard of a role has a live owner.

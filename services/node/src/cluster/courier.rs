@@ -1,8 +1,10 @@
 //! Runs the role `courier`, whose work is divided by site.
 
 use super::ClusterRoleError;
-use super::backends::{open_attachment_store, open_when_postgres_is_reachable};
-use super::queueing_and_routing::{ClusterMembership, cluster_joined_readiness_check};
+use super::backends::{
+    cluster_joined_readiness_check, open_attachment_store, open_when_postgres_is_reachable,
+};
+use super::queueing_and_routing::ClusterMembership;
 use super::role_process::RoleProcess;
 use crate::desk_schemas::all_desk_schemas;
 use crate::health_listener::DebugPages;
@@ -43,7 +45,7 @@ pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterR
     process.wait_for_stop_signal().await;
     member.hand_over_shards_and_leave(&process).await;
     courier.stop().await;
-    sessions_tasks.stop_dispatcher().await;
+    sessions_tasks.stop_tasks().await;
     listeners.stop_listeners().await;
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use super::ClusterRoleError;
 use super::backends::{
-    check_cluster_joined, open_attachment_store, open_when_postgres_is_reachable,
+    cluster_joined_readiness_check, open_attachment_store, open_when_postgres_is_reachable,
 };
 use super::role_process::{RoleProcess, leave_cluster};
 use crate::desk_schemas::all_desk_schemas;
@@ -12,10 +12,9 @@ use frontdesk_desk::{
     AttachmentSweep, DeskApiDeps, DeskApiService, DeskService, StatisticsService,
     VisitorDataService,
 };
-use frontdesk_rpc::{CourierCalls, LocalRoles, RemoteCourier, RemoteSessions};
+use frontdesk_rpc::{CourierCalls, LocalRoles, RemoteSessions};
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_telemetry::tasks;
-use futures::FutureExt as _;
 use std::sync::Arc;
 
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
@@ -38,35 +37,27 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     let visitor_data =
         Arc::new(VisitorDataService::new(desk.clone(), sessions.clone(), files, clock));
     // Aborted below. Unfinished work is safe to repeat.
-    let retention = visitor_data.clone();
-    let retention =
-        tasks::spawn("desk.retention", async move { retention.run_background_erasures().await });
+    let retention = tasks::spawn("desk.retention", visitor_data.clone().run_background_erasures());
     let api = DeskApiService::new(DeskApiDeps {
         desk: desk.clone(),
         statistics: statistics.clone(),
         visitor_data: visitor_data.clone(),
         sessions,
-        courier: CourierCalls::answered_by(Arc::new(RemoteCourier::new(cluster.clone()))),
+        courier: CourierCalls::answered_by(cluster.clone()),
     });
     let roles = LocalRoles::default()
         .add_process(Arc::new(process.build_process_info_service()))
         .add_desk(desk, Arc::new(api), statistics, visitor_data);
-    let has_joined = cluster.watch_joined();
-    let readiness = Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed());
+    let pages = DebugPages::default().with_placement_page(&cluster);
     let listeners = process
-        .serve_roles_and_health(
-            listener,
-            roles,
-            readiness,
-            DebugPages::default().with_placement_page(&cluster),
-        )
+        .serve_roles_and_health(listener, roles, cluster_joined_readiness_check(&cluster), pages)
         .await?;
     process.wait_for_stop_signal().await;
     file_sweep.abort();
     retention.abort();
     // From now on other processes use another desk.
     leave_cluster(&cluster, tasks).await;
-    sessions_tasks.stop_dispatcher().await;
+    sessions_tasks.stop_tasks().await;
     listeners.stop_listeners().await;
     Ok(())
 }

@@ -14,8 +14,8 @@ use frontdesk_gateway::{
     DirectDeliveryFallbackBus, Gateway, GatewayDeps, RunningGateway, count_presence_rejoins,
 };
 use frontdesk_rpc::{
-    ClusterClient, ClusterView, CourierCalls, LocalRoles, RemoteCourier, RemoteDesk,
-    RemotePresence, RemoteQueueing, RemoteRouting, RemoteSessions,
+    ClusterClient, ClusterView, CourierCalls, LocalRoles, RemoteDesk, RemotePresence,
+    RemoteQueueing, RemoteRouting, RemoteSessions,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -53,7 +53,7 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         desk_api: desk.clone(),
         statistics: desk.clone(),
         visitor_data: desk,
-        courier: CourierCalls::answered_by(Arc::new(RemoteCourier::new(cluster.clone()))),
+        courier: CourierCalls::answered_by(cluster.clone()),
         bus: Arc::new(bus),
         blobs: Arc::new(GatewayAttachments(files)),
         node_id: cluster.own_node_id().clone(),
@@ -97,8 +97,8 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
     gateway.stop().await;
     rejoin_counter.abort();
     leave_cluster(&cluster, tasks).await;
-    queueing_tasks.stop_receiving().await;
-    sessions_tasks.stop_dispatcher().await;
+    queueing_tasks.stop_tasks().await;
+    sessions_tasks.stop_tasks().await;
     listeners.stop_listeners().await;
     Ok(())
 }

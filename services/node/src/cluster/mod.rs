@@ -29,30 +29,17 @@ use frontdesk_sessions::SessionsStartError;
 use frontdesk_telemetry::{LogError, MetricsError};
 use std::path::Path;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// In the order in which a local cluster starts them. The names are those on the command line.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub(crate) enum ProcessRole {
-    Gateway,
-    Sessions,
     Presence,
-    Routing,
-    Queueing,
     Desk,
+    Sessions,
+    Queueing,
+    Routing,
     Courier,
-}
-
-impl ProcessRole {
-    /// The name on the command line.
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Self::Gateway => "gateway",
-            Self::Sessions => "sessions",
-            Self::Presence => "presence",
-            Self::Routing => "routing",
-            Self::Queueing => "queueing",
-            Self::Desk => "desk",
-            Self::Courier => "courier",
-        }
-    }
+    Gateway,
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -1,18 +1,16 @@
 //! Runs the roles `queueing` and `routing`, whose work is divided by site.
 
 use super::ClusterRoleError;
-use super::backends::{GatewayPublisher, check_cluster_joined};
+use super::backends::{GatewayPublisher, cluster_joined_readiness_check};
 use super::process_info::ProcessInfoService;
 use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::{
     ClusterClient, ClusterTasks, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing,
     RemoteSessions, ShardHost, ShardOwnership, follow_placement,
 };
 use frontdesk_telemetry::tasks;
-use futures::FutureExt as _;
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 
@@ -43,11 +41,6 @@ impl ClusterMembership {
     }
 }
 
-pub(super) fn cluster_joined_readiness_check(cluster: &ClusterClient) -> ReadinessCheck {
-    let has_joined = cluster.watch_joined();
-    Arc::new(move || std::future::ready(check_cluster_joined(&has_joined)).boxed())
-}
-
 pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let listener = process.bind_internal_listener().await?;
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Queueing])?;
@@ -74,7 +67,7 @@ pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), Cluster
     process.wait_for_stop_signal().await;
     member.hand_over_shards_and_leave(&process).await;
     queueing_tasks.stop().await;
-    sessions_tasks.stop_dispatcher().await;
+    sessions_tasks.stop_tasks().await;
     listeners.stop_listeners().await;
     Ok(())
 }
@@ -111,8 +104,8 @@ pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterR
     process.wait_for_stop_signal().await;
     member.hand_over_shards_and_leave(&process).await;
     routing_tasks.stop().await;
-    queueing_tasks.stop_receiving().await;
-    sessions_tasks.stop_dispatcher().await;
+    queueing_tasks.stop_tasks().await;
+    sessions_tasks.stop_tasks().await;
     listeners.stop_listeners().await;
     Ok(())
 }

@@ -63,7 +63,7 @@ impl RoleProcess {
             ));
         }
         let identity =
-            ProcessIdentity { role: role.as_str().into(), instance: settings.cluster.name.clone() };
+            ProcessIdentity { role: role.to_string(), instance: settings.cluster.name.clone() };
         let traces = init_traces(&settings.telemetry.traces, &identity)?;
         let interrupt = signal(SignalKind::interrupt())?;
         let terminate = signal(SignalKind::terminate())?;

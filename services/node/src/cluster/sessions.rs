@@ -4,15 +4,13 @@ use super::ClusterRoleError;
 use super::backends::{GatewayPublisher, check_cluster_joined, open_when_postgres_is_reachable};
 use super::process_info::ProcessInfoService;
 use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
-use crate::health_listener::DebugPages;
-use frontdesk_core::ids::{ConversationId, NodeId};
+use crate::health_listener::{DebugPages, check_journal_is_readable};
+use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{
-    ClusterClient, LocalRoles, RemoteConversationObserver, RemoteCourier, RemoteDesk,
-    follow_placement,
+    ClusterClient, LocalRoles, RemoteConversationObserver, RemoteDesk, follow_placement,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService};
-use frontdesk_store::journal::Journal;
 use frontdesk_store::postgres::PostgresJournal;
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -20,10 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
-use uuid::Uuid;
 
-/// Limit for a readiness check.
-const READINESS_DEADLINE: Duration = Duration::from_secs(1);
 /// After this absence a gateway cannot return under the same id.
 const GATEWAY_FORGET_AFTER: Duration = Duration::from_secs(60);
 /// Interval of checks for removed gateways.
@@ -51,7 +46,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
     settings.announce_event_numbers = true;
     let sessions = Arc::new(SessionsService::start(settings, &[], deps).await?);
     sessions.follow_site_rules(Arc::new(RemoteDesk::new(cluster.clone())));
-    sessions.notify_courier(Arc::new(RemoteCourier::new(cluster.clone())));
+    sessions.notify_courier(cluster.clone());
     let local = ProcessInfoService {
         start_direct_delivery: Some(publisher.direct_delivery_starter()),
         ..process.build_process_info_service()
@@ -62,18 +57,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
         let (has_joined, journal_reader) = (has_joined.clone(), journal_reader.clone());
         async move {
             check_cluster_joined(&has_joined)?;
-            // Any id works: "not found" also proves that the journal can be read.
-            let id = ConversationId::from_uuid(Uuid::max());
-            match tokio::time::timeout(
-                READINESS_DEADLINE,
-                journal_reader.load_conversation_summary(id),
-            )
-            .await
-            {
-                Ok(Ok(_)) => Ok(()),
-                Ok(Err(error)) => Err(error.to_string()),
-                Err(_) => Err("the journal does not answer".to_owned()),
-            }
+            check_journal_is_readable(&*journal_reader).await
         }
         .boxed()
     });

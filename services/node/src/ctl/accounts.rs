@@ -2,7 +2,7 @@
 //! and unlink it from its identity at the OpenID provider.
 
 use super::credentials::format_time;
-use super::{ApiClient, CtlError, print_answer, print_json};
+use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{AgentsCommand, OutputFormat};
 use frontdesk_client::GatewayAddress;
@@ -24,7 +24,12 @@ pub(super) async fn run_agents_command(
         AgentsCommand::ResetPassword { account } => {
             print_password_link(api, output, gateway, account, PasswordLinkPurpose::Reset).await
         }
-        AgentsCommand::SignOut { account } => sign_out_account(api, output, account).await,
+        AgentsCommand::SignOut { account } => {
+            let answer = api.call(SignOutAccountRequest { account }).await?;
+            print_answer(output, &answer, |_| {
+                println!("{} is signed out on all devices", answer.email)
+            })
+        }
         AgentsCommand::UnlinkProvider { account } => {
             unlink_provider_identity(api, output, account).await
         }
@@ -50,38 +55,21 @@ async fn print_password_link(
     })
 }
 
-async fn sign_out_account(
-    api: &ApiClient,
-    output: OutputFormat,
-    account: String,
-) -> Result<(), CtlError> {
-    let answer = api.call(SignOutAccountRequest { account }).await?;
-    print_answer(output, &answer, |answer| {
-        println!("{} is signed out on all devices", answer.email)
-    })
-}
-
 async fn unlink_provider_identity(
     api: &ApiClient,
     output: OutputFormat,
     account: String,
 ) -> Result<(), CtlError> {
     let answer = api.call(UnlinkProviderRequest { account }).await?;
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text if answer.removed_identities.is_empty() => {
-            println!("{} was not linked to the OpenID provider", answer.email)
+    print_answer(output, &answer, |answer| {
+        if answer.removed_identities.is_empty() {
+            return println!("{} was not linked to the OpenID provider", answer.email);
         }
-        OutputFormat::Text => {
-            for identity in &answer.removed_identities {
-                let (subject, issuer) = (
-                    replace_control_characters(&identity.subject),
-                    replace_control_characters(&identity.issuer),
-                );
-                println!("{} is no longer linked to {subject} of {issuer}", answer.email);
-            }
-            println!("{} is signed out on all devices", answer.email);
+        for identity in &answer.removed_identities {
+            let subject = replace_control_characters(&identity.subject);
+            let issuer = replace_control_characters(&identity.issuer);
+            println!("{} is no longer linked to {subject} of {issuer}", answer.email);
         }
-    }
-    Ok(())
+        println!("{} is signed out on all devices", answer.email);
+    })
 }

@@ -4,6 +4,7 @@ use super::statistics::{find_time_zone, parse_date_time_or_age};
 use super::{ApiClient, CtlError, print_json, table};
 use crate::chat::terminal;
 use crate::cli::{AuditArgs, AuditCommand, AuditFilterArgs, OutputFormat};
+use crate::plural::format_count;
 use frontdesk_proto::v1::{AuditEntry, ListAuditEntriesRequest};
 use serde_json::Value;
 use std::fs::{self, OpenOptions};
@@ -94,7 +95,7 @@ async fn export_audit_log(mut reader: AuditLogReader, file: Option<&Path>) -> Re
     };
     match written.await {
         Ok(count) => {
-            println!("wrote {count} entries to {name}");
+            println!("wrote {} to {name}", format_count(count, "entry"));
             Ok(())
         }
         Err(error) => {

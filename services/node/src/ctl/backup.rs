@@ -2,7 +2,8 @@
 //! itself, whether its server runs or not, and contact no gateway.
 
 use super::{CtlError, now, print_json};
-use crate::cli::{BackupArgs, OutputFormat, RestoreArgs, SettingsArgs};
+use crate::cli::{BackupArgs, OutputFormat, RestoreArgs};
+use crate::plural::format_count;
 use crate::settings;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::sqlite::backup::{self, BackupContentCounts, BackupError, BackupManifest};
@@ -20,27 +21,17 @@ pub(super) async fn create_or_check_backup(
     output: OutputFormat,
 ) -> Result<(), CtlError> {
     let BackupArgs { backup: backup_folder, data, check } = args;
-    if !check {
-        refuse_cluster_folder(config, &data, "to back it up, run", |url| {
-            format!(
-                "pg_dump --format=custom --exclude-table-data=shards --file={} {url}",
-                quote_for_shell(&backup_folder.display().to_string())
-            )
-        })?;
-    }
+    let folder = backup_folder.clone();
     if check {
-        let manifest = run_blocking_backup_task(move || {
-            backup::check_backup(&backup_folder).map(|m| (m, backup_folder))
-        })
-        .await?;
-        return print_backup_summary(output, "is complete", &manifest.1, &manifest.0);
+        let manifest = run_blocking_backup_task(move || backup::check_backup(&folder)).await?;
+        return print_backup_summary(output, "is complete", &backup_folder, &manifest);
     }
-    let created = run_blocking_backup_task(move || {
-        let version = env!("CARGO_PKG_VERSION");
-        backup::create_backup(&data, &backup_folder, version, now())
-            .map(|manifest| (manifest, backup_folder))
-    });
-    let (manifest, backup_folder) = created.await?;
+    refuse_cluster_folder(config, &data, "to back it up, run", |url| {
+        let dump = quote_for_shell(&backup_folder.display().to_string());
+        format!("pg_dump --format=custom --exclude-table-data=shards --file={dump} {url}")
+    })?;
+    let create = move || backup::create_backup(&data, &folder, env!("CARGO_PKG_VERSION"), now());
+    let manifest = run_blocking_backup_task(create).await?;
     print_backup_summary(output, "was created", &backup_folder, &manifest)
 }
 
@@ -55,10 +46,9 @@ pub(super) async fn restore_backup(
         let dump = quote_for_shell(&backup_folder.display().to_string());
         format!("pg_restore --no-owner --dbname={url} {dump}")
     })?;
-    let restored = run_blocking_backup_task(move || {
-        backup::restore_backup(&backup_folder, &data).map(|m| (m, data))
-    });
-    let (manifest, data) = restored.await?;
+    let folder = data.clone();
+    let manifest =
+        run_blocking_backup_task(move || backup::restore_backup(&backup_folder, &folder)).await?;
     print_backup_summary(output, "was restored", &data, &manifest)
 }
 
@@ -74,8 +64,7 @@ fn refuse_cluster_folder(
         config.or_else(|| Some(data.join(CLUSTER_SETTINGS_FILE)).filter(|file| file.is_file()));
     let postgres = match config {
         Some(config) => {
-            let args = SettingsArgs { config: Some(config), data: None, listen: None, log: None };
-            let settings = settings::load_settings(&args)?;
+            let settings = settings::load_settings_file(Some(config))?;
             (!settings.cluster.voters.is_empty()).then_some(settings.postgres)
         }
         None => None,
@@ -119,10 +108,14 @@ fn print_backup_summary(
     let BackupContentCounts { conversations, events, sites, accounts, attachments, audit_entries } =
         &manifest.contents;
     println!(
-        "{} {outcome}: {conversations} conversations with {events} events, {attachments} files, \
-         {sites} sites, {accounts} accounts, {audit_entries} audit entries; created by \
-         Frontdesk {}.",
+        "{} {outcome}: {} with {}, {}, {}, {}, {}; created by Frontdesk {}.",
         folder.display(),
+        format_count(conversations, "conversation"),
+        format_count(events, "event"),
+        format_count(attachments, "file"),
+        format_count(sites, "site"),
+        format_count(accounts, "account"),
+        format_count(audit_entries, "audit entry"),
         manifest.frontdesk_version,
     );
     Ok(())

@@ -4,11 +4,11 @@ use super::credentials::format_time;
 use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ApplyArgs, ConfigCommand, OutputFormat};
+use crate::plural::format_count;
 use frontdesk_desk::SiteConfigProblem;
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
-use std::io::Read as _;
 use std::path::Path;
 use std::time::Duration;
 
@@ -22,9 +22,7 @@ pub(super) async fn apply_configuration_file(
     args: ApplyArgs,
 ) -> Result<(), CtlError> {
     let ApplyArgs { file, dry_run, prune, expected_version } = args;
-    let file_name = displayed_file_name(&file);
-    let document = read_file_or_stdin(&file)
-        .map_err(|source| CtlError::File { file: file_name.clone(), source })?;
+    let (file_name, document) = read_document(&file)?;
     let expected_version = expected_version.unwrap_or(0);
     let request = v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version };
     let answer =
@@ -43,8 +41,7 @@ fn print_applied_changes(answer: &v1::ApplyConfigurationResponse, dry_run: bool)
     let version = answer.version;
     let changes = match answer.changes.len() {
         0 => return println!("no changes; version {version} stays in force"),
-        1 => "1 change".to_owned(),
-        count => format!("{count} changes"),
+        count => format_count(count, "change"),
     };
     match dry_run {
         true => println!("dry run: {changes} to version {version}, not applied"),
@@ -118,11 +115,6 @@ fn print_problem(file_name: &str, (line, column): (u64, u64), field: &str, reaso
     eprintln!("{file_name}{position}: {}", replace_control_characters(&format!("{reason}{field}")));
 }
 
-/// The file name shown in problems.
-pub(super) fn displayed_file_name(file: &Path) -> String {
-    if file == Path::new("-") { "<stdin>".into() } else { file.display().to_string() }
-}
-
 /// Prints the problems of a document.
 pub(super) fn print_problems_and_build_error(
     name: &str,
@@ -134,11 +126,13 @@ pub(super) fn print_problems_and_build_error(
     CtlError::Document { file: name.to_owned(), problems: problems.len() }
 }
 
-pub(super) fn read_file_or_stdin(file: &Path) -> std::io::Result<String> {
-    if file != Path::new("-") {
-        return std::fs::read_to_string(file);
-    }
-    let mut text = String::new();
-    std::io::stdin().read_to_string(&mut text)?;
-    Ok(text)
+/// Reads a file, or standard input for `-`. Returns the name to show in problems, and the text.
+pub(super) fn read_document(file: &Path) -> Result<(String, String), CtlError> {
+    let (name, text) = if file == Path::new("-") {
+        ("<stdin>".to_owned(), std::io::read_to_string(std::io::stdin()))
+    } else {
+        (file.display().to_string(), std::fs::read_to_string(file))
+    };
+    let text = text.map_err(|source| CtlError::File { file: name.clone(), source })?;
+    Ok((name, text))
 }

@@ -1,7 +1,7 @@
 //! `frontdesk ctl debug`: prints the debug pages of processes. Their health listeners require the
 //! admin token.
 
-use super::{CtlError, cluster, health_requests, print_json, table};
+use super::{CtlError, cluster, print_json, request_health_listener, table};
 use crate::cli::{DebugPageArgs, OutputFormat};
 use crate::health_listener::{format_cell, ordered_field_names};
 use serde_json::{Value, json};
@@ -13,21 +13,15 @@ pub(super) async fn print_debug_page(
     config: Option<PathBuf>,
     output: OutputFormat,
 ) -> Result<(), CtlError> {
-    let addresses_by_name: Vec<(String, String)> = match args.processes.as_slice() {
-        [] => args
-            .health_listener
-            .health_addresses
-            .iter()
-            .map(|address| (address.clone(), address.clone()))
-            .collect(),
-        names => {
-            let (addresses, token) =
-                cluster::fetch_health_addresses_and_token(names, config).await?;
-            if args.health_listener.admin_token.is_empty() {
-                args.health_listener.admin_token = token;
-            }
-            names.iter().cloned().zip(addresses).collect()
+    let (names, addresses) = if args.processes.is_empty() {
+        (&args.health_listener.health_addresses, args.health_listener.health_addresses.clone())
+    } else {
+        let (addresses, token) =
+            cluster::fetch_health_addresses_and_token(&args.processes, config).await?;
+        if args.health_listener.admin_token.is_empty() {
+            args.health_listener.admin_token = token;
         }
+        (&args.processes, addresses)
     };
     let page = args.page.as_deref().unwrap_or_default();
     if !page.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-') {
@@ -35,15 +29,9 @@ pub(super) async fn print_debug_page(
     }
     let path = if page.is_empty() { "/debug".to_owned() } else { format!("/debug/{page}") };
     let mut answers = Vec::new();
-    for (name, address) in &addresses_by_name {
-        let answer = health_requests::request_health_listener(
-            &args.health_listener,
-            address,
-            "GET",
-            &path,
-            "",
-        )
-        .await?;
+    for (name, address) in names.iter().zip(&addresses) {
+        let token = &args.health_listener.admin_token;
+        let answer = request_health_listener(token, address, "GET", &path, "").await?;
         answers.push((name.clone(), serde_json::from_str(&answer)?));
     }
     match output {

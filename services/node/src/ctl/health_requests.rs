@@ -1,7 +1,7 @@
 //! Sends requests to a process's health listener, with the admin token.
 
 use super::{CtlError, cluster, print_json};
-use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat, SettingsArgs};
+use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat};
 use crate::settings;
 use frontdesk_core::presence::NodeRole;
 use futures::future::join_all;
@@ -21,7 +21,7 @@ pub(super) async fn show_or_change_log_levels(
     args: LogLevelArgs,
     output: OutputFormat,
 ) -> Result<(), CtlError> {
-    let method_and_body = match args.level.as_deref() {
+    let (method, body) = match args.level.as_deref() {
         None => ("GET", String::new()),
         Some("default") => ("DELETE", String::new()),
         Some(level) => {
@@ -29,15 +29,10 @@ pub(super) async fn show_or_change_log_levels(
             ("PUT", body.to_string())
         }
     };
-    for address in &args.health_listener.health_addresses {
-        let answer = request_health_listener(
-            &args.health_listener,
-            address,
-            method_and_body.0,
-            "/admin/log",
-            &method_and_body.1,
-        )
-        .await?;
+    let HealthListenerArgs { health_addresses, admin_token } = &args.health_listener;
+    for address in health_addresses {
+        let answer =
+            request_health_listener(admin_token, address, method, "/admin/log", &body).await?;
         let answer: Value = serde_json::from_str(&answer)?;
         match output {
             OutputFormat::Json => print_json(&answer)?,
@@ -68,22 +63,21 @@ pub(super) async fn fetch_rows_of_role(
     listener: &HealthListenerArgs,
     config: Option<PathBuf>,
 ) -> Result<Vec<Value>, CtlError> {
-    let settings =
-        settings::load_settings(&SettingsArgs { config, data: None, listen: None, log: None })?;
-    let mut listener = listener.clone();
-    if listener.admin_token.is_empty() {
-        listener.admin_token.clone_from(&settings.telemetry.admin_token);
-    }
+    let settings = settings::load_settings_file(config)?;
+    let token = match listener.admin_token.as_str() {
+        "" => settings.telemetry.admin_token.clone(),
+        given => given.to_owned(),
+    };
     let processes = if settings.cluster.voters.is_empty() {
         let addresses = listener.health_addresses.iter();
         addresses.map(|address| (address.clone(), Ok(address.clone()))).collect()
     } else {
         cluster::fetch_role_health_addresses(role, settings).await?
     };
-    let (listener, path) = (&listener, &path);
+    let (token, path) = (&token, &path);
     let requests = processes.into_iter().map(|(name, address)| async move {
         let rows = async {
-            let page = request_health_listener(listener, &address?, "GET", path, "").await?;
+            let page = request_health_listener(token, &address?, "GET", path, "").await?;
             Ok::<Vec<Value>, CtlError>(serde_json::from_str(&page)?)
         };
         (name, rows.await)
@@ -106,8 +100,8 @@ pub(super) async fn fetch_rows_of_role(
 }
 
 /// Returns the body of a successful answer. Any other status is an error.
-pub(super) async fn request_health_listener(
-    listener: &HealthListenerArgs,
+pub(crate) async fn request_health_listener(
+    token: &str,
     address: &str,
     method: &str,
     path: &str,
@@ -115,7 +109,7 @@ pub(super) async fn request_health_listener(
 ) -> Result<String, CtlError> {
     let exchange = async {
         let mut stream = TcpStream::connect(address).await?;
-        let (token, length) = (&listener.admin_token, body.len());
+        let length = body.len();
         let request = format!(
             "{method} {path} HTTP/1.0\r\nhost: {address}\r\nauthorization: Bearer {token}\r\n\
              content-type: application/json\r\ncontent-length: {length}\r\n\r\n{body}"

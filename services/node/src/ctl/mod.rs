@@ -24,6 +24,7 @@ mod visitor_data;
 mod webhooks;
 
 pub(crate) use cluster::{ClusterLink, now};
+pub(crate) use health_requests::request_health_listener;
 
 use crate::chat::terminal;
 use crate::cli::{
@@ -31,11 +32,12 @@ use crate::cli::{
 };
 use crate::settings::SettingsError;
 use crate::sign_in::{SignInError, fetch_staff_token};
+use conversation_status::print_conversation_status;
 use frontdesk_client::{ApiClient, ConnectError, GatewayAddressError};
 use frontdesk_core::ids::InvalidId;
 use frontdesk_proto::v1::{
-    ConversationPhase, FollowConversationRequest, GetConversationRequest, ListAgentsRequest,
-    ListConversationsRequest, ListQueuesRequest,
+    FollowConversationRequest, GetConversationRequest, ListAgentsRequest, ListConversationsRequest,
+    ListQueuesRequest,
 };
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::tls::TlsError;
@@ -95,51 +97,36 @@ impl CtlError {
 }
 
 pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
-    let command = match args.command {
+    let CtlArgs { target, config, output, without_audit, command } = args;
+    let command = match command {
         CtlCommand::Cluster(command) => {
-            return cluster::run_cluster_command(
-                command,
-                args.config,
-                args.output,
-                args.without_audit,
-            )
-            .await;
+            return cluster::run_cluster_command(command, config, output, without_audit).await;
         }
-        CtlCommand::Backup(backup_args) => {
-            return backup::create_or_check_backup(backup_args, args.config, args.output).await;
+        CtlCommand::Backup(args) => {
+            return backup::create_or_check_backup(args, config, output).await;
         }
-        CtlCommand::Restore(restore_args) => {
-            return backup::restore_backup(restore_args, args.config, args.output).await;
+        CtlCommand::Restore(args) => return backup::restore_backup(args, config, output).await,
+        CtlCommand::LogLevel(args) => {
+            return health_requests::show_or_change_log_levels(args, output).await;
         }
-        CtlCommand::LogLevel(log_args) => {
-            return health_requests::show_or_change_log_levels(log_args, args.output).await;
+        CtlCommand::Debug(args) => {
+            return debug_pages::print_debug_page(args, config, output).await;
         }
-        CtlCommand::Debug(debug_args) => {
-            return debug_pages::print_debug_page(debug_args, args.config, args.output).await;
-        }
-        CtlCommand::Top(top_args) => {
-            return top::print_busiest_requesters(top_args, args.config, args.output).await;
-        }
+        CtlCommand::Top(args) => return top::print_busiest_requesters(args, config, output).await,
         CtlCommand::Conversation(ConversationCommand::Show { conversation, health_listener }) => {
-            return conversation_status::print_conversation_status(
-                &conversation,
-                &health_listener,
-                args.config,
-                args.output,
-            )
-            .await;
+            return print_conversation_status(&conversation, &health_listener, config, output)
+                .await;
         }
         command => command,
     };
     if let CtlCommand::Staffing(staffing_args) = &command
-        && staffing::plan_staffing_for_given_load(staffing_args, args.output)?.is_some()
+        && staffing::plan_staffing_for_given_load(staffing_args, output)?.is_some()
     {
         return Ok(());
     }
-    let token = fetch_staff_token(&args.target).await?;
-    let gateway = args.target.gateway_address()?;
+    let token = fetch_staff_token(&target).await?;
+    let gateway = target.gateway_address()?;
     let api = &ApiClient::connect(&gateway, &token).await?;
-    let (output, site) = (args.output, args.target.site);
     match command {
         CtlCommand::Cluster(_)
         | CtlCommand::LogLevel(_)
@@ -184,7 +171,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             staffing::plan_staffing_for_measured_load(api, output, args).await
         }
         CtlCommand::Replay(replay_args) => {
-            replay::simulate_recorded_conversations(api, output, &site, replay_args).await
+            replay::simulate_recorded_conversations(api, output, &target.site, replay_args).await
         }
         CtlCommand::Rules(command) => rules::run_rules_command(api, output, command).await,
         CtlCommand::TestRouting(args) => explain::explain_queue_choice(api, output, args).await,
@@ -227,18 +214,9 @@ async fn list_conversations(
     limit: u32,
     only_open: bool,
 ) -> Result<(), CtlError> {
-    let phases = if only_open {
-        [
-            ConversationPhase::Waiting,
-            ConversationPhase::Offered,
-            ConversationPhase::Assigned,
-            ConversationPhase::Parked,
-        ]
-        .as_slice()
-    } else {
-        &[]
-    };
-    let phases = phases.iter().map(|p| i32::from(*p)).collect();
+    use frontdesk_proto::v1::ConversationPhase::{Assigned, Offered, Parked, Waiting};
+    let open_phases = [Waiting, Offered, Assigned, Parked].map(i32::from);
+    let phases = if only_open { open_phases.to_vec() } else { Vec::new() };
     let request = ListConversationsRequest { limit, phases };
     let answer = api.call(request).await?;
     print_answer(output, &answer, |answer| table::print_conversations(&answer.conversations))
@@ -251,16 +229,12 @@ async fn show_conversation(
 ) -> Result<(), CtlError> {
     let request = GetConversationRequest { conversation_id: id };
     let answer = api.call(request).await?;
-    match output {
-        OutputFormat::Json => print_json(&answer)?,
-        OutputFormat::Text => {
-            table::print_conversations(answer.conversation.as_slice());
-            for event in answer.events.iter().filter_map(|p| p.event.as_ref()) {
-                println!("{}", terminal::format_event(event, ""));
-            }
+    print_answer(output, &answer, |answer| {
+        table::print_conversations(answer.conversation.as_slice());
+        for event in answer.events.iter().filter_map(|p| p.event.as_ref()) {
+            println!("{}", terminal::format_event(event, ""));
         }
-    }
-    Ok(())
+    })
 }
 
 async fn follow_conversation(

@@ -66,9 +66,10 @@ mod tests {
     use super::*;
     use frontdesk_core::time::Millis;
 
-    /// Hours after the epoch, which was a Thursday.
-    fn hours_after_epoch(hours: u64) -> Timestamp {
-        Timestamp::ZERO + Millis::from_mins(hours * 60)
+    /// In hours after the epoch, which was a Thursday.
+    fn period((from, to): (u64, u64)) -> TimeRange {
+        let at = |hours: u64| Timestamp::ZERO + Millis::from_mins(hours * 60);
+        (at(from), at(to))
     }
 
     fn office_hours() -> OpeningHours {
@@ -79,51 +80,16 @@ mod tests {
 
     #[test]
     fn opening_periods_exclude_nights_and_weekends() {
-        let periods =
-            opening_periods(&office_hours(), (hours_after_epoch(10), hours_after_epoch(5 * 24)));
-        let day = |n: u64| {
-            [
-                (hours_after_epoch(n * 24 + 9), hours_after_epoch(n * 24 + 12)),
-                (hours_after_epoch(n * 24 + 13), hours_after_epoch(n * 24 + 17)),
-            ]
-        };
-        let [_, afternoon] = day(0);
-        let friday = day(1);
-        let monday = day(4);
-        assert_eq!(
-            periods,
-            [
-                (hours_after_epoch(10), hours_after_epoch(12)),
-                afternoon,
-                friday[0],
-                friday[1],
-                monday[0],
-                monday[1]
-            ]
-        );
-        assert_eq!(
-            opening_periods(
-                &OpeningHours::new_always_closed(),
-                (hours_after_epoch(0), hours_after_epoch(50))
-            ),
-            []
-        );
+        let periods = opening_periods(&office_hours(), period((10, 5 * 24)));
+        // The rest of Thursday, Friday and Monday.
+        let expected = [(10, 12), (13, 17), (33, 36), (37, 41), (105, 108), (109, 113)];
+        assert_eq!(periods, expected.map(period));
+        assert_eq!(opening_periods(&OpeningHours::new_always_closed(), period((0, 50))), []);
     }
 
     #[test]
     fn overlapping_periods_are_merged() {
-        let all = vec![
-            (hours_after_epoch(4), hours_after_epoch(8)),
-            (hours_after_epoch(1), hours_after_epoch(3)),
-            (hours_after_epoch(2), hours_after_epoch(4)),
-            (hours_after_epoch(9), hours_after_epoch(10)),
-        ];
-        assert_eq!(
-            merge_overlapping_or_adjacent_periods(all),
-            [
-                (hours_after_epoch(1), hours_after_epoch(8)),
-                (hours_after_epoch(9), hours_after_epoch(10))
-            ]
-        );
+        let all = [(4, 8), (1, 3), (2, 4), (9, 10)].map(period).to_vec();
+        assert_eq!(merge_overlapping_or_adjacent_periods(all), [(1, 8), (9, 10)].map(period));
     }
 }

@@ -1,12 +1,11 @@
 //! `frontdesk ctl replay`: simulates past conversations under other rules, and compares the result
 //! with what happened. Changes nothing.
 
-use super::configuration::{
-    displayed_file_name, print_problems_and_build_error, read_file_or_stdin,
-};
+use super::configuration::{print_problems_and_build_error, read_document};
 use super::statistics::{find_time_zone, parse_date_time_or_age};
-use super::{ApiClient, CtlError, new_agent_shifts, print_json, table};
+use super::{ApiClient, CtlError, new_agent_shifts, print_answer, table};
 use crate::cli::{OutputFormat, ReplayArgs};
+use crate::plural::format_count;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_core::planning::simulator::{
     ConcurrencySlowdown, QueueResult, RecordedArrival, RoutingStrategy, SimulatedAgent,
@@ -39,20 +38,14 @@ pub(super) async fn simulate_recorded_conversations(
     site: &str,
     args: ReplayArgs,
 ) -> Result<(), CtlError> {
-    let name = displayed_file_name(&args.rules);
-    let document = read_file_or_stdin(&args.rules)
-        .map_err(|source| CtlError::File { file: name.clone(), source })?;
+    let (name, document) = read_document(&args.rules)?;
     let site: SiteId = site.parse()?;
     let (from, to) = parse_replay_period(&args)?;
     let history = fetch_recorded_history(api, &site, from, to).await?;
     let rules = preview_config(&document, &site, &history.accounts)
         .map_err(|problems| print_problems_and_build_error(&name, &problems))?;
     let report = simulate_and_compare_rules(&history, &rules, (from, to));
-    if let OutputFormat::Json = output {
-        return Ok(print_json(&report)?);
-    }
-    print_replay_report(&report);
-    Ok(())
+    print_answer(output, &report, print_replay_report)
 }
 
 fn parse_replay_period(args: &ReplayArgs) -> Result<TimeRange, CtlError> {
@@ -347,9 +340,6 @@ fn print_replay_report(report: &ReplayReport) {
     ];
     let row = |queue: &str, result: &str, statistics: &ComparedQueueStatistics| {
         let seconds = |s: Option<f64>| s.map_or_else(|| "-".to_owned(), |s| format!("{s:.0}s"));
-        let percent = |s: Option<f64>| {
-            s.map_or_else(|| "-".to_owned(), |share| format!("{:.0}%", share * 100.0))
-        };
         vec![
             queue.to_owned(),
             result.to_owned(),
@@ -359,7 +349,7 @@ fn print_replay_report(report: &ReplayReport) {
             statistics.unserved.to_string(),
             seconds(statistics.wait_p50_seconds),
             seconds(statistics.wait_p95_seconds),
-            percent(statistics.service_level),
+            table::format_percent(statistics.service_level),
             format!("{:.2}", statistics.average_slots_in_use),
         ]
     };
@@ -371,15 +361,13 @@ fn print_replay_report(report: &ReplayReport) {
     };
     let rows = report.queues.iter().chain([&report.total]).flat_map(comparison_rows);
     table::print_table(&heading, rows.collect());
-    let percent =
-        |s: Option<f64>| s.map_or_else(|| "-".to_owned(), |share| format!("{:.0}%", share * 100.0));
     println!(
-        "{} conversations, {} agents, {} of them new; occupancy {} -> {}, transfers {} -> {}",
-        report.conversations,
-        report.agents,
+        "{}, {}, {} of them new; occupancy {} -> {}, transfers {} -> {}",
+        format_count(report.conversations, "conversation"),
+        format_count(report.agents, "agent"),
         report.new_agents,
-        percent(report.occupancy),
-        percent(report.replayed_occupancy),
+        table::format_percent(report.occupancy),
+        table::format_percent(report.replayed_occupancy),
         report.transfers,
         report.replayed_transfers,
     );

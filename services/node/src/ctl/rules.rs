@@ -1,6 +1,6 @@
 //! `frontdesk ctl rules try`: prints how often the rules of a document would have fired.
 
-use super::configuration::{call_with_document, displayed_file_name, read_file_or_stdin};
+use super::configuration::{call_with_document, read_document};
 use super::statistics::statistics_request_for_period;
 use super::{ApiClient, CtlError, print_answer, table};
 use crate::cli::{OutputFormat, RulesCommand};
@@ -16,9 +16,7 @@ pub(super) async fn run_rules_command(
     command: RulesCommand,
 ) -> Result<(), CtlError> {
     let RulesCommand::Try { file, from } = command;
-    let file_name = displayed_file_name(&file);
-    let document = read_file_or_stdin(&file)
-        .map_err(|source| CtlError::File { file: file_name.clone(), source })?;
+    let (file_name, document) = read_document(&file)?;
     let from = statistics_request_for_period(&from, None, "UTC")?.from;
     let request = TryRulesRequest { document, from, prune: false };
     let answer =

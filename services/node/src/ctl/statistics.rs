@@ -167,9 +167,9 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
             duration_cell("wait", |d| d.p95),
             duration_cell("first_response", |d| d.p50),
             duration_cell("handling", |d| d.mean),
-            row.service_level.map_or_else(|| "-".to_owned(), |s| format!("{:.0}%", s * 100.0)),
+            table::format_percent(row.service_level),
             ratio(row.concurrency, 2),
-            row.occupancy.map_or_else(|| "-".to_owned(), |s| format!("{:.0}%", s * 100.0)),
+            table::format_percent(row.occupancy),
             ratio(row.rating, 1),
             ratio(row.nps, 0),
         ]);

@@ -20,58 +20,60 @@ pub(crate) fn print_table(heading: &[&str], rows: Vec<Vec<String>>) {
     rows.into_iter().for_each(line);
 }
 
+/// A share from 0 to 1 as a whole percentage, or a dash.
+pub(super) fn format_percent(share: Option<f64>) -> String {
+    share.map_or_else(|| "-".to_owned(), |share| format!("{:.0}%", share * 100.0))
+}
+
 fn format_seconds(d: Option<frontdesk_proto::protobuf_time::ProtoDuration>) -> String {
     d.map_or_else(|| "-".into(), |d| format!("{}s", d.seconds))
 }
 
 pub(super) fn print_agents(agent_states: &[AgentState]) {
-    let rows = agent_states
-        .iter()
-        .map(|a| {
-            let participant = a.agent.as_ref();
-            vec![
-                participant.map(terminal::participant_name).unwrap_or_default(),
-                terminal::enum_value_label(a.status().as_str_name()),
-                format!("{}/{}", a.used_slots, a.capacity),
-                a.connection_count.to_string(),
-                participant.map(|p| p.id.clone()).unwrap_or_default(),
-                a.status_reason.clone(),
-            ]
-        })
-        .collect();
-    print_table(&["NAME", "STATUS", "SLOTS", "CONNECTIONS", "ID", "STATUS REASON"], rows);
+    let rows = agent_states.iter().map(|a| {
+        let participant = a.agent.as_ref();
+        vec![
+            participant.map(terminal::participant_name).unwrap_or_default(),
+            terminal::enum_value_label(a.status().as_str_name()),
+            format!("{}/{}", a.used_slots, a.capacity),
+            a.connection_count.to_string(),
+            participant.map(|p| p.id.clone()).unwrap_or_default(),
+            a.status_reason.clone(),
+        ]
+    });
+    print_table(&["NAME", "STATUS", "SLOTS", "CONNECTIONS", "ID", "STATUS REASON"], rows.collect());
 }
 
 pub(super) fn print_queues(queue_states: &[QueueState]) {
-    let rows = queue_states
-        .iter()
-        .map(|q| {
-            vec![
-                q.queue.clone(),
-                q.waiting.to_string(),
-                q.offered.to_string(),
-                q.agents_online.to_string(),
-                format_seconds(q.estimated_wait),
-            ]
-        })
-        .collect();
-    print_table(&["QUEUE", "WAITING", "OFFERED", "AGENTS ONLINE", "ESTIMATED WAIT"], rows);
+    let rows = queue_states.iter().map(|q| {
+        vec![
+            q.queue.clone(),
+            q.waiting.to_string(),
+            q.offered.to_string(),
+            q.agents_online.to_string(),
+            format_seconds(q.estimated_wait),
+        ]
+    });
+    print_table(
+        &["QUEUE", "WAITING", "OFFERED", "AGENTS ONLINE", "ESTIMATED WAIT"],
+        rows.collect(),
+    );
 }
 
 pub(super) fn print_conversations(conversation_states: &[ConversationState]) {
-    let rows = conversation_states
-        .iter()
-        .map(|c| {
-            vec![
-                c.conversation_id.clone(),
-                terminal::enum_value_label(c.phase().as_str_name()),
-                c.queue.clone(),
-                c.visitor.as_ref().map(terminal::participant_name).unwrap_or_default(),
-                c.agent.as_ref().map_or_else(|| "-".into(), terminal::participant_name),
-                c.head_seq.to_string(),
-                c.tags.join(","),
-            ]
-        })
-        .collect();
-    print_table(&["CONVERSATION", "PHASE", "QUEUE", "VISITOR", "AGENT", "EVENTS", "TAGS"], rows);
+    let rows = conversation_states.iter().map(|c| {
+        vec![
+            c.conversation_id.clone(),
+            terminal::enum_value_label(c.phase().as_str_name()),
+            c.queue.clone(),
+            c.visitor.as_ref().map(terminal::participant_name).unwrap_or_default(),
+            c.agent.as_ref().map_or_else(|| "-".into(), terminal::participant_name),
+            c.head_seq.to_string(),
+            c.tags.join(","),
+        ]
+    });
+    print_table(
+        &["CONVERSATION", "PHASE", "QUEUE", "VISITOR", "AGENT", "EVENTS", "TAGS"],
+        rows.collect(),
+    );
 }

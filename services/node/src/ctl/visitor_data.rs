@@ -1,7 +1,8 @@
 //! `frontdesk ctl visitor`: exports or erases all stored data of a visitor.
 
-use super::{ApiClient, CtlError, print_json};
+use super::{ApiClient, CtlError, print_answer, print_json};
 use crate::cli::{OutputFormat, VisitorDataCommand};
+use crate::plural::format_count;
 use frontdesk_proto::v1::{
     Attachment, ConversationState, EraseVisitorRequest, Event, ExportVisitorPage,
     ExportVisitorRequest,
@@ -61,9 +62,9 @@ async fn erase_visitor_data(
     }
     let verb = if dry_run { "Would erase" } else { "Erased" };
     println!(
-        "{verb} {} conversations and {} files of visitor {}.",
-        erased.conversation_count,
-        erased.attachment_count,
+        "{verb} {} and {} of visitor {}.",
+        format_count(erased.conversation_count, "conversation"),
+        format_count(erased.attachment_count, "file"),
         erased.visitor_ids.join(", ")
     );
     if erased.remains_until_vacuum {
@@ -100,10 +101,8 @@ async fn export_visitor_data(
         last.events.extend(events);
         if let Some(attachment) = attachment {
             let path = files_folder.join(check_file_id(&attachment.id)?);
-            current_file = Some((
-                path.clone(),
-                create_private_file(&path).map_err(file_error_for_path(&path))?,
-            ));
+            let file = create_private_file(&path).map_err(file_error_for_path(&path))?;
+            current_file = Some((path, file));
             last.files.push(attachment);
         }
         if let Some((path, file)) = &mut current_file {
@@ -115,18 +114,11 @@ async fn export_visitor_data(
     create_private_file(&path)
         .and_then(|mut file| file.write_all(&json))
         .map_err(file_error_for_path(&path))?;
-    match output {
-        OutputFormat::Json => print_json(&exported)?,
-        OutputFormat::Text => {
-            let files: usize = exported.iter().map(|e| e.files.len()).sum();
-            println!(
-                "Exported {} conversations and {files} files to {}.",
-                exported.len(),
-                output_folder.display()
-            );
-        }
-    }
-    Ok(())
+    print_answer(output, &exported, |exported| {
+        let conversations = format_count(exported.len(), "conversation");
+        let files = format_count(exported.iter().map(|e| e.files.len()).sum::<usize>(), "file");
+        println!("Exported {conversations} and {files} to {}.", output_folder.display());
+    })
 }
 
 /// Checks that an id can safely be used as a file name.

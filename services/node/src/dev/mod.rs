@@ -14,7 +14,7 @@ use crate::private_folder::create_private_folder;
 use crate::settings::FrontdeskSettings;
 use crate::{demo_accounts, keys};
 use frontdesk_bus::{Bus, LocalBus};
-use frontdesk_core::ids::{ConversationId, InvalidId, NodeId};
+use frontdesk_core::ids::{InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_courier::{CourierDeps, CourierStartError, RunningCourier, start_courier};
 use frontdesk_desk::{
@@ -27,13 +27,11 @@ use frontdesk_gateway::{
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
 use frontdesk_queueing::QueueingService;
 use frontdesk_rpc::{
-    ApiError, ConversationObserver, Desk, NetworkRange, Presence, Routing, Sessions,
-    ShardOwnership, SteadyClock,
+    ApiError, ConversationObserver, NetworkRange, Routing, ShardOwnership, SteadyClock,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
 use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::journal::Journal;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
 use frontdesk_telemetry::traces::{ProcessIdentity, TracesError, init_traces};
 use frontdesk_telemetry::{LogError, MetricsError, tasks};
@@ -46,12 +44,9 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::info;
-use uuid::Uuid;
 
 /// Interval at which recorded metrics are merged.
 const METRICS_UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
-/// Limit for a readiness check.
-const READINESS_DEADLINE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DevError {
@@ -307,10 +302,8 @@ async fn start_roles(
     let files = storage.files.clone();
     let visitor_data = VisitorDataService::new(desk.clone(), sessions.clone(), files, clock);
     let (statistics, visitor_data) = (Arc::new(statistics), Arc::new(visitor_data));
-    let retention = visitor_data.clone();
     // Aborted in `stop_roles_and_storage`.
-    let retention =
-        tasks::spawn("desk.retention", async move { retention.run_background_erasures().await });
+    let retention = tasks::spawn("desk.retention", visitor_data.clone().run_background_erasures());
     let sweep = AttachmentSweep::new(desk.clone(), storage.files.clone(), storage.clock.clone());
     let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());
     let (queueing, queueing_tasks) = frontdesk_queueing::start_queueing(
@@ -380,16 +373,12 @@ fn build_gateway_deps(
     roles: &RunningRoles,
     node: &NodeId,
 ) -> GatewayDeps {
-    let sessions: Arc<dyn Sessions> = roles.sessions.clone();
-    let presence: Arc<dyn Presence> = roles.presence.clone();
-    let desk: Arc<dyn Desk> = roles.desk.clone();
-    let bus: Arc<dyn Bus> = storage.bus.clone();
     GatewayDeps {
-        sessions,
-        presence,
+        sessions: roles.sessions.clone(),
+        presence: roles.presence.clone(),
         queueing: roles.queueing.clone(),
         routing: roles.routing.clone(),
-        desk,
+        desk: roles.desk.clone(),
         desk_api: Arc::new(DeskApiService::new(DeskApiDeps {
             desk: roles.desk.clone(),
             statistics: roles.statistics.clone(),
@@ -400,7 +389,7 @@ fn build_gateway_deps(
         statistics: roles.statistics.clone(),
         visitor_data: roles.visitor_data.clone(),
         courier: roles.courier.calls(),
-        bus,
+        bus: storage.bus.clone(),
         blobs: Arc::new(GatewayAttachments(storage.files.clone())),
         node_id: node.clone(),
         rejoin_count: tokio::sync::watch::channel(0).1,
@@ -413,18 +402,7 @@ fn build_gateway_deps(
 fn journal_readiness_check(journal: Arc<SqliteJournal>) -> ReadinessCheck {
     Arc::new(move || {
         let journal = journal.clone();
-        async move {
-            // Any id works: "not found" also proves that the journal can be read.
-            let id = ConversationId::from_uuid(Uuid::max());
-            match tokio::time::timeout(READINESS_DEADLINE, journal.load_conversation_summary(id))
-                .await
-            {
-                Ok(Ok(_)) => Ok(()),
-                Ok(Err(error)) => Err(error.to_string()),
-                Err(_) => Err("the journal does not answer".to_owned()),
-            }
-        }
-        .boxed()
+        async move { health_listener::check_journal_is_readable(&*journal).await }.boxed()
     })
 }
 

@@ -1,6 +1,6 @@
 //! Checks whether connections to the database and the broker are unencrypted.
 
-use super::finding::{DoctorFinding, DoctorVerdict};
+use super::finding::DoctorFinding;
 use frontdesk_bus::RedisSettings;
 use frontdesk_store::postgres::PostgresSettings;
 
@@ -8,37 +8,37 @@ pub(super) fn check_encryption(
     postgres: &PostgresSettings,
     redis: &RedisSettings,
 ) -> Vec<DoctorFinding> {
-    vec![check_postgres_encryption(postgres), check_redis_encryption(redis)]
+    vec![
+        evaluate_encryption(
+            "postgres tls",
+            postgres.remote_host_without_verified_tls(),
+            "TLS checks the server's certificate",
+            |host| {
+                format!(
+                    "the certificate of {host} is not checked: set sslmode=verify-full in postgres.url"
+                )
+            },
+        ),
+        evaluate_encryption("redis tls", redis.unencrypted_remote_host(), "TLS is on", |host| {
+            format!("the connection to {host} is not encrypted: set redis.tls = true")
+        }),
+    ]
 }
 
-fn check_postgres_encryption(settings: &PostgresSettings) -> DoctorFinding {
-    const CHECK: &str = "postgres tls";
-    match settings.remote_host_without_verified_tls() {
+/// `unprotected_host` is a server on another machine whose connection lacks `protection`.
+pub(super) fn evaluate_encryption<Host>(
+    check: &str,
+    unprotected_host: Result<Option<Host>, impl ToString>,
+    protection: &str,
+    describe_problem: impl FnOnce(Host) -> String,
+) -> DoctorFinding {
+    match unprotected_host {
         Ok(None) => DoctorFinding::new_passed(
-            CHECK,
-            "TLS checks the server's certificate, or the server is on this machine",
+            check,
+            format!("{protection}, or the server is on this machine"),
         ),
-        Ok(Some(host)) => DoctorFinding::new(
-            CHECK,
-            DoctorVerdict::Warn,
-            format!(
-                "the certificate of {host} is not checked: set sslmode=verify-full in postgres.url"
-            ),
-        ),
-        Err(error) => DoctorFinding::new_failed(CHECK, error.to_string()),
-    }
-}
-
-fn check_redis_encryption(settings: &RedisSettings) -> DoctorFinding {
-    const CHECK: &str = "redis tls";
-    match settings.unencrypted_remote_host() {
-        Ok(None) => DoctorFinding::new_passed(CHECK, "TLS is on, or the server is on this machine"),
-        Ok(Some(host)) => DoctorFinding::new(
-            CHECK,
-            DoctorVerdict::Warn,
-            format!("the connection to {host} is not encrypted: set redis.tls = true"),
-        ),
-        Err(error) => DoctorFinding::new_failed(CHECK, error.to_string()),
+        Ok(Some(host)) => DoctorFinding::new_warning(check, describe_problem(host)),
+        Err(error) => DoctorFinding::new_failed(check, error.to_string()),
     }
 }
 
@@ -53,7 +53,7 @@ mod tests {
             let redis = toml::from_str::<RedisSettings>(redis).unwrap();
             check_encryption(&postgres, &redis).into_iter().map(|f| f.verdict).collect::<Vec<_>>()
         };
-        use DoctorVerdict::{Fail, Ok, Warn};
+        use crate::doctor::finding::DoctorVerdict::{Fail, Ok, Warn};
         assert_eq!(verdicts("postgresql://u@localhost/f", ""), [Ok, Ok]);
         assert_eq!(verdicts("postgresql://u@db/f", "cluster = ['127.0.0.1', 'r']"), [Warn, Warn]);
         let checked = "postgresql://u@db/f?sslmode=verify-full";

@@ -1,5 +1,6 @@
 //! Checks the bucket for uploaded files, if one is configured. Writes a test object and removes it.
 
+use super::encryption::evaluate_encryption;
 use super::finding::{DoctorFinding, DoctorVerdict};
 use frontdesk_store::s3::{
     BucketExamination, BucketStepResult, BucketVersioning, S3Settings, examine_bucket,
@@ -93,18 +94,10 @@ fn check_bucket_versioning(versioning: BucketVersioning) -> Option<DoctorFinding
 }
 
 fn check_file_store_encryption(settings: &S3Settings) -> DoctorFinding {
-    const CHECK: &str = "files tls";
-    match settings.unencrypted_remote_host() {
-        Ok(None) => DoctorFinding::new_passed(CHECK, "TLS is on, or the server is on this machine"),
-        Ok(Some(host)) => DoctorFinding::new(
-            CHECK,
-            DoctorVerdict::Warn,
-            format!(
-                "the connection to {host} is not encrypted: use https:// in attachments.s3.endpoint"
-            ),
-        ),
-        Err(error) => DoctorFinding::new_failed(CHECK, error.to_string()),
-    }
+    let advice = "use https:// in attachments.s3.endpoint";
+    evaluate_encryption("files tls", settings.unencrypted_remote_host(), "TLS is on", |host| {
+        format!("the connection to {host} is not encrypted: {advice}")
+    })
 }
 
 #[cfg(test)]
@@ -126,30 +119,16 @@ mod tests {
     #[test]
     fn first_failed_bucket_operation_is_reported() {
         assert_eq!(evaluate_changed_bucket(|_| {}).verdict, DoctorVerdict::Ok);
-        let denied = || BucketStepResult::Refused("AccessDenied".into());
+        let refused = |code: &str| BucketStepResult::Refused(code.into());
+        let unavailable = || BucketStepResult::Unavailable("connection refused".into());
+        let lookup = |result| evaluate_changed_bucket(|f| f.missing_object_lookup = result);
         for (finding, expected_text) in [
-            (evaluate_changed_bucket(|f| f.missing_object_lookup = denied()), "s3:ListBucket"),
-            (evaluate_changed_bucket(|f| f.put = denied()), "s3:PutObject"),
-            (evaluate_changed_bucket(|f| f.remove = denied()), "s3:DeleteObject"),
-            (
-                evaluate_changed_bucket(|f| {
-                    f.missing_object_lookup = BucketStepResult::Refused("NoSuchBucket".into())
-                }),
-                "create the bucket",
-            ),
-            (
-                evaluate_changed_bucket(|f| {
-                    f.missing_object_lookup =
-                        BucketStepResult::Unavailable("connection refused".into())
-                }),
-                "endpoint",
-            ),
-            (
-                evaluate_changed_bucket(|f| {
-                    f.get = BucketStepResult::Unavailable("not what was put".into())
-                }),
-                "cannot read",
-            ),
+            (lookup(refused("AccessDenied")), "s3:ListBucket"),
+            (evaluate_changed_bucket(|f| f.put = refused("AccessDenied")), "s3:PutObject"),
+            (evaluate_changed_bucket(|f| f.remove = refused("AccessDenied")), "s3:DeleteObject"),
+            (lookup(refused("NoSuchBucket")), "create the bucket"),
+            (lookup(unavailable()), "endpoint"),
+            (evaluate_changed_bucket(|f| f.get = unavailable()), "cannot read"),
         ] {
             assert_eq!(finding.verdict, DoctorVerdict::Fail);
             assert!(finding.detail.contains(expected_text), "{}", finding.detail);

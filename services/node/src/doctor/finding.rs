@@ -41,6 +41,10 @@ impl DoctorFinding {
         Self::new(check, DoctorVerdict::Ok, detail)
     }
 
+    pub(super) fn new_warning(check: impl Into<String>, detail: impl Into<String>) -> Self {
+        Self::new(check, DoctorVerdict::Warn, detail)
+    }
+
     pub(super) fn new_failed(check: impl Into<String>, detail: impl Into<String>) -> Self {
         Self::new(check, DoctorVerdict::Fail, detail)
     }

@@ -4,6 +4,7 @@ use super::finding::{DoctorFinding, DoctorVerdict};
 use crate::cluster::load_cluster_tls;
 use crate::ctl::now;
 use crate::keys;
+use crate::plural::format_count;
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_gateway::check_token_keys;
@@ -19,9 +20,8 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
     let mut findings =
         vec![check_configured_voters(settings), check_configured_token_keys(settings)];
     match &settings.cluster.tls {
-        None => findings.push(DoctorFinding::new(
+        None => findings.push(DoctorFinding::new_warning(
             "cluster.tls",
-            DoctorVerdict::Warn,
             "not set: anybody who reaches an internal port has full access; \
              `frontdesk cluster certificates` creates certificates",
         )),
@@ -143,9 +143,8 @@ fn check_configured_voters(settings: &FrontdeskSettings) -> DoctorFinding {
             "cluster.voters",
             "two voters have the same id: give each its own",
         ),
-        1 => DoctorFinding::new(
+        1 => DoctorFinding::new_warning(
             "cluster.voters",
-            DoctorVerdict::Warn,
             "1 voter: the cluster depends on it; 3 voters survive the failure of one",
         ),
         count @ (3 | 5) => DoctorFinding::new_passed("cluster.voters", format!("{count} voters")),
@@ -172,7 +171,7 @@ fn check_configured_token_keys(settings: &FrontdeskSettings) -> DoctorFinding {
             "gateway.token_keys",
             "none: without common keys, a gateway refuses the tokens of the others",
         ),
-        count => DoctorFinding::new_passed("gateway.token_keys", format!("{count} keys")),
+        count => DoctorFinding::new_passed("gateway.token_keys", format_count(count, "key")),
     }
 }
 
@@ -194,7 +193,7 @@ fn evaluate_certificate_validity(term: &CertificateValidity, now: Timestamp) -> 
         let ago = days(now.since(term.valid_until));
         return DoctorFinding::new_failed(
             check,
-            format!("{}: expired {ago} days ago, renew it", term.subject),
+            format!("{}: expired {} ago, renew it", term.subject, format_count(ago, "day")),
         );
     }
     let left = term.valid_until.since(now);
@@ -203,7 +202,7 @@ fn evaluate_certificate_validity(term: &CertificateValidity, now: Timestamp) -> 
     DoctorFinding::new(
         check,
         verdict,
-        format!("{}: valid for {} more days", term.subject, days(left)),
+        format!("{}: valid for {}", term.subject, format_count(days(left), "more day")),
     )
 }
 

@@ -5,17 +5,17 @@
 mod encryption;
 mod file_store;
 mod finding;
-mod imap_mailbox;
 mod keys_and_certificates;
+mod mail_servers;
 mod openid_provider;
 mod postgres_and_redis;
 mod presence_group;
 mod processes;
 mod secret_files;
-mod smtp_server;
 
 use crate::cli::{DoctorArgs, OutputFormat};
 use crate::ctl::{ClusterLink, CtlError, print_json};
+use crate::plural::format_count;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
 use finding::{DoctorFinding, DoctorVerdict};
 use std::cmp::Reverse;
@@ -29,7 +29,7 @@ pub(crate) enum DoctorError {
     Ctl(#[from] CtlError),
     #[error("cannot print as JSON: {0}")]
     Json(#[from] serde_json::Error),
-    #[error("{0} checks failed")]
+    #[error("{} failed", format_count(.0, "check"))]
     ChecksFailed(usize),
 }
 
@@ -81,8 +81,7 @@ async fn run_all_checks(
     }
     findings.extend(processes::check_processes(&link, view.as_ref()).await);
     findings.extend(openid_provider::check_openid_provider(&link.settings.gateway).await);
-    findings.extend(smtp_server::check_outgoing_mail(&link.settings.courier).await);
-    findings.extend(imap_mailbox::check_incoming_mail(&link.settings.courier).await);
+    findings.extend(mail_servers::check_mail_servers(&link.settings.courier).await);
     link.close_cluster_link().await;
     Ok(findings)
 }

@@ -1,6 +1,6 @@
 //! Checks PostgreSQL and Redis from this machine.
 
-use super::finding::{DoctorFinding, DoctorVerdict};
+use super::finding::DoctorFinding;
 use crate::ctl::now;
 use frontdesk_bus::{Bus as _, RedisBus, RedisServerStatus, RedisSettings, read_redis_status};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
@@ -104,9 +104,8 @@ fn evaluate_postgres(examination: &PostgresExamination) -> Vec<DoctorFinding> {
             "postgres schema",
             format!("version {schema}, this program supports up to {supported}: update Frontdesk"),
         ),
-        _ if schema < supported => DoctorFinding::new(
+        _ if schema < supported => DoctorFinding::new_warning(
             "postgres schema",
-            DoctorVerdict::Warn,
             format!(
                 "version {schema}: the first process of this Frontdesk version updates it to \
                  {supported}"
@@ -120,9 +119,8 @@ fn evaluate_postgres(examination: &PostgresExamination) -> Vec<DoctorFinding> {
         examination.frontdesk_connections, examination.max_connections
     );
     findings.push(match free < SPARE_CONNECTIONS {
-        true => DoctorFinding::new(
+        true => DoctorFinding::new_warning(
             "postgres connections",
-            DoctorVerdict::Warn,
             format!("{usage}: raise max_connections, or lower postgres.other_connections"),
         ),
         false => DoctorFinding::new_passed("postgres connections", usage),
@@ -148,9 +146,8 @@ pub(super) fn check_connection_pools(
     let usage = format!("all processes together need {needed} of {max_connections} connections");
     match needed + SPARE_CONNECTIONS <= max_connections {
         true => DoctorFinding::new_passed("postgres pools", usage),
-        false => DoctorFinding::new(
+        false => DoctorFinding::new_warning(
             "postgres pools",
-            DoctorVerdict::Warn,
             format!("{usage}: raise max_connections, or lower postgres.other_connections"),
         ),
     }
@@ -185,9 +182,8 @@ fn evaluate_redis(examination: &RedisServerStatus) -> Vec<DoctorFinding> {
     if let Some(bytes) = examination.max_subscriber_buffer_bytes.filter(|bytes| *bytes > 0) {
         let usage = format!("Redis buffers up to {} MiB for a gateway", bytes / MIB);
         findings.push(match bytes < MIN_SUBSCRIBER_BUFFER_BYTES {
-            true => DoctorFinding::new(
+            true => DoctorFinding::new_warning(
                 "redis buffers",
-                DoctorVerdict::Warn,
                 format!(
                     "{usage}, then disconnects it: set client-output-buffer-limit to \
                      'pubsub 32mb 8mb 60'"
@@ -199,11 +195,9 @@ fn evaluate_redis(examination: &RedisServerStatus) -> Vec<DoctorFinding> {
     if let (Some(clients), Some(limit)) = (examination.connected_clients, examination.max_clients) {
         let usage = format!("{clients} of {limit} clients");
         findings.push(match clients.saturating_mul(10) >= limit.saturating_mul(9) {
-            true => DoctorFinding::new(
-                "redis clients",
-                DoctorVerdict::Warn,
-                format!("{usage}: raise maxclients"),
-            ),
+            true => {
+                DoctorFinding::new_warning("redis clients", format!("{usage}: raise maxclients"))
+            }
             false => DoctorFinding::new_passed("redis clients", usage),
         });
     }
@@ -245,6 +239,7 @@ async fn check_redis_echo(settings: &RedisSettings) -> DoctorFinding {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::doctor::finding::DoctorVerdict;
     use frontdesk_core::time::Timestamp;
 
     fn healthy_postgres() -> PostgresExamination {
@@ -269,27 +264,16 @@ mod tests {
     fn postgres_settings_are_evaluated() {
         use DoctorVerdict::{Fail, Ok, Warn};
         assert_eq!(verdicts(&healthy_postgres()), [Ok, Ok, Ok, Ok]);
-        assert_eq!(
-            verdicts(&PostgresExamination { major_version: 14, ..healthy_postgres() })[0],
-            Fail
-        );
-        assert_eq!(verdicts(&PostgresExamination { fsync: false, ..healthy_postgres() })[1], Fail);
-        assert_eq!(
-            verdicts(&PostgresExamination { schema_version: 3, ..healthy_postgres() })[2],
-            Fail
-        );
-        assert_eq!(
-            verdicts(&PostgresExamination { schema_version: 1, ..healthy_postgres() })[2],
-            Warn
-        );
-        assert_eq!(
-            verdicts(&PostgresExamination { schema_version: 0, ..healthy_postgres() })[2],
-            Ok
-        );
-        assert_eq!(
-            verdicts(&PostgresExamination { frontdesk_connections: 95, ..healthy_postgres() })[3],
-            Warn
-        );
+        for (examination, index, verdict) in [
+            (PostgresExamination { major_version: 14, ..healthy_postgres() }, 0, Fail),
+            (PostgresExamination { fsync: false, ..healthy_postgres() }, 1, Fail),
+            (PostgresExamination { schema_version: 3, ..healthy_postgres() }, 2, Fail),
+            (PostgresExamination { schema_version: 1, ..healthy_postgres() }, 2, Warn),
+            (PostgresExamination { schema_version: 0, ..healthy_postgres() }, 2, Ok),
+            (PostgresExamination { frontdesk_connections: 95, ..healthy_postgres() }, 3, Warn),
+        ] {
+            assert_eq!(verdicts(&examination)[index], verdict, "{examination:?}");
+        }
     }
 
     #[test]

@@ -143,15 +143,13 @@ fn check_role_processes(view: &ClusterView, role: NodeRole) -> DoctorFinding {
     let check = format!("{} processes", role.as_str());
     let names: Vec<&str> = view.nodes_with_role(role).map(|m| node_name(&m.id)).collect();
     match names.len() {
-        0 if role == NodeRole::Courier => DoctorFinding::new(
+        0 if role == NodeRole::Courier => DoctorFinding::new_warning(
             check,
-            DoctorVerdict::Warn,
             "none: chats work, but mail, webhooks and search wait; start one",
         ),
         0 => DoctorFinding::new_failed(check, "none: start one"),
-        1 if !matches!(role, NodeRole::Desk | NodeRole::Courier) => DoctorFinding::new(
+        1 if !matches!(role, NodeRole::Desk | NodeRole::Courier) => DoctorFinding::new_warning(
             check,
-            DoctorVerdict::Warn,
             format!("only {}: start another one that can take over when it fails", names[0]),
         ),
         _ => DoctorFinding::new_passed(check, names.join(", ")),

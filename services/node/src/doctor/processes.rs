@@ -98,7 +98,7 @@ fn check_versions(answers: &[ProcessAnswer]) -> DoctorFinding {
         (1, _) => DoctorFinding::new_passed("versions", list),
         (2, true) => {
             let detail = format!("{list}: complete the upgrade");
-            DoctorFinding::new("versions", DoctorVerdict::Warn, detail)
+            DoctorFinding::new_warning("versions", detail)
         }
         _ => DoctorFinding::new_failed(
             "versions",
@@ -142,7 +142,7 @@ fn check_process_clocks(answers: &[ProcessAnswer]) -> DoctorFinding {
         (true, _) => {
             DoctorFinding::new_passed("process clocks", format!("{} agree", findings.len()))
         }
-        (_, false) => DoctorFinding::new("process clocks", DoctorVerdict::Warn, details.join("; ")),
+        (_, false) => DoctorFinding::new_warning("process clocks", details.join("; ")),
         (_, true) => DoctorFinding::new_failed("process clocks", details.join("; ")),
     }
 }
@@ -156,9 +156,8 @@ fn check_open_files(name: &str, info: &ProcessInfo) -> Option<DoctorFinding> {
     }
     let needed = info.max_connections.map(|clients| clients + RESERVED_GATEWAY_FILES);
     Some(match needed.filter(|needed| *needed > limit) {
-        Some(needed) => DoctorFinding::new(
+        Some(needed) => DoctorFinding::new_warning(
             check,
-            DoctorVerdict::Warn,
             format!(
                 "{open} of {limit}; gateway.limits.process_connections needs {needed}: {raise}, \
                  or lower that setting"
@@ -173,11 +172,9 @@ fn check_free_disk_space(name: &str, info: &ProcessInfo) -> Option<DoctorFinding
     let (check, free_space) = (format!("data {name}"), format!("{} MiB free", free / MIB));
     Some(match free {
         FREE_SPACE_WARN_BYTES.. => DoctorFinding::new_passed(check, free_space),
-        FREE_SPACE_FAIL_BYTES.. => DoctorFinding::new(
-            check,
-            DoctorVerdict::Warn,
-            format!("{free_space}: enlarge the volume"),
-        ),
+        FREE_SPACE_FAIL_BYTES.. => {
+            DoctorFinding::new_warning(check, format!("{free_space}: enlarge the volume"))
+        }
         _ => DoctorFinding::new_failed(
             check,
             format!(
@@ -191,7 +188,7 @@ fn check_free_disk_space(name: &str, info: &ProcessInfo) -> Option<DoctorFinding
 fn report_refused_origins(name: &str, info: &ProcessInfo) -> impl Iterator<Item = DoctorFinding> {
     let check = format!("origins {name}");
     info.refused_pages.iter().map(move |page| {
-        DoctorFinding::new(&*check, DoctorVerdict::Warn, format!("the chat was refused on {page}"))
+        DoctorFinding::new_warning(&*check, format!("the chat was refused on {page}"))
     })
 }
 

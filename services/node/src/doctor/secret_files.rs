@@ -1,6 +1,6 @@
 //! Checks that files with secrets are readable only by their owner and group.
 
-use super::finding::{DoctorFinding, DoctorVerdict};
+use super::finding::DoctorFinding;
 use crate::settings::FrontdeskSettings;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -54,13 +54,14 @@ fn check_file_mode(path: &Path, mode: u32) -> Option<DoctorFinding> {
             "every user of the machine can access {path} (mode {:o}): run chmod o= {path}",
             mode & 0o777
         );
-        DoctorFinding::new("secret files", DoctorVerdict::Warn, detail)
+        DoctorFinding::new_warning("secret files", detail)
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::doctor::finding::DoctorVerdict;
     use frontdesk_store::s3::S3Settings;
     use std::fs::{self, Permissions};
 

@@ -16,13 +16,20 @@ use axum::http::StatusCode;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::IntoResponse;
 use axum::routing::get;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_gateway::ReadinessCheck;
+use frontdesk_store::journal::Journal;
 use frontdesk_telemetry::tasks;
 use frontdesk_telemetry::{LogControl, MetricsHandle};
 use std::net::SocketAddr;
+use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
+
+/// Limit for a readiness check.
+const READINESS_DEADLINE: Duration = Duration::from_secs(1);
 
 /// The parts of the process that the health listener shows or changes.
 #[derive(Clone)]
@@ -79,6 +86,14 @@ fn build_health_router(state: HealthListenerState) -> Router {
         .merge(guarded)
         .layer(from_fn(security_headers::add_security_headers))
         .with_state(state)
+}
+
+/// A readiness check: succeeds if the journal can be read.
+pub(crate) async fn check_journal_is_readable(journal: &dyn Journal) -> Result<(), String> {
+    // Any id works: "not found" also proves that the journal can be read.
+    let read = journal.load_conversation_summary(ConversationId::from_uuid(Uuid::max()));
+    let answer = tokio::time::timeout(READINESS_DEADLINE, read).await;
+    answer.map_err(|_| "the journal does not answer")?.map(drop).map_err(|error| error.to_string())
 }
 
 async fn serve_metrics(State(state): State<HealthListenerState>) -> Result<String, StatusCode> {

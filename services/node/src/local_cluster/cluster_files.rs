@@ -1,7 +1,8 @@
 //! The cluster's folder: one settings file for all processes, secrets and logs.
 
 use super::LocalClusterError;
-use super::layout::{ClusterLayout, ProcessKind};
+use super::layout::ClusterLayout;
+use crate::cluster::ProcessRole;
 use crate::keys;
 use crate::private_folder::create_private_folder;
 use base64::Engine as _;
@@ -70,7 +71,7 @@ impl ClusterFiles {
             certificate("key.pem"),
             certificate("ca.pem"),
         );
-        for (voter, id) in layout.processes_of_kind(ProcessKind::Presence).zip(1..) {
+        for (voter, id) in layout.processes_of_kind(ProcessRole::Presence).zip(1..) {
             text += &format!(
                 "[[cluster.voters]]\nid = {id}\nname = \"{}\"\naddress = \"{}\"\n",
                 voter.name, voter.internal_address

@@ -4,10 +4,10 @@
 use super::LocalClusterError;
 use super::cluster_files::ClusterFiles;
 use super::layout::ClusterLayout;
-use super::postgres_settings;
 use super::supervised_process::ProcessSpec;
 use crate::desk_schemas::all_desk_schemas;
 use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::local_server::{
     LocalLogin, LocalPostgres, find_postgres_program, find_postgres_user,
 };
@@ -97,7 +97,7 @@ pub(super) async fn open_desk_store(
     files: &ClusterFiles,
     time_limit: Duration,
 ) -> Result<DeskDatabase, LocalClusterError> {
-    let settings = postgres_settings(files.postgres_url(layout));
+    let settings = PostgresSettings { url: files.postgres_url(layout), ..Default::default() };
     let deadline = Instant::now() + time_limit;
     loop {
         match DeskDatabase::open_postgres(&settings, &all_desk_schemas()).await {

@@ -5,38 +5,12 @@ use super::LocalClusterError;
 use super::namespaces::NamespaceNetwork;
 use super::process_list::NetworkNamespace;
 use crate::cli::ClusterUpArgs;
+use crate::cluster::ProcessRole;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-
-/// Kinds of processes, in the order in which they start.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum ProcessKind {
-    Presence,
-    Desk,
-    Sessions,
-    Queueing,
-    Routing,
-    Courier,
-    Gateway,
-}
-
-impl ProcessKind {
-    /// The name on the command line.
-    pub(super) const fn as_str(self) -> &'static str {
-        match self {
-            Self::Presence => "presence",
-            Self::Desk => "desk",
-            Self::Sessions => "sessions",
-            Self::Queueing => "queueing",
-            Self::Routing => "routing",
-            Self::Courier => "courier",
-            Self::Gateway => "gateway",
-        }
-    }
-}
 
 #[derive(Debug, Clone)]
 pub(super) struct PlannedProcess {
-    pub(super) kind: ProcessKind,
+    pub(super) kind: ProcessRole,
     pub(super) name: String,
     pub(super) internal_address: SocketAddr,
     pub(super) health_address: SocketAddr,
@@ -82,10 +56,10 @@ impl ClusterLayout {
         for (kind, n) in process_kinds_and_numbers(args) {
             processes.push(PlannedProcess {
                 kind,
-                name: format!("{}-{n}", kind.as_str()),
+                name: format!("{kind}-{n}"),
                 internal_address: ports.allocate_port()?,
                 health_address: ports.allocate_port()?,
-                public_address: (kind == ProcessKind::Gateway)
+                public_address: (kind == ProcessRole::Gateway)
                     .then(|| public_addresses[usize::from(n) - 1]),
             });
         }
@@ -101,9 +75,9 @@ impl ClusterLayout {
         let redis = SocketAddr::from((network.reserve_address("redis")?, 6_379));
         let mut processes = Vec::new();
         for (kind, n) in process_kinds_and_numbers(args) {
-            let name = format!("{}-{n}", kind.as_str());
+            let name = format!("{kind}-{n}");
             let host = network.reserve_address(&name)?;
-            let public = (kind == ProcessKind::Gateway).then(|| SocketAddr::from((host, 8_080)));
+            let public = (kind == ProcessRole::Gateway).then(|| SocketAddr::from((host, 8_080)));
             let (internal, health) = ((host, 7_100).into(), (host, 7_101).into());
             processes.push(PlannedProcess {
                 kind,
@@ -127,14 +101,14 @@ impl ClusterLayout {
 
     pub(super) fn processes_of_kind(
         &self,
-        kind: ProcessKind,
+        kind: ProcessRole,
     ) -> impl Iterator<Item = &PlannedProcess> {
         self.processes.iter().filter(move |p| p.kind == kind)
     }
 
     /// Addresses for clients, as URLs.
     pub(super) fn gateway_urls(&self) -> Vec<String> {
-        self.processes_of_kind(ProcessKind::Gateway)
+        self.processes_of_kind(ProcessRole::Gateway)
             .filter_map(|p| p.public_address)
             .map(|address| format!("http://{address}"))
             .collect()
@@ -142,15 +116,15 @@ impl ClusterLayout {
 }
 
 /// Each process as its kind and its number within that kind.
-fn process_kinds_and_numbers(args: &ClusterUpArgs) -> impl Iterator<Item = (ProcessKind, u16)> {
+fn process_kinds_and_numbers(args: &ClusterUpArgs) -> impl Iterator<Item = (ProcessRole, u16)> {
     let counts = [
-        (ProcessKind::Presence, args.presence),
-        (ProcessKind::Desk, args.desks),
-        (ProcessKind::Sessions, args.sessions),
-        (ProcessKind::Queueing, args.queueing),
-        (ProcessKind::Routing, args.routing),
-        (ProcessKind::Courier, args.couriers),
-        (ProcessKind::Gateway, args.gateways),
+        (ProcessRole::Presence, args.presence),
+        (ProcessRole::Desk, args.desks),
+        (ProcessRole::Sessions, args.sessions),
+        (ProcessRole::Queueing, args.queueing),
+        (ProcessRole::Routing, args.routing),
+        (ProcessRole::Courier, args.couriers),
+        (ProcessRole::Gateway, args.gateways),
     ];
     counts.into_iter().flat_map(|(kind, count)| (1..=count).map(move |n| (kind, n)))
 }

@@ -20,7 +20,7 @@ use cluster_files::ClusterFiles;
 pub(crate) use demo_site::create_and_print_demo_site;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_desk::DeskError;
-use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
+use frontdesk_store::postgres::PostgresOpenError;
 use layout::ClusterLayout;
 pub(crate) use partition::{disconnect_processes, reconnect_processes};
 use process_list::ProcessList;
@@ -106,12 +106,15 @@ async fn start_all_processes(
         network.create_namespaces().await?;
     }
     databases::create_database_files(layout, files).await?;
-    for spec in databases::postgres_and_redis_specs(layout, files) {
-        children.push(SupervisedProcess::start_supervised_process(
+    let start = |spec| {
+        SupervisedProcess::start_supervised_process(
             spec,
             args.restart_delay(),
             process_list.clone(),
-        )?);
+        )
+    };
+    for spec in databases::postgres_and_redis_specs(layout, files) {
+        children.push(start(spec)?);
     }
     let desk = databases::open_desk_store(layout, files, READY_TIMEOUT).await?;
     let site_spec = demo_site::DemoSiteSpec {
@@ -121,15 +124,8 @@ async fn start_all_processes(
         extra_agents: args.accounts.extra_agents,
     };
     let (site, accounts) = demo_site::create_demo_site(desk, site_spec).await?;
-    for spec in layout
-        .planned_processes()
-        .map(|process| ProcessSpec::from_planned_process(process, layout, files))
-    {
-        children.push(SupervisedProcess::start_supervised_process(
-            spec,
-            args.restart_delay(),
-            process_list.clone(),
-        )?);
+    for process in layout.planned_processes() {
+        children.push(start(ProcessSpec::from_planned_process(process, layout, files))?);
     }
     for child in children.iter() {
         wait_until_process_is_ready(child).await?;
@@ -167,11 +163,6 @@ async fn stop_all_processes(mut children: Vec<SupervisedProcess>) {
         }
         futures::future::join_all(same_rank.into_iter().map(SupervisedProcess::stop_process)).await;
     }
-}
-
-/// Settings by which this process itself connects to the database.
-fn postgres_settings(url: String) -> PostgresSettings {
-    PostgresSettings { url, ..PostgresSettings::default() }
 }
 
 #[cfg(test)]

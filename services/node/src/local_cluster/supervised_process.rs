@@ -2,8 +2,9 @@
 
 use super::LocalClusterError;
 use super::cluster_files::ClusterFiles;
-use super::layout::{ClusterLayout, PlannedProcess, ProcessKind};
+use super::layout::{ClusterLayout, PlannedProcess};
 use super::process_list::{NetworkNamespace, ProcessList, ProcessListEntry};
+use crate::ctl::request_health_listener;
 use frontdesk_telemetry::tasks;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::OpenOptions;
@@ -12,8 +13,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::process::Command;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -22,8 +21,6 @@ use tokio_util::sync::CancellationToken;
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 /// Limit for one health check.
 const HEALTH_REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
-/// Limit for an answer. A metrics page has some tens of thousands of bytes.
-const MAX_ANSWER_BYTES: u64 = 4 * 1024 * 1024;
 
 /// How to run a process.
 #[derive(Debug, Clone)]
@@ -52,7 +49,7 @@ impl ProcessSpec {
         files: &ClusterFiles,
     ) -> Self {
         let flag = |name: &str, value: String| [format!("--{name}"), value];
-        let mut args = vec![process.kind.as_str().to_owned()];
+        let mut args = vec![process.kind.to_string()];
         args.extend(flag("config", files.settings_file.display().to_string()));
         args.extend(flag("name", process.name.clone()));
         args.extend(flag("data", files.folder.join(&process.name).display().to_string()));
@@ -63,7 +60,7 @@ impl ProcessSpec {
         }
         Self {
             name: process.name.clone(),
-            kind: process.kind.as_str(),
+            kind: process.kind.into(),
             start_rank: 10 + process.kind as u8,
             program: std::env::current_exe().unwrap_or_else(|_| PathBuf::from("frontdesk")),
             args,
@@ -235,30 +232,18 @@ async fn stop_or_kill(spec: &ProcessSpec, child: &mut tokio::process::Child) {
 
 /// Whether `/readyz` of a process reports success.
 pub(super) async fn is_process_ready(address: SocketAddr) -> bool {
-    fetch_http_response(address, "/readyz")
-        .await
-        .is_some_and(|answer| answer.starts_with("HTTP/1.1 200"))
+    fetch_health_page(address, "/readyz").await.is_some()
 }
 
 /// The value of a metric without labels.
 pub(super) async fn fetch_metric(address: SocketAddr, name: &str) -> Option<f64> {
-    let page = fetch_http_response(address, "/metrics").await?;
+    let page = fetch_health_page(address, "/metrics").await?;
     let value = page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     value?.trim().parse().ok()
 }
 
-/// Reads a complete answer over plain HTTP.
-async fn fetch_http_response(address: SocketAddr, path: &str) -> Option<String> {
-    let exchange = async {
-        let mut stream = TcpStream::connect(address).await?;
-        let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n");
-        stream.write_all(request.as_bytes()).await?;
-        let mut answer = String::new();
-        stream.take(MAX_ANSWER_BYTES).read_to_string(&mut answer).await?;
-        Ok::<_, std::io::Error>(answer)
-    };
-    tokio::time::timeout(HEALTH_REQUEST_TIMEOUT, exchange).await.ok()?.ok()
+async fn fetch_health_page(address: SocketAddr, path: &str) -> Option<String> {
+    let address = address.to_string();
+    let request = request_health_listener("", &address, "GET", path, "");
+    tokio::time::timeout(HEALTH_REQUEST_TIMEOUT, request).await.ok()?.ok()
 }
-
-/// The order of `ProcessKind` must match the ranks.
-const _: () = assert!(ProcessKind::Presence as u8 == 0);

@@ -1,19 +1,27 @@
-//! Turns the OpenAPI document into Markdown: a section for each route, and one for each type.
+//! Turns the OpenAPI document into Markdown: an index of the services, a section for each route,
+//! and one for each type.
 
-use super::schema_tables::{FIELD_COLUMNS, SchemaTables, description, entries, list, table};
+use super::schema_tables::{
+    FIELD_COLUMNS, SchemaTables, description, entries, link_to_section, list, table,
+};
 use serde_json::Value;
+use std::collections::BTreeMap;
 
 pub(super) fn render_api_page(document: &Value) -> String {
     let mut tables = SchemaTables::with_named_types(document, &document["components"]["schemas"]);
-    let mut page = "# API\n".to_owned();
+    let mut page = String::new();
+    let mut links_by_service = BTreeMap::<&str, Vec<String>>::new();
     for (path, operations) in entries(&document["paths"]) {
         for (verb, operation) in entries(operations) {
             let route = format!("{} {path}", verb.to_uppercase());
             page.extend(["\n## `", &route, "`\n\n"]);
             page += &describe_operation(&route, operation, &mut tables);
+            let service = operation["tags"][0].as_str().unwrap_or("Other");
+            links_by_service.entry(service).or_default().push(link_to_section(&route));
         }
     }
-    page + &tables.render_sections()
+    let index = links_by_service.into_iter().map(|(name, links)| [name.into(), links.join(", ")]);
+    format!("# API\n\n{}{page}{}", table(["service", "routes"], index), tables.render_sections())
 }
 
 fn describe_operation<'a>(

@@ -69,8 +69,8 @@ fn metrics_page() -> String {
             |label: &MetricLabel| format!("`{}`: {}", label.name, label.values.join(", "));
         let labels = metric.labels.iter().map(describe).collect::<Vec<_>>().join("; ");
         let name = format!("`{}`", metric.name);
-        [&name, metric.kind.as_str(), metric.unit().as_str(), &labels, metric.help]
-            .map(str::to_owned)
+        let unit = metric.unit().unwrap_or_default().to_owned();
+        [name, metric.kind.to_string(), unit, labels, metric.help.to_owned()]
     };
     let rows = metric_catalog::all_metrics().into_iter().map(row);
     format!(
@@ -112,6 +112,7 @@ mod tests {
                 "| `queues` | list of [`Queue`](#queue), up to 256 items",
             ),
             (ReferencePage::Api, "## `DELETE /v1/blocks/{visitor_id}`\n\n`LiftVisitorBlock`: Ends"),
+            (ReferencePage::Api, "[`GET /v1/blocks`](#get-v1blocks)"),
             (ReferencePage::Api, "| `dryRun` | boolean |"),
             (ReferencePage::Metrics, "| `frontdesk_refused_total` | counter |"),
             (ReferencePage::Commands, "## `frontdesk ctl raft status`"),

@@ -104,7 +104,7 @@ impl<'a> SchemaTables<'a> {
     }
 }
 
-fn link_to_section(title: &str) -> String {
+pub(super) fn link_to_section(title: &str) -> String {
     let is_dropped = |c: char| !c.is_alphanumeric() && !" -_".contains(c);
     let anchor = title.to_lowercase().replace(is_dropped, "").replace(' ', "-");
     format!("[`{title}`](#{anchor})")

@@ -4,7 +4,7 @@ use super::{ClusterLink, CtlError, find_live_process};
 use frontdesk_core::presence::{NodeRole, node_name};
 use frontdesk_rpc::ProcessCalls as _;
 use futures::future::join_all;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 /// Returns one address for each name, in the same order.
 pub(super) async fn find_health_addresses(
@@ -51,11 +51,7 @@ async fn fetch_health_address(
 /// If the health listener uses a wildcard address, the host of the internal listener is used.
 fn reachable_health_address(health: &str, internal: &str) -> Option<String> {
     let address: SocketAddr = health.parse().ok()?;
-    let is_wildcard = match address.ip() {
-        IpAddr::V4(ip) => ip.is_unspecified(),
-        IpAddr::V6(ip) => ip.is_unspecified(),
-    };
-    match is_wildcard {
+    match address.ip().is_unspecified() {
         false => Some(health.to_owned()),
         true => Some(format!("{}:{}", internal.rsplit_once(':')?.0, address.port())),
     }

@@ -10,18 +10,19 @@ mod reservations;
 mod set_voters;
 
 use super::CtlError;
-use crate::cli::{CtlClusterCommand, OutputFormat, SettingsArgs, ShardedRole};
+use crate::cli::{CtlClusterCommand, OutputFormat, ShardedRole};
 use crate::cluster::load_cluster_tls;
 use crate::settings::{self, FrontdeskSettings};
 use frontdesk_core::presence::{ClusterNode, NodeRole, node_name};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    ApiError, ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, ClusterView, Voter as _,
+    ApiError, ChannelPool, Clock as _, ClusterClient, ClusterSettings, ClusterTasks, ClusterView,
+    SystemClock, Voter as _,
 };
 use recorded_actions::RecordedActions;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 /// Limit for a request, including its repetitions.
 const VOTER_REQUEST_TIMEOUT: Duration = Duration::from_secs(6);
@@ -72,10 +73,9 @@ pub(super) async fn run_cluster_command(
     output: OutputFormat,
     allow_unrecorded: bool,
 ) -> Result<(), CtlError> {
-    let source = SettingsArgs { config, data: None, listen: None, log: None };
     let link = ClusterLink {
         allow_unrecorded,
-        ..ClusterLink::open_cluster_link(settings::load_settings(&source)?)?
+        ..ClusterLink::open_cluster_link(settings::load_settings_file(config)?)?
     };
     let result = match command {
         CtlClusterCommand::Nodes => nodes::print_nodes(&link, output).await,
@@ -114,8 +114,7 @@ pub(super) async fn fetch_health_addresses_and_token(
     names: &[String],
     config: Option<PathBuf>,
 ) -> Result<(Vec<String>, String), CtlError> {
-    let source = SettingsArgs { config, data: None, listen: None, log: None };
-    let link = ClusterLink::open_cluster_link(settings::load_settings(&source)?)?;
+    let link = ClusterLink::open_cluster_link(settings::load_settings_file(config)?)?;
     let addresses = health_addresses::find_health_addresses(&link, names).await;
     let token = link.settings.telemetry.admin_token.clone();
     link.close_cluster_link().await;
@@ -145,8 +144,7 @@ fn find_live_process<'v>(view: &'v ClusterView, name: &str) -> Result<&'v Cluste
 }
 
 pub(crate) fn now() -> Timestamp {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Timestamp::from_millis(u64::try_from(now.as_millis()).unwrap_or(u64::MAX))
+    SystemClock.now()
 }
 
 /// Formats the time until `time` for people.

@@ -4,6 +4,7 @@ use super::recorded_actions::record_action_in_audit_log;
 use super::{ClusterLink, CtlError, VOTER_REQUEST_TIMEOUT, find_live_process};
 use crate::cli::OutputFormat;
 use crate::ctl::{print_json, table};
+use crate::plural::format_count;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{ClusterNode, NodeRole, PresenceAction, PresenceReply, node_name};
@@ -94,7 +95,10 @@ pub(super) async fn drain_node(
             return Ok(());
         }
         if Instant::now() >= deadline {
-            let reason = format!("{name} still has {remaining} shards and continues to drain");
+            let reason = format!(
+                "{name} still has {} and continues to drain",
+                format_count(remaining, "shard")
+            );
             return Err(CtlError::Usage(reason));
         }
         sleep(DRAIN_POLL_INTERVAL).await;

@@ -57,7 +57,7 @@ pub(super) async fn change_voters(
 }
 
 /// Formats a change like the command that requests it.
-fn format_membership_change(change: &MembershipChange) -> String {
+pub(super) fn format_membership_change(change: &MembershipChange) -> String {
     match change {
         MembershipChange::AddLearner { address } => format!("add {address}"),
         MembershipChange::Promote { voter } => format!("promote {voter}"),

@@ -17,19 +17,7 @@ use std::collections::HashSet;
 use uuid::Uuid;
 
 /// The entries that this command has written. They prevent duplicates when an action is repeated.
-#[derive(Default)]
-pub(crate) struct RecordedActions(Mutex<HashSet<(AuditAction, String)>>);
-
-impl RecordedActions {
-    fn contains_action(&self, act: &AuditAction, subject: &str) -> bool {
-        self.lock_actions().contains(&(act.clone(), subject.to_owned()))
-    }
-
-    fn lock_actions(&self) -> parking_lot::MutexGuard<'_, HashSet<(AuditAction, String)>> {
-        // The set stays consistent even after a panic.
-        self.0.lock()
-    }
-}
+pub(super) type RecordedActions = Mutex<HashSet<(AuditAction, String)>>;
 
 /// Records an action before it is carried out. With `--without-audit` a failure is only printed.
 pub(super) async fn record_action_in_audit_log(
@@ -38,12 +26,12 @@ pub(super) async fn record_action_in_audit_log(
     subject: String,
     details: Value,
 ) -> Result<(), CtlError> {
-    if link.recorded_actions.contains_action(&act, &subject) {
+    if link.recorded_actions.lock().contains(&(act.clone(), subject.clone())) {
         return Ok(());
     }
     match write_audit_entry_per_site(link, &act, &subject, details).await {
         Ok(()) => {
-            link.recorded_actions.lock_actions().insert((act, subject));
+            link.recorded_actions.lock().insert((act, subject));
             Ok(())
         }
         Err(error) if link.allow_unrecorded => {
@@ -61,7 +49,7 @@ async fn write_audit_entry_per_site(
     link: &ClusterLink,
     act: &AuditAction,
     subject: &str,
-    details: Value,
+    mut details: Value,
 ) -> Result<(), ApiError> {
     let view = link.fetch_cluster_view().await?;
     if view.nodes().all(|member| !member.roles.contains(&NodeRole::Desk)) {
@@ -70,7 +58,6 @@ async fn write_audit_entry_per_site(
     }
     let desk = RemoteDesk::new(link.cluster.clone());
     let author = current_operator();
-    let mut details = details;
     details["certificate"] = client_certificate_subject(link).map_or(Value::Null, Value::String);
     for site in desk.list_site_configs().await? {
         let entry = AuditEntry {
@@ -89,10 +76,5 @@ async fn write_audit_entry_per_site(
 /// The subject of the certificate that this command uses.
 fn client_certificate_subject(link: &ClusterLink) -> Option<String> {
     let files = link.settings.cluster.tls.as_ref()?;
-    files
-        .read_certificate_validities()
-        .ok()?
-        .into_iter()
-        .next()
-        .map(|certificate| certificate.subject)
+    Some(files.read_certificate_validities().ok()?.into_iter().next()?.subject)
 }

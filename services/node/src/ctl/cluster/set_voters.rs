@@ -161,7 +161,9 @@ fn plan_voter_removal(
 
 #[cfg(test)]
 mod tests {
+    use super::super::raft::format_membership_change;
     use super::*;
+    use AllowedVoterChanges::{AddAndRemove, AddOnly, RemoveOnly};
 
     fn sample_group(leader: u64, voters: &[(u64, &str, bool)]) -> PresenceGroupStatus {
         let voters = voters.iter().map(|(id, address, votes)| VoterStatus {
@@ -201,6 +203,7 @@ mod tests {
             else {
                 return (steps, group_status);
             };
+            steps.push(format_membership_change(&change));
             match &change {
                 MembershipChange::AddLearner { address } => {
                     let learner = VoterStatus {
@@ -210,11 +213,9 @@ mod tests {
                         lag_entries: Some(0),
                         silent_ms: Some(0),
                     };
-                    steps.push(format!("add {address}"));
                     group_status.voters.push(learner);
                 }
                 MembershipChange::Promote { voter } => {
-                    steps.push(format!("promote {voter}"));
                     group_status
                         .voters
                         .iter_mut()
@@ -223,11 +224,9 @@ mod tests {
                 }
                 MembershipChange::Remove { voter } => {
                     assert_ne!(Some(*voter), group_status.leader, "a leader cannot be removed");
-                    steps.push(format!("remove {voter}"));
                     group_status.voters.retain(|v| v.id != *voter);
                 }
                 MembershipChange::TransferLeadership { voter } => {
-                    steps.push(format!("transfer {voter}"));
                     (group_status.leader, group_status.reported_by) = (Some(*voter), *voter);
                 }
             }
@@ -239,67 +238,42 @@ mod tests {
     fn missing_voters_are_added_then_promoted() {
         let three = sample_group(2, &[(1, "a", true), (2, "b", true), (3, "c", true)]);
         let five = address_list(&["a", "b", "c", "d", "e"]);
-        let (steps, after) = apply_all_steps(three.clone(), &five, AllowedVoterChanges::AddOnly);
+        let (steps, after) = apply_all_steps(three.clone(), &five, AddOnly);
         assert_eq!(steps, ["add d", "promote 1003", "add e", "promote 1004"]);
         assert!(after.voters.iter().all(|v| v.can_vote));
-        assert_eq!(
-            apply_all_steps(after, &five, AllowedVoterChanges::AddAndRemove).0,
-            [] as [String; 0]
-        );
+        assert_eq!(apply_all_steps(after, &five, AddAndRemove).0, [] as [String; 0]);
         // `RemoveOnly` removes nobody here, because all current voters are wanted.
-        assert_eq!(
-            apply_all_steps(three, &five, AllowedVoterChanges::RemoveOnly).0,
-            [] as [String; 0]
-        );
+        assert_eq!(apply_all_steps(three, &five, RemoveOnly).0, [] as [String; 0]);
     }
 
     #[test]
     fn leader_is_removed_last() {
         let three = sample_group(3, &[(1, "a", true), (2, "b", true), (3, "c", true)]);
-        let (steps, after) =
-            apply_all_steps(three.clone(), &address_list(&["a"]), AllowedVoterChanges::RemoveOnly);
+        let (steps, after) = apply_all_steps(three.clone(), &address_list(&["a"]), RemoveOnly);
         assert_eq!(steps, ["remove 2", "transfer 1", "remove 3"]);
         assert_eq!(after.voters.len(), 1);
-        assert_eq!(
-            apply_all_steps(three, &address_list(&["a"]), AllowedVoterChanges::AddOnly).0,
-            [] as [String; 0]
-        );
+        assert_eq!(apply_all_steps(three, &address_list(&["a"]), AddOnly).0, [] as [String; 0]);
     }
 
     #[test]
     fn replacement_joins_before_old_voter_leaves() {
         let three = sample_group(1, &[(1, "a", true), (2, "b", true), (3, "c", true)]);
-        let (steps, _) = apply_all_steps(
-            three,
-            &address_list(&["a", "b", "d"]),
-            AllowedVoterChanges::AddAndRemove,
-        );
+        let (steps, _) = apply_all_steps(three, &address_list(&["a", "b", "d"]), AddAndRemove);
         assert_eq!(steps, ["add d", "promote 1003", "remove 3"]);
     }
 
     #[test]
     fn voters_stay_without_leader_or_known_addresses() {
         let three = sample_group(1, &[(1, "a", true), (2, "b", true), (3, "c", true)]);
-        let strangers = address_list(&["x", "y", "z"]);
-        assert!(matches!(
-            plan_next_step(&three, &strangers, AllowedVoterChanges::RemoveOnly),
-            VoterChangeStep::Wait(_)
-        ));
-        let leaderless = PresenceGroupStatus { leader: None, ..three.clone() };
-        assert!(matches!(
-            plan_next_step(&leaderless, &address_list(&["a"]), AllowedVoterChanges::AddAndRemove),
-            VoterChangeStep::Wait(_)
-        ));
-        // A follower's knowledge of the others is outdated.
-        let follower = PresenceGroupStatus { reported_by: 2, ..three.clone() };
-        assert!(matches!(
-            plan_next_step(&follower, &address_list(&["a"]), AllowedVoterChanges::AddAndRemove),
-            VoterChangeStep::Wait(_)
-        ));
-        let half_done = PresenceGroupStatus { membership_changing: true, ..three };
-        assert!(matches!(
-            plan_next_step(&half_done, &address_list(&["a"]), AllowedVoterChanges::AddAndRemove),
-            VoterChangeStep::Wait(_)
-        ));
+        for (status, wanted, allowed) in [
+            (three.clone(), &["x", "y", "z"][..], RemoveOnly),
+            (PresenceGroupStatus { leader: None, ..three.clone() }, &["a"], AddAndRemove),
+            // A follower's knowledge of the others is outdated.
+            (PresenceGroupStatus { reported_by: 2, ..three.clone() }, &["a"], AddAndRemove),
+            (PresenceGroupStatus { membership_changing: true, ..three }, &["a"], AddAndRemove),
+        ] {
+            let step = plan_next_step(&status, &address_list(wanted), allowed);
+            assert!(matches!(step, VoterChangeStep::Wait(_)), "{status:?}");
+        }
     }
 }
