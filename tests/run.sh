@@ -37,13 +37,14 @@ stage() { # name, command…
 # The Rust tests of each suite, as filters of nextest.
 declare -A filters=(
   [simulation]='binary(sim) | binary(linearizability)'
+  [seeds]='test(routing_beats_taking_turns)'
   [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|unreliable_surroundings)::/)'
   [mail-servers]='binary(single_server) & test(/::(over_imap|portal|to_staff|to_visitors)::/)'
   [partitions]='binary(cluster) & test(/^network_partitions::/)'
   [full-disk]='binary(bad_input) & test(/^full_disk::/)'
   [attacks]='binary(attack)'
-  [unit]='not package(frontdesk-tests)'
 )
+filters[unit]="not package(frontdesk-tests) - ${filters[seeds]}"
 join_filters() { for name in "$@"; do printf '(%s) | ' "${filters[$name]}"; done && echo 'none()'; }
 # These two take what is left, so that no test belongs to no suite.
 filters[cluster]="binary(cluster) - ($(join_filters "${!filters[@]}"))"
@@ -52,10 +53,11 @@ filters[server]="not ($(join_filters "${!filters[@]}"))"
 # As in tests/build.sh, so that nothing is compiled again.
 export RUSTC_WORKSPACE_WRAPPER=clippy-driver
 
+# Most tests of whole processes wait for timers, so more of them run at once than there are cores.
 nextest() { # report, arguments…
   local code=0
   target/tools/cargo/bin/cargo-nextest nextest run --config-file tests/nextest.toml \
-    --test-threads $(($(nproc) + 1)) --locked --bins --tests "${@:2}" || code=$?
+    --test-threads $(($(nproc) * 2 + 1)) --locked --bins --tests "${@:2}" || code=$?
   mv "$reports/default/junit.xml" "$1"
   return $code
 }
@@ -63,8 +65,9 @@ nextest() { # report, arguments…
 browser() ( # report, files…
   local report=$1
   shift
-  cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test --test-concurrency="$(nproc)" \
-    --test-timeout=600000 --test-reporter=spec --test-reporter-destination=stdout \
+  cd tests/browser && FRONTDESK_BIN=$OLDPWD/target/debug/frontdesk node --test \
+    --test-concurrency=$(($(nproc) + 1)) --test-timeout=600000 \
+    --test-reporter=spec --test-reporter-destination=stdout \
     --test-reporter=junit --test-reporter-destination="$report" "$@"
 )
 
@@ -84,7 +87,10 @@ run_suite() {
       cargo test --locked --workspace --bench journal --bench matching --bench reservations \
         --bench search --bench transports && nextest "$report" --workspace -E 'package(frontdesk-rivals)'
       ;;
-    seeds) SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 nextest "$report" -E 'binary(sim) - test(/^known_bugs::/)' ;;
+    seeds)
+      SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 FUZZ_SEED=2 FUZZ_ROUNDS=1500 nextest "$report" \
+        -E '(binary(sim) - test(/^known_bugs::/)) | package(frontdesk-core) | test(/^seeded_fuzzing::/)'
+      ;;
     rust) nextest "$report" -E "$(join_filters "${rust_suites[@]}")" ;;
     *) nextest "$report" -E "${filters[$1]}" ;;
   esac

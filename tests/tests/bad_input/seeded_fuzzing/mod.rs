@@ -13,8 +13,8 @@ use frontdesk_tests::dialogue_corpus::repository_path;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
-/// Inputs for each decoder. All of them together take a few seconds in a debug build.
-const DEFAULT_ROUNDS: u64 = 1_500;
+/// Inputs for each decoder. The suite `seeds` tries five times as many.
+const DEFAULT_ROUNDS: u64 = 300;
 /// A decoder must handle an input of a few kilobytes within this time.
 const MAX_DECODE_TIME: Duration = Duration::from_secs(1);
 

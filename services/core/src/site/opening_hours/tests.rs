@@ -176,6 +176,8 @@ fn is_open_by_wall_clock(hours: &OpeningHours, moment: Timestamp) -> Option<bool
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
     #[test]
     fn opening_hours_follow_wall_clock(
         (zone, begin) in any_clock_change(),
