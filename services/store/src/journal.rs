@@ -64,8 +64,9 @@ pub struct Append {
     pub trace: Option<Box<TraceContext>>,
 }
 
-/// The result of an append.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// The result of an append. Labels and traces use the name of the variant.
+#[derive(Debug, Clone, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum AppendOutcome {
     /// The records are on stable storage.
     Ok,
@@ -85,20 +86,6 @@ pub enum AppendOutcome {
     Unavailable(String),
     /// It is unknown whether the records were appended. The caller must read to find out.
     Unknown(String),
-}
-
-impl AppendOutcome {
-    /// One word, for labels and traces.
-    pub const fn as_str(&self) -> &'static str {
-        match self {
-            Self::Ok => "ok",
-            Self::Duplicate(_) => "duplicate",
-            Self::SeqConflict { .. } => "seq_conflict",
-            Self::Fenced { .. } => "fenced",
-            Self::Unavailable(_) => "unavailable",
-            Self::Unknown(_) => "unknown",
-        }
-    }
 }
 
 /// One step of an erasure: new payloads for consecutive records. Positions, audiences and keys stay

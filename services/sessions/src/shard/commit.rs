@@ -30,7 +30,7 @@ impl Shard {
         let Some(mut uncommitted) = active.uncommitted.take() else { return };
         let needs_snapshot =
             active.count_events_since_snapshot() >= self.deps.settings.snapshot_events;
-        uncommitted.record_append_outcome(number, refusal, outcome.as_str());
+        uncommitted.record_append_outcome(number, refusal, <&str>::from(&outcome));
         while let Some(append) = uncommitted.pop_durable_append() {
             self.publish_events_and_answer(id, append);
         }

@@ -68,23 +68,14 @@ pub(super) enum PostCommitWork {
     },
 }
 
-/// Why a group may not be committed.
-#[derive(Debug, Clone)]
+/// Why a group may not be committed. Traces use the name of the variant.
+#[derive(Debug, Clone, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(super) enum GroupCommitError {
     /// The group is certainly not committed.
     NotCommitted(String),
     /// The group may be committed.
     Uncertain(String),
-}
-
-impl GroupCommitError {
-    /// One word, for traces.
-    pub(super) const fn as_str(&self) -> &'static str {
-        match self {
-            Self::NotCommitted(_) => "not_committed",
-            Self::Uncertain(_) => "uncertain",
-        }
-    }
 }
 
 impl WriterJob {
