@@ -119,11 +119,6 @@ impl PresenceService {
         .map(|_| ())
     }
 
-    /// Removes a dead or stopped node. Its agents' connections end at once.
-    pub async fn remove_node(&self, node: NodeId) -> Result<(), ApiError> {
-        self.propose_action_or_fail(PresenceAction::RemoveNode { node }).await.map(|_| ())
-    }
-
     /// Assigns all conversation shards to one node and returns their new epochs. The node must have
     /// joined as `Sessions`.
     pub async fn assign_all_conversation_shards(

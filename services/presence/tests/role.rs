@@ -2,11 +2,14 @@
 
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, SiteId};
-use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView, NodeRole, build_node_id};
+use frontdesk_core::presence::{
+    AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, build_node_id,
+};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_rpc::{
-    ApiError, Clock, NewAgentConnection, Presence, PresenceChange, ReserveRequest,
+    ApiError, Clock, NewAgentConnection, Presence, PresenceBackend as _, PresenceChange,
+    ReserveRequest,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -176,7 +179,8 @@ async fn agent_without_gateway_goes_offline_after_grace_period() {
     let fixture = PresenceFixture::start().await;
     fixture.bring_agent_online(3).await;
     let mut changes = fixture.service.subscribe_presence_changes();
-    fixture.service.remove_node(gateway_id(1)).await.expect("cannot remove the gateway");
+    let remove = PresenceAction::RemoveNode { node: gateway_id(1) };
+    fixture.service.propose_action_or_fail(remove).await.expect("cannot remove the gateway");
     let disconnected = wait_for_agent_change(&mut changes, |a| a.gateways.is_empty()).await;
     assert_eq!(disconnected.status, AgentStatus::Online);
     fixture.clock.advance(Millis::from_secs(30));

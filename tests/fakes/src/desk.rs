@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+#[derive(Default)]
 pub struct FakeDesk {
     calls: Arc<Calls>,
     /// A test may change it at any time.
@@ -31,17 +32,7 @@ pub struct FakeDesk {
 
 impl FakeDesk {
     pub fn new(calls: Arc<Calls>, site: TestSite) -> Self {
-        let (provider_sign_ins, attachments, visitor_conversations, audit_log) = Default::default();
-        let (site, forwarded_calls) = (Mutex::new(site), Mutex::default());
-        Self {
-            calls,
-            site,
-            forwarded_calls,
-            provider_sign_ins,
-            attachments,
-            visitor_conversations,
-            audit_log,
-        }
+        Self { calls, site: Mutex::new(site), ..Self::default() }
     }
 
     pub fn site_config(&self) -> Arc<SiteConfig> {

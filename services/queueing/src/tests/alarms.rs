@@ -42,8 +42,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
             &[soon_message(), RuleAction::MoveToQueue(queue_id("night"))],
         ),
     ]);
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(59).await;
     assert_eq!(raised_alarms(&fixture, 1), []);
@@ -71,8 +70,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
 async fn unanswered_message_is_found_without_notification() {
     let fixture = QueueingFixture::new();
     fixture.set_alarm_rules([alarm_rule(AlarmKind::Unanswered, 60, &[RuleAction::Notify])]);
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     let updates = [
         fixture.open_conversation(1, 1),
         fixture.offer_conversation(1, 2),
@@ -108,8 +106,7 @@ async fn lost_visitor_closes_conversation_as_abandoned() {
         alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Close]),
         AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: vec![RuleAction::Notify] },
     ]);
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.set_visitor_connection(VisitorConnection::Connected);
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(200).await;
@@ -157,8 +154,7 @@ async fn visitor_who_returns_in_time_raises_no_alarm() {
     let fixture = QueueingFixture::new();
     let close = [RuleAction::Close];
     fixture.set_alarm_rules([alarm_rule(AlarmKind::VisitorLost, 60, &close)]);
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(1) });
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(50).await;
@@ -176,8 +172,7 @@ async fn visitor_who_returns_in_time_raises_no_alarm() {
 async fn alarm_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
     fixture.set_alarm_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(30).await;
     fixture.roles.calls.inject("sessions", Fault::Unavailable);
@@ -205,8 +200,7 @@ async fn unaccepted_transfer_returns_when_its_agent_is_online() {
     for queue in &mut fixture.roles.desk.site.lock().config.queues {
         queue.return_transfer_after = Some(Millis::from_secs(120));
     }
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.open_conversation(1, 1);
     fixture.offer_conversation(1, 2);
     fixture.accept_conversation(1, 3);
@@ -225,8 +219,7 @@ async fn unaccepted_transfer_returns_when_its_agent_is_online() {
 #[tokio::test(start_paused = true)]
 async fn without_alarm_rules_only_the_open_chat_is_checked_for_a_lost_visitor() {
     let fixture = QueueingFixture::new();
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1), fixture.open_conversation(2, 1)]).await;
     notify(&queueing, [fixture.close_conversation(2, 2)]).await;
     sleep_secs(290).await;

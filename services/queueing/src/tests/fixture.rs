@@ -91,6 +91,13 @@ impl QueueingFixture {
         start_queueing(self.queueing_deps(), &QueueingSettings::default())
     }
 
+    /// Returns a second later, when the queues have been rebuilt.
+    pub(super) async fn start_ready_queueing(&self) -> (Arc<QueueingService>, RunningQueueing) {
+        let started = self.start_queueing();
+        sleep_secs(1).await;
+        started
+    }
+
     /// Starts a single group. It ends when its mailbox is dropped.
     pub(super) fn start_site_group(
         &self,

@@ -19,8 +19,7 @@ fn park_until(fixture: &QueueingFixture, n: u128, secs: u64) -> Arc<Conversation
 #[tokio::test(start_paused = true)]
 async fn parked_conversation_leaves_its_queue_and_wakes_on_time() {
     let fixture = QueueingFixture::new();
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     notify(&queueing, [park_until(&fixture, 1, 4)]).await;
     sleep_secs(2).await;

@@ -23,8 +23,7 @@ async fn maximum_wait_moves_conversation_to_other_queue() {
     let when_max_wait_reached = UnservedPolicy::Queue(queue_id("night"));
     let max_wait = Some(Millis::from_secs(60));
     fixture.set_queue_limits(QueueLimits { max_wait, when_max_wait_reached, ..QueueLimits::NONE });
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep(Duration::from_millis(59_900)).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("sales"));
@@ -57,8 +56,7 @@ async fn visitor_is_asked_for_contact_details_during_an_unanswered_offer() {
 async fn full_queue_asks_visitor_for_contact_details() {
     let fixture = QueueingFixture::new();
     fixture.set_queue_limits(QueueLimits { max_waiting: Some(2), ..QueueLimits::NONE });
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     let updates = vec![
         fixture.open_conversation(1, 1),
         fixture.open_conversation(2, 2),
@@ -74,8 +72,7 @@ async fn full_queue_asks_visitor_for_contact_details() {
 async fn unserved_command_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
     fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE });
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     let updates = vec![fixture.open_conversation(1, 1), fixture.open_conversation(2, 2)];
     fixture.roles.calls.inject("sessions", Fault::Unavailable);
     notify(&queueing, updates).await;
@@ -118,8 +115,7 @@ async fn closed_queue_reports_its_next_opening_time() {
     let office: CalendarId = "office".parse().unwrap();
     fixture.roles.desk.site.lock().queue("sales").hours = Some(office.clone());
     fixture.roles.desk.change_config(|site| site.calendars = [(office, Arc::new(hours))].into());
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(1).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep(Duration::from_millis(100)).await;
     assert_eq!(fixture.take_opening_times(), [(conversation_id(1), Some(3_600))]);

@@ -122,14 +122,10 @@ async fn only_own_visitor_can_repeat_start() {
     let id = conversation_id(1);
     let absent = fixture.submit_command(id, &test_visitor(1), message_command("m1")).await;
     assert!(matches!(absent, Err(ApiError::NotFound(_))));
-    assert_eq!(
-        fixture.submit_command(id, &test_visitor(1), start_command()).await,
-        Ok(CommandOutcome::Done)
-    );
-    assert_eq!(
-        fixture.submit_command(id, &test_visitor(1), start_command()).await,
-        Ok(CommandOutcome::Done)
-    );
+    for _ in 0..2 {
+        let started = fixture.submit_command(id, &test_visitor(1), start_command()).await;
+        assert_eq!(started, Ok(CommandOutcome::Done));
+    }
     let other = fixture.submit_command(id, &test_visitor(2), start_command()).await;
     assert!(matches!(other, Err(ApiError::NotFound(_))));
     assert_eq!(fixture.stored_event_count(id), 2);

@@ -1,7 +1,7 @@
 //! Tests of a journal that has lost acknowledged events.
 
 use crate::SessionsSettings;
-use crate::testing::{SessionsFixture, test_agent, test_visitor};
+use crate::testing::{SessionsFixture, history_query, test_agent, test_visitor};
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, OfferId, Seq};
 use frontdesk_core::principal::Origin;
@@ -25,9 +25,8 @@ async fn read_after(
     conversation: ConversationId,
     after: u32,
 ) -> Result<EventPage, ApiError> {
-    let (principal, exclusive_start) = (None, Seq::new(after));
     let query =
-        EventPageQuery { conversation, principal, exclusive_start, limit: 50, backwards: false };
+        EventPageQuery { exclusive_start: Seq::new(after), ..history_query(conversation, None) };
     fixture.sessions.read_event_page(query).await
 }
 

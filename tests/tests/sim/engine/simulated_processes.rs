@@ -12,7 +12,6 @@ use bytes::Bytes;
 use frontdesk_bus::{FallbackBus, SendDirectlyFn};
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
-use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::FakeDesk;
 use frontdesk_gateway::{
     AttachmentBlobs, DirectDeliveryFallbackBus, FileChunks, Gateway, GatewayDeps, GatewaySettings,
@@ -34,7 +33,7 @@ use parking_lot::Mutex;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use turmoil::Result;
 
@@ -61,11 +60,6 @@ pub(crate) struct SimulatedServices {
 
 fn internal_address(host: &str) -> String {
     format!("{host}:{}", simulated_network::INTERNAL_PORT)
-}
-
-fn current_time() -> Timestamp {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Timestamp::from_millis(now.as_millis() as u64)
 }
 
 /// A process's membership in the cluster.
@@ -224,7 +218,7 @@ pub(crate) async fn run_queueing_process(
         presence: Arc::new(RemotePresence::new(cluster.clone())),
         desk: services.desk.clone(),
         owned_shards: ShardOwnership::owning_no_shards(),
-        clock: Arc::new(current_time),
+        clock: Arc::new(SystemClock),
     };
     let (queueing, _running) = frontdesk_queueing::start_queueing(deps, &Default::default());
     let router = build_router(LocalRoles::default().add_queueing(queueing.clone()));
@@ -255,7 +249,7 @@ pub(crate) async fn run_routing_process(
         desk: services.desk.clone(),
         bus: node.bus.clone(),
         owned_shards: ShardOwnership::owning_no_shards(),
-        clock: Arc::new(current_time),
+        clock: Arc::new(SystemClock),
     };
     let (routing, _running) = frontdesk_routing::start_routing(deps, &Default::default());
     let router = build_router(node.publisher_roles().add_routing(routing.clone()));
@@ -297,7 +291,7 @@ pub(crate) async fn run_gateway(
         node_id: cluster.own_node_id().clone(),
         rejoin_count,
         check_readiness: Arc::new(|| std::future::ready(Ok(())).boxed()),
-        clock: Arc::new(current_time),
+        clock: Arc::new(SystemClock),
     };
     let key = TokenKey {
         kid: "sim".into(),

@@ -65,14 +65,10 @@ async fn widget_key_belongs_to_one_site(desk: &mut TestDatabase<DeskDatabase>) {
     assert_eq!(desk.put_site_if_unchanged(sample_site("three", "pk_one"), 0).await, taken);
     assert_eq!(desk.find_site(&site_id("three")).await, Ok(None));
     assert_eq!(desk.put_site_if_unchanged(sample_site("two", "pk_one"), 1).await, taken);
-    assert_eq!(
-        desk.put_site_if_unchanged(sample_site("two", "pk_one"), 0).await,
-        Err(site_version_conflict(1))
-    );
-    assert_eq!(
-        desk.put_site_if_unchanged(sample_site("two", "pk_one"), 2).await,
-        Err(site_version_conflict(1))
-    );
+    for other_version in [0, 2] {
+        let refused = desk.put_site_if_unchanged(sample_site("two", "pk_one"), other_version).await;
+        assert_eq!(refused, Err(site_version_conflict(1)));
+    }
 
     assert_eq!(desk.put_site_if_unchanged(sample_site("one", "pk_moved"), 1).await, Ok(2));
     assert_eq!(desk.find_site_by_widget_key("pk_one").await, Ok(None));
