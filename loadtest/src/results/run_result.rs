@@ -375,3 +375,15 @@ pub struct ThresholdResult {
     /// Whether the run met the threshold. `false` when it was not measured.
     pub met: bool,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn violation_names_match_json() {
+        for violation in AuditViolation::VARIANTS {
+            assert_eq!(serde_json::to_string(violation).unwrap(), format!("\"{violation}\""));
+        }
+    }
+}

@@ -75,6 +75,11 @@ fn unexpected_warnings_are_detected() {
     let lines: Vec<String> = lines.iter().map(|line| line.to_string()).collect();
     let unexpected = log_warnings::unexpected_warnings(lines.clone(), &["lost".to_owned()]);
     assert_eq!(unexpected, [lines[1].clone(), lines[3].clone()]);
+
+    let log = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&log, format!("t  INFO a: started\n{}", lines.join("\n"))).unwrap();
+    let in_file = log_warnings::unexpected_warnings_in_file(log.path(), false, &["lost".into()]);
+    assert_eq!(in_file, unexpected);
 }
 
 #[tokio::test(flavor = "multi_thread")]
