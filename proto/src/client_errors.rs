@@ -34,7 +34,7 @@ pub fn client_status_codes(error: &ApiError) -> (ErrorCode, Code, u16) {
     }
 }
 
-/// As an error frame. What an internal error says stays in the logs.
+/// Converts an error to an error frame. The details of an internal error appear only in the logs.
 pub fn error_to_client_error(error: &ApiError) -> v1::Error {
     v1::Error {
         code: client_status_codes(error).0.into(),

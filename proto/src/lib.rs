@@ -13,7 +13,7 @@ mod error;
 pub use error::ApiError;
 pub use frontdesk_schema::{FILE_DESCRIPTOR_SET, grpc_error, method, protobuf_time, raw_codec, v1};
 
-/// What travels between nodes.
+/// The messages that nodes exchange.
 #[allow(missing_docs, reason = "generated; the documentation is in the .proto files")]
 #[allow(clippy::all, clippy::allow_attributes_without_reason, reason = "generated")]
 pub mod internal {

@@ -1,4 +1,4 @@
-//! What a visitor has agreed to.
+//! Converts consent texts and a visitor's consent to and from protobuf.
 
 use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
 use crate::v1;
@@ -20,7 +20,7 @@ pub(crate) fn consent_from_proto(consent: &v1::Consent) -> Result<Consent, Conve
     Ok(Consent { version: consent.version.as_str().into(), at })
 }
 
-/// What visitors are asked to agree to, to the wire.
+/// Converts the text that visitors are asked to accept to protobuf.
 pub fn consent_text_to_proto(consent: &ConsentText) -> v1::ConsentText {
     v1::ConsentText {
         version: consent.version.to_string(),

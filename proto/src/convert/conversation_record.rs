@@ -1,5 +1,5 @@
-//! What came in a time, as a replay needs it: the record of a conversation without what
-//! was said.
+//! Converts conversation records to and from protobuf. A record holds the facts that a replay
+//! needs, without the transcript.
 
 use super::enums::WireEnum as _;
 use super::event::{parse_field, required_timestamp};
@@ -56,7 +56,7 @@ fn episode_to_proto(episode: &Episode) -> v1::RecordedEpisode {
     }
 }
 
-/// From the wire, with whether it `matches_current_routes`. What is not on the wire is empty.
+/// Returns the record and its `matches_current_routes` flag. Fields that protobuf lacks stay empty.
 pub fn conversation_record_from_proto(
     recorded: &v1::RecordedConversation,
 ) -> Result<(ConversationRecord, bool), ConvertError> {

@@ -65,8 +65,8 @@ pub fn error_to_rpc_status(error: &ApiError) -> Status {
     Status::with_details(code, message, Bytes::from(failure.encode_to_vec()))
 }
 
-/// What a call between roles failed with. A status that no role has given (no
-/// connection, a deadline) means that nobody knows whether anything was done.
+/// Converts the status of a failed call between roles. If no role produced the status (no
+/// connection, a deadline), it is unknown whether the call took effect.
 pub fn error_from_rpc_status(status: &Status) -> ApiError {
     if !status.details().is_empty()
         && let Ok(failure) = Failure::decode(status.details())

@@ -1,6 +1,5 @@
-//! What every message passes through, encoded straight from the types of `core`:
-//! the event of what was said, its delivery over the bus and its answer. The
-//! bytes are those of the generated types.
+//! Encodes the hot path of a message directly from the types of `core`: its event, its delivery
+//! over the bus and its answer. The bytes are identical to those that the generated types produce.
 
 use super::enums::WireEnum as _;
 use super::event::event_to_proto;
@@ -152,16 +151,16 @@ pub struct OutgoingEventDelivery<'a> {
 /// How an event changes who may read a conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReadAccessChange {
-    /// It is assigned to an agent: any other one reads no more.
+    /// The conversation is assigned to an agent. Other agents lose read access.
     Assigned {
-        /// To whom.
+        /// The new assignee.
         agent: AgentId,
-        /// But for these.
+        /// Other agents who keep read access.
         remaining_readers: Vec<AgentId>,
     },
-    /// An agent was sent away: this event is the last one it reads.
+    /// A guest agent was dismissed, and receives no events after this one.
     GuestDismissed(AgentId),
-    /// It belongs to this customer: any other visitor reads no more.
+    /// The conversation belongs to this customer. Other visitors lose read access.
     CustomerIdentified(VisitorId),
 }
 

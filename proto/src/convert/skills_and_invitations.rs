@@ -1,4 +1,4 @@
-//! What the staff does beside talking to the visitor: skills, invitations.
+//! Converts skills and invitations of colleagues for the wire.
 
 use super::{ConvertError, participant_to_proto};
 use crate::v1;

@@ -35,7 +35,7 @@ impl AuditAction {
     pub const FORCE_RELEASE: Self = Self::new("force_release");
     pub const SET_PRIORITY: Self = Self::new("set_priority");
     pub const ERASE_VISITOR: Self = Self::new("erase_visitor");
-    /// Created an account for a person whom an OpenID provider has verified.
+    /// Created an account for a person verified by an OpenID provider.
     pub const CREATE_ACCOUNT: Self = Self::new("create_account");
     /// Changed an account's role because the OpenID provider reports another one.
     pub const CHANGE_ROLE: Self = Self::new("change_role");

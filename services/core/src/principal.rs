@@ -122,7 +122,7 @@ pub enum Origin {
     System,
 }
 
-/// Who may see an event.
+/// The visibility of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Audience {

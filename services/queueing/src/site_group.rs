@@ -445,7 +445,7 @@ impl SiteGroup {
     }
 }
 
-/// What one conversation adds to the number of waiting and of offered conversations: 0 or 1 each.
+/// Returns one conversation's share of the waiting and offered counts: 0 or 1 each.
 fn gauge_contribution_of_conversation(
     queues: &SiteQueues,
     conversation: ConversationId,

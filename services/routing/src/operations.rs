@@ -59,7 +59,7 @@ pub(crate) struct OperationRunner {
     running_operations: HashMap<ConversationId, RunningOperation>,
     slots: FairSlots,
     tasks: JoinSet<RoutingTaskResult>,
-    /// What each task returns if it panics, so that its work is repeated.
+    /// The fallback result of each task if it panics, so that its work is repeated.
     results_after_panic: HashMap<Id, RoutingTaskResult>,
 }
 

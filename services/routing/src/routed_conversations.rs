@@ -29,7 +29,7 @@ pub(crate) struct RoutedConversation {
     pub(crate) held_capacity: Option<HeldCapacity>,
     /// Agents who take part in addition to the assigned one.
     pub(crate) guests: Vec<AgentId>,
-    /// Agents whom a colleague asked to join or look.
+    /// Agents invited by a colleague to join or look.
     invited_agents: Vec<AgentId>,
     excluded_agents: Vec<AgentId>,
     /// Agents who have declined get no new offer before this time.

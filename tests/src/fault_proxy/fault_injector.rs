@@ -26,7 +26,7 @@ pub(super) struct FaultInjector {
     misrouted_event: Option<Event>,
 }
 
-/// What has passed in one conversation.
+/// The traffic that the proxy has seen in one conversation.
 #[derive(Debug, Default)]
 struct ProxiedConversation {
     last_seq: u32,

@@ -1,4 +1,4 @@
-//! Tests visitors whom a queue does not serve: outside opening hours and when it is full.
+//! Tests visitors that a queue does not serve: outside opening hours and when it is full.
 
 use crate::wait_until_queued;
 use frontdesk_client::Transport;

@@ -31,8 +31,8 @@ pub struct ApiClient {
 }
 
 impl ApiClient {
-    /// `token` is an API key, or the token of somebody who has signed in. It may be empty for
-    /// methods that anybody may call.
+    /// Connects to a gateway. `token` is an API key or a sign-in token, and may be empty for public
+    /// methods. Fails if the token is not a valid header value or the connection cannot be opened.
     pub async fn connect(address: &GatewayAddress, token: &str) -> Result<Self, ConnectError> {
         let bearer = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
         let mut bearer = bearer.map_err(|_| ConnectError::Refused("not a token".to_owned()))?;
@@ -48,7 +48,7 @@ impl ApiClient {
         Self { channel, authorization: None, deadline: CALL_DEADLINE }
     }
 
-    /// A clone whose calls may take this long, instead of 15 s.
+    /// Returns a clone whose unary calls time out after `deadline` instead of 15 s.
     pub fn with_deadline(&self, deadline: Duration) -> Self {
         Self { deadline, ..self.clone() }
     }
@@ -61,7 +61,7 @@ impl ApiClient {
         Ok(grpc.unary(request, path, ProstCodec::default()).await?.into_inner())
     }
 
-    /// Calls a method that answers with a stream. It has no deadline: keep-alive detects a dead peer.
+    /// Calls a streaming method. The call has no deadline: keep-alive detects a dead peer.
     pub async fn stream<R: StreamRequest>(
         &self,
         message: R,

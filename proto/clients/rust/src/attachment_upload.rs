@@ -1,4 +1,4 @@
-//! Files, over HTTP.
+//! Uploads attachments over HTTP.
 
 use crate::gateway_address::GatewayAddress;
 use crate::http_post;
@@ -8,33 +8,35 @@ use http::StatusCode;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::time::Duration;
 
-/// The longest one upload may take.
+/// The timeout of one upload attempt.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest time that one upload waits because of limits.
 const MAX_TOTAL_RETRY_WAIT: Duration = Duration::from_secs(10);
 const FILE_NAME_HEADER: &str = "x-file-name";
 
-/// Why a file was not taken.
+/// The reason why an upload failed.
 #[derive(Debug, thiserror::Error)]
 pub enum UploadError {
-    /// The network is broken.
+    /// The connection could not be opened, or the HTTP exchange failed.
     #[error("cannot connect: {0}")]
     Connect(#[from] std::io::Error),
-    /// The server refuses.
+    /// The server refused the file with this HTTP status and no `Retry-After` header.
     #[error("refused with {0}")]
     Refused(StatusCode),
-    /// A limit is reached, or the server is busy.
+    /// A limit is reached, or the server is busy. Holds the HTTP status and the `Retry-After`
+    /// delay.
     #[error("refused with {0}, try again in {1:?}")]
     TryLater(StatusCode, Duration),
-    /// The answer is not what it should be.
+    /// The response body is not an `Attachment` in JSON. Holds the parser's message.
     #[error("unexpected answer: {0}")]
     Unexpected(String),
-    /// It took too long.
+    /// An attempt took longer than 30 s.
     #[error("no answer within {UPLOAD_TIMEOUT:?}")]
     Timeout,
 }
 
-/// Uploads a file to a conversation that is open. Tries again when a limit refuses it briefly.
+/// Uploads a file to an open conversation. Each attempt times out after 30 s. Retries when the
+/// server sends `Retry-After`, as long as the delays add up to at most 10 s.
 pub async fn upload_attachment(
     address: &GatewayAddress,
     token: &str,

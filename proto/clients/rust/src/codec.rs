@@ -1,5 +1,5 @@
-//! Transports and their wire formats. A batch is packed frame by frame up to the
-//! server's limits, straight into the bytes that are sent.
+//! Defines the transports and their wire formats, and packs frames into batches within the server's
+//! limits.
 
 use super::disconnect::DisconnectReason;
 use bytes::Bytes;
@@ -7,12 +7,12 @@ use frontdesk_schema::v1::{ClientBatch, ClientFrame, ServerBatch};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 
-/// `ClientBatch.frames`.
+/// The protobuf field number of `ClientBatch.frames`.
 const FRAMES_FIELD_TAG: u32 = 1;
 const JSON_BATCH_START: &[u8] = b"{\"frames\":[";
 const JSON_BATCH_END: &[u8] = b"]}";
 
-/// How a connection is carried.
+/// The network protocol and encoding of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Transport {
     /// WebSocket, subprotocol `frontdesk.v1.proto`.
@@ -33,14 +33,14 @@ pub enum Transport {
 pub struct FrameEncodeError(String);
 
 impl Transport {
-    /// All of them.
+    /// All transports.
     pub const ALL: [Self; 3] = [Self::WebSocketProtobuf, Self::WebSocketJson, Self::Grpc];
 
     fn is_json(self) -> bool {
         self == Self::WebSocketJson
     }
 
-    /// One batch, whatever its size.
+    /// Encodes one batch without checking the size limits.
     pub(super) fn encode_batch(self, batch: &ClientBatch) -> Result<Bytes, FrameEncodeError> {
         if !self.is_json() {
             return Ok(batch.encode_to_vec().into());
@@ -62,7 +62,7 @@ fn encode_json(value: &impl Serialize) -> Result<Vec<u8>, FrameEncodeError> {
     serde_json::to_vec(value).map_err(|e| FrameEncodeError(e.to_string()))
 }
 
-/// How large a batch may be.
+/// The maximum size of a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct BatchLimits {
     pub(super) max_bytes: usize,
@@ -70,7 +70,7 @@ pub(super) struct BatchLimits {
 }
 
 impl Default for BatchLimits {
-    /// What the protocol promises before a Welcome says otherwise.
+    /// The limits that apply until a Welcome announces the server's own.
     fn default() -> Self {
         Self { max_bytes: 64 * 1024, max_frames: 64 }
     }
@@ -93,8 +93,8 @@ impl BatchPacker {
         self.frame_count == 0
     }
 
-    /// Adds a frame; `false` when it has to wait for the next batch. A frame
-    /// that is too large for any batch travels alone: the server judges it.
+    /// Adds a frame, or returns `false` if the batch is full. An oversized frame gets its own
+    /// batch, and the server decides whether to accept it.
     pub(super) fn try_add_frame(&mut self, frame: &ClientFrame) -> Result<bool, FrameEncodeError> {
         let json_frame = if self.is_json { encode_json(frame)? } else { Vec::new() };
         let length = match self.is_json {

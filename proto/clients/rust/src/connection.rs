@@ -1,5 +1,5 @@
-//! One connection as it is on the wire: batches out, batches in, and how it
-//! ended. It answers nothing by itself, not even pings.
+//! A raw connection that sends and receives batches. It never answers a frame by itself, not even a
+//! ping.
 
 use super::codec::{FrameEncodeError, Transport};
 use super::disconnect::DisconnectReason;
@@ -13,50 +13,50 @@ use std::future::poll_fn;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-/// The longest a connection may take to open.
+/// The timeout for opening a connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The request id of the Hello that opens a connection.
 pub(super) const HELLO_REQUEST_ID: u32 = 1;
 
-/// Why a connection could not be opened.
+/// The reason why a connection could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
-    /// Nobody listens, or the network is broken.
+    /// The DNS lookup, the TCP connection or the TLS handshake failed.
     #[error("cannot connect: {0}")]
     Unreachable(#[from] std::io::Error),
-    /// The same, over gRPC.
+    /// The gRPC channel could not connect.
     #[error("cannot connect: {}", root_cause_message(.0))]
     GrpcTransport(tonic::transport::Error),
-    /// The handshake was answered with something else.
+    /// The server rejected the handshake, or the address or token cannot be used. Holds the reason.
     #[error("refused: {0}")]
     Refused(String),
-    /// Hello cannot be written.
+    /// The Hello cannot be encoded in the transport's format.
     #[error(transparent)]
     Encode(#[from] FrameEncodeError),
-    /// It ended while Hello was written.
+    /// The connection ended while the client was sending the first batch.
     #[error(transparent)]
     Disconnected(#[from] DisconnectReason),
-    /// It took too long.
+    /// The connection did not open within this time (10 s).
     #[error("no connection within {0:?}")]
     Timeout(Duration),
 }
 
-/// What is at the bottom of an error: tonic itself says no more than "transport error".
+/// Returns the message of the innermost error, because tonic's own is only "transport error".
 fn root_cause_message(error: &dyn std::error::Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause_message)
 }
 
 /// An open connection.
 pub struct GatewayConnection {
-    /// What goes out.
+    /// Sends batches to the gateway.
     pub sender: BatchSender,
-    /// What comes in.
+    /// Receives batches from the gateway.
     pub receiver: BatchReceiver,
 }
 
 impl GatewayConnection {
-    /// Connects and sends Hello with request id 1. What is received first is
-    /// the Welcome, or an error and the end.
+    /// Connects within 10 s and sends `hello` with request id 1. The server answers with a Welcome,
+    /// or sends an error and closes the connection.
     pub async fn open_with_hello(
         transport: Transport,
         address: &GatewayAddress,
@@ -67,7 +67,7 @@ impl GatewayConnection {
         Self::open_with_first_batch(transport, address, transport.encode_batch(&batch)?).await
     }
 
-    /// Connects and sends any bytes as the first batch.
+    /// Connects within 10 s and sends `first_batch` without validating it.
     pub async fn open_with_first_batch(
         transport: Transport,
         address: &GatewayAddress,
@@ -76,7 +76,7 @@ impl GatewayConnection {
         with_connect_timeout(Self::open_transport(transport, address, Some(first_batch))).await
     }
 
-    /// Connects and says nothing yet.
+    /// Connects within 10 s and sends no batch.
     pub async fn open_without_hello(
         transport: Transport,
         address: &GatewayAddress,
@@ -151,14 +151,14 @@ impl BatchSender {
         self.send_batch_bytes(bytes).await
     }
 
-    /// The same with any bytes, as one message.
+    /// Like [`Self::send_batch`], but sends `bytes` as one message without validating them.
     pub async fn send_batch_bytes(&mut self, bytes: Bytes) -> Result<(), DisconnectReason> {
         poll_fn(|cx| self.poll_ready(cx)).await?;
         self.start_send(bytes)?;
         poll_fn(|cx| self.poll_flush(cx)).await
     }
 
-    /// Ends the connection in good order; what comes in may still be received.
+    /// Closes the sending side gracefully. The receiver can still read the remaining batches.
     pub async fn close(&mut self) -> Result<(), DisconnectReason> {
         match &mut self.writer {
             TransportWriter::WebSocket(writer) => poll_fn(|cx| writer.poll_close(cx)).await,
@@ -179,7 +179,7 @@ impl BatchSender {
         }
     }
 
-    /// Only after `poll_ready` said so.
+    /// Call this only after `poll_ready` has returned `Ready(Ok(()))`.
     pub(super) fn start_send(&mut self, bytes: Bytes) -> Result<(), DisconnectReason> {
         match &mut self.writer {
             TransportWriter::WebSocket(writer) => writer.start_send(bytes),
@@ -202,12 +202,13 @@ impl BatchSender {
 pub struct BatchReceiver {
     transport: Transport,
     reader: TransportReader,
-    /// From the frame `ConnectionClosing`, because gRPC has no close code.
+    /// The reason from the `ConnectionClosing` frame, kept because gRPC has no close code.
     announced_reason: Option<DisconnectReason>,
 }
 
 impl BatchReceiver {
-    /// The next batch, or how the connection ended. Safe to cancel.
+    /// Waits for the next batch. Fails when the connection ends or a batch cannot be decoded. Safe
+    /// to cancel.
     pub async fn receive_batch(&mut self) -> Result<ServerBatch, DisconnectReason> {
         poll_fn(|cx| self.poll_receive_batch(cx)).await
     }

@@ -1,38 +1,37 @@
-//! How connections end, and whether to come back.
+//! Describes why a connection ended, and whether the client should reconnect.
 
 const TOKEN_REFUSED: u32 = 4200;
 const TOKEN_EXPIRED: u32 = 4201;
 
-/// How a connection ended.
+/// The reason why a connection ended.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DisconnectReason {
-    /// The server said so, with a code of the bands of `chat.proto` (or of
-    /// WebSocket itself).
+    /// The server closed the connection with a close code.
     #[error("closed by the server: {reason} ({code})")]
     ClosedByServer {
-        /// The close code.
+        /// A code from the ranges in `chat.proto`, or a standard WebSocket close code.
         code: u32,
-        /// The server's words.
+        /// The server's explanation.
         reason: String,
     },
-    /// It broke, or ended without a word.
+    /// The connection broke, or ended without a close code. Holds a description.
     #[error("cut: {0}")]
     ConnectionLost(String),
-    /// What came was not the protocol.
+    /// A batch could not be decoded or encoded. Holds the codec's message.
     #[error("not the protocol: {0}")]
     ProtocolError(String),
 }
 
-/// Whether and when to come back.
+/// Tells a client whether and when to reconnect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReconnectAdvice {
-    /// Within about a second.
+    /// Reconnect within about 1 s.
     Soon,
-    /// After at least five seconds, and growing.
+    /// Wait at least 5 s, and longer after each failed attempt.
     Later,
-    /// Within about a second, but with a new token.
+    /// Get a new token, then reconnect within about 1 s.
     WithNewToken,
-    /// Not with the same program.
+    /// Do not reconnect: the same client would fail again.
     Never,
 }
 
@@ -41,7 +40,7 @@ impl DisconnectReason {
         matches!(self, Self::ClosedByServer { code: TOKEN_EXPIRED, .. })
     }
 
-    /// What the protocol says about coming back.
+    /// Returns whether and when the protocol allows a reconnect after this disconnect.
     pub fn reconnect_advice(&self) -> ReconnectAdvice {
         match self {
             Self::ClosedByServer { code: 4100..=4199, .. } => ReconnectAdvice::Later,

@@ -1,49 +1,49 @@
-//! Whether the events of one conversation come once, in order and without a
-//! gap. A pure state machine: it decides what is handed out, what was wrong, and
-//! when to subscribe again; it never lets an event pass twice.
+//! Checks that the events of one conversation arrive once, in order and without gaps. This pure
+//! state machine decides when to deliver an event, report a violation or resubscribe. It never
+//! delivers an event twice.
 
 use frontdesk_schema::protobuf_time::ProtoTimestamp;
 use std::fmt;
 
-/// How a server broke the order of events.
+/// A way in which the server violated the order of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EventOrderViolation {
-    /// An event follows one that never came.
+    /// The predecessor of an event never arrived.
     Gap {
-        /// The last event seen.
+        /// The `seq` of the last delivered event.
         last_seen_seq: u32,
-        /// The event that came.
+        /// The `seq` of the received event.
         seq: u32,
-        /// The one it says it follows.
+        /// The `seq` of the missing predecessor.
         previous_seq: u32,
     },
-    /// An event came again, unasked.
+    /// An event arrived again although the client did not request a replay.
     Repeated {
-        /// The last event seen.
+        /// The `seq` of the last delivered event.
         last_seen_seq: u32,
-        /// The event that came.
+        /// The `seq` of the repeated event.
         seq: u32,
     },
-    /// An event came after a later one.
+    /// An event arrived after one with a higher `seq`.
     OutOfOrder {
-        /// The event that came.
+        /// The `seq` of the late event.
         seq: u32,
-        /// The later one.
+        /// The highest `seq` that arrived before it.
         later_seq: u32,
     },
-    /// An event denies one that was seen.
+    /// An event names a predecessor that is older than the last delivered event.
     InconsistentPrevious {
-        /// The last event seen.
+        /// The `seq` of the last delivered event.
         last_seen_seq: u32,
-        /// The event that came.
+        /// The `seq` of the received event.
         seq: u32,
-        /// The one it says it follows.
+        /// The `seq` that the event names as its predecessor.
         previous_seq: u32,
     },
-    /// The server does not know what it had told: acknowledged events are gone. The session reads
-    /// the conversation again from its first event, so drop the events that it has handed out.
+    /// The server has lost events that it had already sent. The session reads the conversation
+    /// again from its first event, so discard the events that you have received.
     LostByServer {
-        /// The last event seen.
+        /// The `seq` of the last delivered event.
         last_seen_seq: u32,
     },
 }
@@ -68,23 +68,23 @@ impl fmt::Display for EventOrderViolation {
     }
 }
 
-/// What to do with an event.
+/// The actions to take for a received event.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct EventOrderCheckResult {
-    /// Hand it out.
+    /// Pass the event to the session's user.
     pub(super) should_deliver: bool,
     pub(super) violation: Option<EventOrderViolation>,
     /// Subscribe again from the last event seen.
     pub(super) should_resubscribe: bool,
 }
 
-/// One conversation as this client has read it.
+/// The client's read position in one conversation.
 #[derive(Debug, Default)]
 pub(super) struct EventOrderTracker {
     last_seen_seq: u32,
-    /// The time of that event, if known. With it the server notices that it has lost events.
+    /// The time of the last seen event, if known. The server uses it to detect lost events.
     last_event_time: Option<ProtoTimestamp>,
-    /// Repeats up to here were asked for.
+    /// Repeated events up to this `seq` are expected and are not violations.
     repeats_allowed_until: u32,
     /// A subscription is under way.
     resubscription: Option<PendingResubscription>,
@@ -94,7 +94,7 @@ pub(super) struct EventOrderTracker {
 struct PendingResubscription {
     /// The highest event that came too early and was dropped.
     highest_received_seq: u32,
-    /// The server has answered: what comes now follows the cursor.
+    /// The server has answered the Subscribe, so further events continue from the cursor.
     is_answered: bool,
 }
 
@@ -111,7 +111,7 @@ impl EventOrderTracker {
         self.last_event_time = time;
     }
 
-    /// A subscription from `cursor` is asked for.
+    /// Records that the client is subscribing from `cursor`.
     pub(super) fn start_resubscription(&mut self, cursor: u32) {
         let highest_received_seq = self
             .resubscription
@@ -121,7 +121,7 @@ impl EventOrderTracker {
             Some(PendingResubscription { highest_received_seq, is_answered: false });
     }
 
-    /// The subscription was answered.
+    /// Records that the server has answered the Subscribe.
     pub(super) fn confirm_subscription(&mut self) {
         self.allow_repeats();
         if let Some(resubscription) = &mut self.resubscription {
@@ -132,12 +132,12 @@ impl EventOrderTracker {
         self.finish_resubscription_if_complete();
     }
 
-    /// What follows may bring all events up to the last one again.
+    /// Allows the server to repeat all events up to the last seen one.
     pub(super) fn allow_repeats(&mut self) {
         self.repeats_allowed_until = self.repeats_allowed_until.max(self.last_seen_seq);
     }
 
-    /// The connection is new and was resumed from `last_seen_seq`.
+    /// Call this when a new connection has resumed from `last_seen_seq`.
     pub(super) fn cancel_resubscription(&mut self) {
         self.resubscription = None;
     }
@@ -187,7 +187,7 @@ impl EventOrderTracker {
                 should_resubscribe: false,
             };
         }
-        // It will come again behind the answer.
+        // The server sends this event again after it answers the Subscribe.
         resubscription.highest_received_seq = resubscription.highest_received_seq.max(seq);
         self.resubscription = Some(resubscription);
         EventOrderCheckResult::default()
@@ -246,7 +246,7 @@ mod tests {
         assert_eq!(late.violation, Some(EventOrderViolation::OutOfOrder { seq: 1, later_seq: 2 }));
         assert!(late.should_deliver);
         tracker.confirm_subscription();
-        // The answer brings both; only the second is new.
+        // The server replays both events; only the second is new.
         assert_eq!(tracker.check_event(1, 0), EventOrderCheckResult::default());
         assert_eq!(tracker.check_event(2, 1), delivered_event_check());
     }
@@ -289,7 +289,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever comes, nothing is handed out twice or out of order.
+        /// No input causes an event to be delivered twice or out of order.
         #[test]
         fn events_are_delivered_in_rising_order(
             steps in prop::collection::vec((1u32..12, 0u32..12, 0u8..4), 0..60),
@@ -316,7 +316,7 @@ mod tests {
             }
         }
 
-        /// A faithful server that is cut, gapped and healed loses nothing.
+        /// Resubscribing recovers every event that was dropped in transit.
         #[test]
         fn dropped_events_are_received_after_resubscribing(dropped in prop::collection::btree_set(1u32..40, 0..10)) {
             let mut tracker = EventOrderTracker::default();

@@ -1,4 +1,4 @@
-//! Where a gateway listens, checked once, and from where it is called.
+//! Parses and validates a gateway's address, and opens connections to it.
 
 use crate::connection::ConnectError;
 use crate::source_address;
@@ -26,20 +26,20 @@ pub struct GatewayAddress {
     uses_tls: bool,
     /// Empty, or with `/` at its start and not at its end.
     base_path: Box<str>,
-    /// What its certificate is for and what it is called by, when that is not the host.
+    /// The name for certificate validation and the `Host` header, if it differs from the host.
     tls_name: Option<TlsServerName>,
-    /// Address of this machine to connect from.
+    /// The local IP address to connect from.
     source_ip: Option<IpAddr>,
-    /// Another network than this machine's.
+    /// Replaces the default way of opening gRPC channels.
     connector: Option<GrpcConnector>,
 }
 
-/// A way to connect over another network than this machine's; gRPC only.
+/// A custom way to open gRPC channels, for example over a simulated network.
 #[derive(Clone)]
 pub struct GrpcConnector(Arc<dyn Fn(Endpoint) -> Channel + Send + Sync>);
 
 impl GrpcConnector {
-    /// Makes the channel of an endpoint, connected when it is first used.
+    /// Wraps `connect`, which must return a channel that connects to the endpoint on first use.
     pub fn new(connect: impl Fn(Endpoint) -> Channel + Send + Sync + 'static) -> Self {
         Self(Arc::new(connect))
     }
@@ -59,22 +59,22 @@ impl PartialEq for GrpcConnector {
 
 impl Eq for GrpcConnector {}
 
-/// Text that is no address of a gateway, or no name of one.
+/// The reason why a gateway's address or TLS server name is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GatewayAddressError {
-    /// No address.
+    /// The text is not an `http://` or `https://` URL with a host.
     #[error("{0} is not an address such as http://127.0.0.1:8080")]
     InvalidAddress(String),
-    /// The address is not repeated, because it may contain a password.
+    /// The address contains `@` or `?`. The error omits it, because it may contain a password.
     #[error("a gateway's address must not contain a login or a query")]
     LoginOrQuery,
-    /// gRPC has fixed paths.
+    /// The address has a path, which gRPC does not support.
     #[error("{0} has a path, but gRPC needs the gateway at the root of its address")]
     GrpcBelowPath(String),
-    /// Nothing that a certificate could be for.
+    /// The text is not a DNS name. IP addresses, wildcards and ports are not allowed.
     #[error("{0:?} is not a name such as chat.example")]
     InvalidTlsServerName(String),
-    /// A name for a gateway that shows no certificate.
+    /// A TLS server name was given for an `http://` address.
     #[error("{0} has no certificate whose name could be known: it is not https://")]
     TlsNameWithoutHttps(String),
 }
@@ -115,13 +115,13 @@ impl fmt::Display for GatewayAddress {
 }
 
 impl GatewayAddress {
-    /// `HOST:PORT`.
+    /// Returns `HOST:PORT`. The port defaults to 80, or to 443 for `https://`.
     pub fn authority(&self) -> &str {
         &self.authority
     }
 
-    /// The same gateway, whose certificate is for this name whatever is dialled. It is
-    /// also called by it, as if the name had led there.
+    /// Sets the name for certificate validation and for the `Host` and `:authority` headers. The
+    /// client still connects to the original host. Fails for an `http://` address.
     pub fn with_tls_name(self, tls_name: TlsServerName) -> Result<Self, GatewayAddressError> {
         match self.uses_tls {
             true => Ok(Self { tls_name: Some(tls_name), ..self }),
@@ -129,12 +129,12 @@ impl GatewayAddress {
         }
     }
 
-    /// What its certificate is for, when that is not the host.
+    /// Returns the TLS server name, or `None` if the certificate is validated against the host.
     pub fn tls_name(&self) -> Option<&TlsServerName> {
         self.tls_name.as_ref()
     }
 
-    /// `HOST:PORT` as a gateway hears it in `Host` and `:authority`.
+    /// Returns the `HOST:PORT` to send in `Host` and `:authority`.
     pub(super) fn requested_authority(&self) -> String {
         match &self.tls_name {
             Some(name) => format!("{name}:{}", self.port),
@@ -150,10 +150,10 @@ impl GatewayAddress {
         if self.uses_tls { "https" } else { "http" }
     }
 
-    /// The gateways that share this host: one for each address that it has. With TLS
-    /// their certificates are for one name: the one that was given, or the host.
+    /// Resolves the host and returns one gateway address per IP address, or the DNS error. With
+    /// TLS, each keeps the configured server name, or else the original host name.
     pub async fn resolve_all_addresses(&self) -> io::Result<Vec<Self>> {
-        // An address is no name: its certificate is for itself then.
+        // An IP address is not a DNS name, so the certificate must then cover the IP address.
         let host = || self.uses_tls.then(|| self.host.parse().ok()).flatten();
         let tls_name = self.tls_name.clone().or_else(host);
         let found: BTreeSet<SocketAddr> = lookup_host(&self.authority).await?.collect();
@@ -166,20 +166,20 @@ impl GatewayAddress {
         Ok(found.into_iter().map(one).collect())
     }
 
-    /// The same gateway, called from this address: one source address has some
-    /// 28,000 ports for each target.
+    /// Sets the local IP address to connect from. One source address allows about 28,000
+    /// connections to each target.
     #[must_use]
     pub fn with_source_ip(self, source_ip: IpAddr) -> Self {
         Self { source_ip: Some(source_ip), ..self }
     }
 
-    /// The same gateway, reached over another network.
+    /// Sets a custom connector for gRPC channels. WebSocket and HTTP connections do not use it.
     #[must_use]
     pub fn with_connector(self, connector: GrpcConnector) -> Self {
         Self { connector: Some(connector), ..self }
     }
 
-    /// A gRPC channel, connected already unless it goes over another network.
+    /// Opens a gRPC channel. It is already connected, unless a custom connector created it.
     pub(super) async fn connect_grpc_channel(&self) -> Result<Channel, ConnectError> {
         let endpoint = self.grpc_endpoint().map_err(|e| ConnectError::Refused(e.to_string()))?;
         match &self.connector {
@@ -211,7 +211,7 @@ impl GatewayAddress {
         })
     }
 
-    /// Opens a connection.
+    /// Opens a TCP connection, with TLS for an `https://` address.
     pub(super) async fn open_tcp_or_tls_stream(
         &self,
         protocol: AlpnProtocol,
@@ -231,21 +231,21 @@ impl GatewayAddress {
         self.open_tcp_or_tls_stream(AlpnProtocol::Http2).await.map(TokioIo::new)
     }
 
-    /// Whether it is this machine.
+    /// Returns whether the host is `localhost` or a loopback IP address. Does not query DNS.
     pub fn is_loopback(&self) -> bool {
         self.host == "localhost"
             || self.host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
     }
 
-    /// For gRPC, with the settings that all channels share.
+    /// Returns the gRPC endpoint with the settings that all channels share.
     fn grpc_endpoint(&self) -> Result<Endpoint, GatewayAddressError> {
         if !self.base_path.is_empty() {
             return Err(GatewayAddressError::GrpcBelowPath(self.to_string()));
         }
         let error = || GatewayAddressError::InvalidAddress(self.to_string());
         let origin = format!("{}://{}", self.url_scheme(), self.requested_authority());
-        // TLS is this client's own matter: tonic would read all authorities again for
-        // each channel.
+        // This client handles TLS itself, because tonic would reload all root certificates for each
+        // channel.
         let endpoint = Endpoint::from_shared(format!("http://{}", self.authority))
             .map_err(|_| error())?
             .origin(origin.parse().map_err(|_| error())?);
@@ -295,11 +295,11 @@ mod tests {
         assert_eq!(six, [parse("http://[::1]:8080")]);
         let named = parse("http://localhost:8080").resolve_all_addresses().await.unwrap();
         assert!(!named.is_empty() && named.iter().all(GatewayAddress::is_loopback), "{named:?}");
-        // What is printed is read again by workers.
+        // Workers parse the printed address again.
         assert!(named.iter().all(|a| a.to_string().parse() == Ok(a.clone())), "{named:?}");
     }
 
-    /// The name that each one's certificate is for, when it is not the host.
+    /// Returns the TLS server name of each resolved address.
     async fn tls_names_of_resolved_addresses(address: GatewayAddress) -> Vec<Option<String>> {
         let each = address.resolve_all_addresses().await.unwrap();
         each.iter().map(|a| a.tls_name().map(ToString::to_string)).collect()
@@ -334,7 +334,7 @@ mod tests {
         ));
         let address: GatewayAddress = "https://127.0.0.1".parse().unwrap();
         let named = address.clone().with_tls_name(name).unwrap();
-        // Dialled and printed is what it was.
+        // The TLS name changes neither the dialled nor the printed address.
         assert_eq!((named.authority(), named.to_string()), ("127.0.0.1:443", address.to_string()));
         assert!(named.is_loopback() && named != address);
         for wrong in ["", "*.example", "127.0.0.1", "::1", "chat.example:443", "https://a", "a b"] {
@@ -342,7 +342,7 @@ mod tests {
         }
     }
 
-    /// What the next connection asks for first, by `Host` or `:authority`.
+    /// Returns the `Host` or `:authority` of the first request on the next connection.
     async fn receive_requested_host(listener: &TcpListener) -> String {
         let (tcp, _) = listener.accept().await.unwrap();
         let (host_sender, mut host_receiver) = mpsc::channel(1);
@@ -355,7 +355,7 @@ mod tests {
         });
         let serving = auto::Builder::new(TokioExecutor::new());
         let serving = serving.serve_connection(TokioIo::new(tcp), TowerToHyperService::new(answer));
-        // The client hangs up however it likes.
+        // The client may close the connection uncleanly, so the server's result is ignored.
         let (requested_host, _) = tokio::join!(host_receiver.recv(), serving.into_owned());
         requested_host.expect("a request")
     }
@@ -365,13 +365,13 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at = listener.local_addr().unwrap();
         let plain: GatewayAddress = format!("http://{at}").parse().unwrap();
-        // Without TLS, so that what is inside can be read here.
+        // Uses no TLS, so that the test can read the request.
         let named =
             GatewayAddress { tls_name: Some("chat.example".parse().unwrap()), ..plain.clone() };
         let expected = [at.to_string(), format!("chat.example:{}", at.port())];
         for (address, expected) in [plain, named].iter().zip(expected) {
             for transport in [Transport::Grpc, Transport::WebSocketJson] {
-                // Refused or not: it is over at once.
+                // Only the request matters, so the result is ignored.
                 let opening =
                     async { drop(GatewayConnection::open_without_hello(transport, address).await) };
                 let (requested_host, ()) = tokio::join!(receive_requested_host(&listener), opening);

@@ -1,5 +1,5 @@
-//! The gRPC transport. Batches pass as bytes, so that a test may send what is no
-//! batch and all transports share one codec.
+//! The gRPC transport. It carries batches as raw bytes, so that all transports share one codec and
+//! tests can send malformed batches.
 
 use super::connection::ConnectError;
 use super::disconnect::DisconnectReason;
@@ -14,7 +14,7 @@ use std::task::{Context, Poll};
 use tonic::{Request, Streaming};
 
 const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
-/// Batches between a sender and its stream.
+/// The number of batches that may wait between a sender and its stream.
 const SEND_QUEUE_CAPACITY: usize = 4;
 
 pub(super) struct GrpcWriter(mpsc::Sender<Bytes>);
@@ -28,7 +28,7 @@ pub(super) async fn open_grpc_stream(
     let channel = address.connect_grpc_channel().await?;
     let (mut to_server, outgoing) = mpsc::channel(SEND_QUEUE_CAPACITY);
     if let Some(first_batch) = first_batch {
-        // An answer may wait for the first batch: it goes along. The queue is new.
+        // The server may not respond before the first batch, so queue it now. The queue is empty.
         to_server.try_send(first_batch).map_err(|e| ConnectError::Refused(e.to_string()))?;
     }
     let mut grpc = tonic::client::Grpc::new(channel);
@@ -61,7 +61,7 @@ impl GrpcWriter {
         Pin::new(&mut self.0).poll_flush(cx).map_err(error_to_connection_lost)
     }
 
-    /// Half-closes: the server answers what it has and ends.
+    /// Closes the sending side. The server answers the pending requests and ends the stream.
     pub(super) fn half_close(&mut self) {
         self.0.close_channel();
     }

@@ -9,7 +9,7 @@ use hyper_util::rt::TokioIo;
 use std::io;
 use std::time::Duration;
 
-/// The longest answer that is read.
+/// The maximum size of a response body.
 const MAX_ANSWER_BYTES: usize = 64 * 1_024;
 
 /// `path` begins with `/` and is appended to the path of the address.

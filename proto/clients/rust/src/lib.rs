@@ -1,13 +1,13 @@
 //! The client of Frontdesk, a self-hosted live chat, for bots, apps and back ends.
 //!
-//! Start with [`Client`] and [`Login`]. A [`Chat`] hands out each event once and in order, and
-//! stores each message once, however often the connection breaks. [`v1`] has the protocol's types.
-//! [`ApiClient`] makes every call of the API, and [`verify_webhook`] checks the requests of a webhook.
+//! Start with [`Client`] and [`Login`]. A [`Chat`] returns each event once and in order, and stores
+//! each message once, however often the connection breaks. [`v1`] has the protocol's types.
+//! [`ApiClient`] calls any method of the API, and [`verify_webhook`] checks webhook requests.
 //!
 //! The lower layers are for programs with thousands of connections, and for tests of the server:
 //!
 //! - [`ClientSession`] reconnects, resumes and repeats. It has no task of its own, and reports
-//!   every breach of the order of events.
+//!   every violation of the event order.
 //! - [`GatewayConnection`] sends and receives batches over any [`Transport`].
 //! - [`TokenClient`] signs in.
 
@@ -58,7 +58,7 @@ pub use webhooks::{WebhookError, verify_webhook};
 
 use std::time::Duration;
 
-/// A length of time from the wire; absent or negative ones are none.
+/// Converts a protobuf duration. A missing or negative duration becomes zero.
 fn duration_from_proto(duration: Option<&protobuf_time::ProtoDuration>) -> Duration {
     duration.map_or(Duration::ZERO, |d| {
         let nanos = u32::try_from(d.nanos).unwrap_or(0).min(999_999_999);
@@ -66,7 +66,7 @@ fn duration_from_proto(duration: Option<&protobuf_time::ProtoDuration>) -> Durat
     })
 }
 
-/// A time from the wire, since the Unix epoch; earlier ones are the epoch.
+/// Converts a protobuf timestamp to the time since the Unix epoch. Earlier times become zero.
 fn timestamp_from_proto(time: protobuf_time::ProtoTimestamp) -> Duration {
     let protobuf_time::ProtoTimestamp { seconds, nanos } = time;
     duration_from_proto(Some(&protobuf_time::ProtoDuration { seconds, nanos }))

@@ -1,29 +1,29 @@
-//! Pauses between attempts to connect: full jitter, growing while nothing
-//! helps, so that thousands of clients never come back in one wave.
+//! Computes the pauses between connection attempts: exponential backoff with full jitter, so that
+//! thousands of clients never reconnect at the same moment.
 
 use super::disconnect::ReconnectAdvice;
 use std::time::Duration;
 
-/// The first ceiling of pauses after a normal end.
+/// The upper bound of the first pause after a normal disconnect.
 const FIRST_PAUSE_LIMIT: Duration = Duration::from_secs(1);
-/// What is waited at least when the server is overloaded.
+/// The minimum pause when the server is overloaded.
 const OVERLOAD_PAUSE: Duration = Duration::from_secs(5);
-/// The highest ceiling.
+/// The upper bound of the random part of any pause.
 const MAX_PAUSE_LIMIT: Duration = Duration::from_secs(30);
 
-/// Counts attempts that led to nothing.
+/// Counts consecutive failed connection attempts.
 #[derive(Debug, Default)]
 pub(super) struct ReconnectBackoff {
     failed_attempts: u32,
 }
 
 impl ReconnectBackoff {
-    /// A connection was opened and welcomed.
+    /// Call this when a connection has received its Welcome.
     pub(super) fn reset(&mut self) {
         self.failed_attempts = 0;
     }
 
-    /// The next pause; `random_fraction` is uniform in 0–1. `None`: do not come back.
+    /// Returns the next pause, or `None` to give up. `random_fraction` is uniform in 0–1.
     pub(super) fn next_pause(
         &mut self,
         advice: ReconnectAdvice,

@@ -1,5 +1,5 @@
-//! Connecting from a chosen address of this machine, so that more connections
-//! to one gateway are possible than one address has ports.
+//! Connects from a chosen local IP address. Several source addresses allow more connections to one
+//! gateway than a single address has ports.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -23,8 +23,8 @@ pub(crate) async fn connect_from_source_ip(
     socket.connect(target).await
 }
 
-/// Leaves the choice of the port to `connect_from_source_ip`, which knows the target: else
-/// `bind` would take a port that no other connection from this address may have.
+/// Defers the choice of the local port to `connect`, which knows the target. Otherwise `bind` would
+/// reserve a port that no other connection from this address could share.
 #[cfg(target_os = "linux")]
 fn defer_port_choice(socket: &TcpSocket) -> io::Result<()> {
     use std::os::fd::AsRawFd as _;

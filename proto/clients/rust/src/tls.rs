@@ -1,5 +1,5 @@
-//! TLS to a gateway. Trusted are the authorities that this machine trusts, or those
-//! of the file that `SSL_CERT_FILE` and the folder that `SSL_CERT_DIR` names.
+//! Opens TLS connections to a gateway. It trusts the system's root certificates, or those in the
+//! file `SSL_CERT_FILE` and the folder `SSL_CERT_DIR` if these variables are set.
 
 use crate::gateway_address::GatewayAddressError;
 use rustls::pki_types::{DnsName, ServerName};
@@ -16,19 +16,19 @@ use tokio_util::either::Either;
 pub(crate) type PlainOrTlsStream =
     Either<TcpStream, Box<tokio_rustls::client::TlsStream<TcpStream>>>;
 
-/// What is spoken inside: the gateway serves both on one port.
+/// The HTTP version to negotiate. The gateway serves both on one port.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum AlpnProtocol {
     Http1,
     Http2,
 }
 
-/// A name that a certificate may be for, such as `chat.example`.
+/// The DNS name that a gateway's certificate must cover, such as `chat.example`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlsServerName(DnsName<'static>);
 
 impl TlsServerName {
-    /// As it was given.
+    /// Returns the name as it was parsed.
     pub fn as_str(&self) -> &str {
         self.0.as_ref()
     }
@@ -53,7 +53,7 @@ impl fmt::Display for TlsServerName {
 static TRUSTED_ROOTS: LazyLock<Result<Arc<RootCertStore>, String>> =
     LazyLock::new(load_trusted_roots);
 
-/// Makes a TLS connection of a TCP connection, to whoever has a certificate for `name`.
+/// Performs the TLS handshake on `tcp`, and verifies that the certificate is valid for `name`.
 pub(crate) async fn connect_tls(
     tcp: TcpStream,
     name: &str,

@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 use std::time::Duration;
 use tonic::{Code, Status};
 
-/// Tries of one call while the server is away or busy.
+/// The maximum number of attempts per call while the server is unavailable or busy.
 const MAX_CALL_ATTEMPTS: u32 = 6;
 /// The pause after the first try; doubled after each.
 const FIRST_RETRY_PAUSE: Duration = Duration::from_millis(100);
@@ -27,13 +27,13 @@ const VISITOR_TOKEN_PATH: &str = "/v1/auth:issueVisitorToken";
 const VISITOR_CHALLENGE_PATH: &str = "/v1/auth:issueVisitorChallenge";
 const SIGN_IN_PATH: &str = "/v1/auth:signIn";
 
-/// Why there is no token.
+/// The reason why a token request failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum TokenError {
-    /// The target is no address.
+    /// The gateway's address is invalid, or cannot be used for gRPC.
     #[error(transparent)]
     Address(#[from] GatewayAddressError),
-    /// The server refuses, or was away for too long. Errors over HTTP have the same codes.
+    /// The server refused the request or stayed unavailable. HTTP errors are mapped to gRPC codes.
     #[error("cannot sign in: {} ({:?})", .0.message(), .0.code())]
     Refused(#[from] Status),
     /// The function of [`Login::customer`](crate::Login::customer) has failed with this text.
@@ -55,7 +55,7 @@ impl TokenError {
     }
 }
 
-/// Gets tokens. A call is tried up to six times while the server is away or busy.
+/// Gets tokens. Each call is tried up to six times while the server is unavailable or busy.
 #[derive(Debug, Clone)]
 pub struct TokenClient(TokenTransport);
 
@@ -85,14 +85,16 @@ impl TokenClient {
         Self(TokenTransport::Http(address.clone()))
     }
 
-    /// For a new anonymous visitor of the site with this public key.
+    /// Gets a token for a new anonymous visitor of the site with this public key (`pk_…`). Computes
+    /// a proof of work if the site requires one.
     pub async fn issue_visitor_token(&self, site_key: &str) -> Result<Token, TokenError> {
         let site_key = site_key.to_owned();
         self.request_visitor_token(IssueVisitorTokenRequest { site_key, ..Default::default() })
             .await
     }
 
-    /// For an agent or supervisor.
+    /// Gets a token for an agent or supervisor. `site` is the site's name. Fails with
+    /// [`TokenError::Refused`] if the credentials are wrong.
     pub async fn sign_in(
         &self,
         site: &str,

@@ -1,5 +1,5 @@
-//! Which request is answered with what: the table of the protocol, so that an
-//! answer of another kind is found here and nowhere else.
+//! Maps each request type to its answer type, so that an answer of the wrong type is detected in
+//! one place.
 
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
@@ -15,13 +15,13 @@ use frontdesk_schema::v1::{
 
 /// A request with the type of its answer.
 pub trait TypedRequest {
-    /// What it is answered with.
+    /// The type of a successful answer.
     type Answer;
 
-    /// As it travels.
+    /// Wraps the request in the protocol's `Request` enum.
     fn into_request(self) -> Request;
 
-    /// The answer; gives the frame back when it is of another kind.
+    /// Extracts the answer from `frame`. Returns the frame as the error if it has another type.
     fn parse_answer(frame: Frame) -> Result<Self::Answer, Box<Frame>>;
 }
 

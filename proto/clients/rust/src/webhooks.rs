@@ -7,10 +7,10 @@ use http::HeaderMap;
 use ring::hmac;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// An older request may be one that somebody has recorded.
+/// Limits replay attacks: an older request is refused.
 const MAX_AGE_SECONDS: u64 = 300;
 
-/// Why a request must be refused.
+/// The reason why a webhook request must be refused.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
     /// The secret is not `whsec_` followed by Base64.

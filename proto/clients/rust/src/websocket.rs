@@ -1,4 +1,4 @@
-//! The WebSocket transport: the handshake and what messages mean.
+//! The WebSocket transport: performs the handshake, and carries one batch per message.
 
 use super::codec::Transport;
 use super::connection::ConnectError;
@@ -15,7 +15,7 @@ use tokio_websockets::{ClientBuilder, Message, WebSocketStream};
 
 type ClientWebSocket = WebSocketStream<PlainOrTlsStream>;
 
-/// Normal closure without a code.
+/// The WebSocket code for a close frame that has no status code.
 const NO_STATUS_CODE: u32 = 1005;
 
 pub(super) struct WebSocketWriter {
@@ -34,7 +34,7 @@ pub(super) async fn open_websocket(
     let stream = address.open_tcp_or_tls_stream(AlpnProtocol::Http1).await?;
     let to_refused_error = |e: &dyn std::fmt::Display| ConnectError::Refused(e.to_string());
     let (socket, response) = ClientBuilder::new()
-        // The stream is made already; the scheme says nothing here.
+        // The stream is already open, with TLS if needed, so the scheme has no effect.
         .uri(&format!("ws://{}{}/v1/ws", address.requested_authority(), address.base_path()))
         .map_err(|e| to_refused_error(&e))?
         .add_header(
@@ -65,7 +65,7 @@ impl WebSocketWriter {
     }
 
     pub(super) fn start_send(&mut self, bytes: Bytes) -> Result<(), DisconnectReason> {
-        // What is no UTF-8 was not meant as JSON: it goes out as it is.
+        // A text message must be UTF-8, so other bytes are sent as a binary message.
         let message = match self.sends_text && std::str::from_utf8(&bytes).is_ok() {
             true => Message::text(bytes),
             false => Message::binary(bytes),
@@ -89,7 +89,7 @@ impl WebSocketWriter {
 }
 
 impl WebSocketReader {
-    /// The next batch's bytes; `None` at an end without a code.
+    /// Returns the next batch's bytes, or `None` if the connection ended without a close code.
     pub(super) fn poll_next_batch(
         &mut self,
         cx: &mut Context<'_>,
@@ -106,7 +106,7 @@ impl WebSocketReader {
                     code => Err(DisconnectReason::ClosedByServer { code, reason }),
                 });
             }
-            // Pings and pongs of WebSocket itself are answered below.
+            // The WebSocket library handles ping and pong frames itself.
             if message.is_binary() || message.is_text() {
                 return Poll::Ready(Ok(Some(message.into_payload().into())));
             }

@@ -1,4 +1,4 @@
-//! The client against a server that the test plays: transports, healing, order.
+//! Tests the client's transports, recovery and event order against a fake gateway.
 #![allow(clippy::unwrap_used, reason = "what fails here fails the test")]
 
 mod fake_gateway;
@@ -61,7 +61,7 @@ async fn next_update(session: &mut ClientSession) -> SessionUpdate {
         .expect("the session goes on")
 }
 
-/// The seq of the next event, and the breaches before it.
+/// Returns the `seq` of the next event, and the order violations reported before it.
 async fn next_event_with_violations(
     session: &mut ClientSession,
 ) -> (u32, Vec<EventOrderViolation>) {
@@ -319,10 +319,10 @@ async fn late_events_of_unfollowed_conversation_are_dropped() {
     let talk = async {
         assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
         client.unfollow_conversation("c");
-        // Taken up again, it is told from its first event on.
+        // The session follows the conversation again when the server restarts at its first event.
         assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
         assert_eq!(next_event_with_violations(&mut client).await, (2, vec![]));
-        // What was never known is not forgotten.
+        // The other conversation was never unfollowed, so its gap is reported.
         let SessionUpdate::OrderViolation { violation, .. } = next_update(&mut client).await else {
             panic!("no breach")
         };
@@ -382,7 +382,7 @@ async fn connection_sends_arbitrary_bytes() {
     let (mut peer, hello) = fake.accept_with_welcome().await;
     assert_eq!(hello.token, "raw");
     assert_eq!(receiver.receive_batch().await.unwrap().frames.len(), 1);
-    // An empty message is an empty batch: a sign of life.
+    // An empty message decodes as an empty batch, which serves as a keep-alive.
     sender.send_batch_bytes(bytes::Bytes::new()).await.unwrap();
     sender.close().await.unwrap();
     assert_eq!(peer.next_request().await, None);

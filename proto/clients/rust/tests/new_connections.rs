@@ -1,4 +1,4 @@
-//! A session gets new tokens and changes gateways, against a server that the test plays.
+//! Tests against a fake gateway that a session renews its token and changes gateways.
 #![allow(clippy::unwrap_used, reason = "what fails here fails the test")]
 
 mod fake_gateway;

@@ -1,4 +1,4 @@
-//! What people do, as the server receives it.
+//! Tests the requests that the server receives for the actions of visitors and agents.
 #![allow(clippy::unwrap_used, reason = "what fails here fails the test")]
 
 mod fake_gateway;

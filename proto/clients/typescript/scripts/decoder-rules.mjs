@@ -1,4 +1,4 @@
-// What the decoders demand beyond the schema's types. A new message or field needs no entry here.
+// Decoder rules beyond the schema's types. A new message or field needs no entry here.
 
 /** These names are taken by JavaScript's own classes. */
 export const TYPE_NAMES = { Error: "ServerError", Event: "ConversationEvent" };

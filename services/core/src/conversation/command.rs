@@ -52,14 +52,14 @@ pub struct AcceptedInvitation {
 #[serde(rename_all = "snake_case")]
 pub enum TransferTarget {
     Queue(QueueId),
-    /// One agent, for whom it is reserved at first. Later any agent of the current queue may take
-    /// it.
+    /// One agent. The conversation is reserved for that agent at first. Later any agent of the
+    /// current queue may take it.
     Agent(Participant),
     /// Any agent of the current queue who has all these skills. This requirement never relaxes.
     Skill(Skills),
 }
 
-/// What happens to a conversation that its queue does not serve.
+/// The action for a conversation that its queue does not serve.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UnservedAction {

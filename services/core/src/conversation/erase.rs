@@ -1,8 +1,8 @@
 //! Erases the content of a conversation from its state and from earlier events.
 //!
-//! What remains is needed for statistics: times, queues, agents and scores. It contains no data of
-//! the visitor except ids. Each event keeps its `seq`, its audience and the id of its author, so
-//! that readers can continue after their last event.
+//! Statistics need the remaining data: times, queues, agents and scores. It contains no data of the
+//! visitor except ids. Each event keeps its `seq`, its audience and the id of its author, so that
+//! readers can continue after their last event.
 
 use super::command_rules::offer_ended_event;
 use super::event::{ClosedReason, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome};

@@ -186,7 +186,7 @@ pub enum EventBody {
     /// Transferred to a queue, or to an agent of the current queue.
     Transferred {
         to_queue: QueueId,
-        /// The agent to whom it was transferred.
+        /// The target agent of the transfer.
         to_agent: Option<Participant>,
         /// For the next agent.
         note: Arc<str>,

@@ -48,7 +48,7 @@ pub struct ConversationSummary {
     pub extra_priority_minutes: i32,
     /// Agents who declined or missed an offer. They are asked again only after the others.
     pub excluded_agents: Vec<AgentId>,
-    /// The agent to whom it was transferred, and until when no other agent may take it.
+    /// The target agent of a transfer, and the time until which no other agent may take it.
     pub reserved_for: Option<(Participant, Timestamp)>,
     /// For the next agent.
     pub transfer_note: Option<Arc<str>>,

@@ -33,8 +33,8 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Decides which of several suitable agents is asked. Some agents come first under any policy: the
-/// agent whom a transfer names, the previous agent of the conversation, and agents who list the
-/// queue before others.
+/// target of a transfer, the previous agent of the conversation, and agents who list the queue
+/// before others.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SelectionPolicy {
@@ -188,7 +188,7 @@ pub enum AgentRejection {
     LanguageNotSpoken,
     /// The agent is busy, away or offline, or is not connected.
     NotOnline,
-    /// The conversation is reserved for the agent whom a transfer names.
+    /// The conversation is reserved for the target agent of a transfer.
     HeldForTarget,
     /// The conversation waits for its previous agent.
     HeldForPrevious,
@@ -251,8 +251,8 @@ pub const MAX_RECORDED_VERDICTS: usize = 65_536;
 pub struct MatchOutcome {
     /// Highest score first.
     pub assignments: Vec<ProposedAssignment>,
-    /// Highest score first. The list ends where no agent had free slots left. Of the conversations
-    /// that no agent gets, only the first are included, up to `MAX_RECORDED_VERDICTS`.
+    /// Highest score first. The list ends where no agent had free slots left. Unmatched
+    /// conversations are included only until the traces hold `MAX_RECORDED_VERDICTS` verdicts.
     pub traces: Vec<MatchTrace>,
     /// When the result may change although nothing else happens.
     pub recheck_at: Option<Timestamp>,

@@ -106,8 +106,8 @@ impl RequestClassCandidates {
         Self { ranked_candidates: suitable.map(Reverse).collect(), no_slots_saved_at: None }
     }
 
-    /// Returns the best-ranked agent for whom `is_allowed` returns true. `rank` returns the current
-    /// rank, or `None` for an agent who gets no more conversations of the class in this round.
+    /// Returns the best-ranked agent that passes `is_allowed`. `rank` returns the current rank, or
+    /// `None` for an agent who gets no more conversations of the class in this round.
     pub(super) fn best_allowed_candidate(
         &mut self,
         rank: impl Fn(CandidateIndex) -> Option<CandidateRank>,

@@ -148,8 +148,8 @@ proptest! {
         }
     }
 
-    /// The skills that a transfer requires do not relax. Without them, only the agent whom the
-    /// transfer names is asked.
+    /// The skills that a transfer requires do not relax. Without them, only the target agent of the
+    /// transfer is asked.
     #[test]
     fn transfer_skills_are_always_required(requests in any_requests(), candidates in any_candidates()) {
         for assignment in run_round(&requests, &candidates).assignments {

@@ -18,7 +18,7 @@ pub struct RoleShard {
     pub shard: ShardId,
 }
 
-/// Who decided on a placement.
+/// The origin of a placement decision.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PlacedBy {
@@ -56,7 +56,7 @@ pub struct ShardPlacement {
     /// Set while the shard is moving.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pending_move: Option<ShardMove>,
-    /// Who decided on this placement.
+    /// The origin of this placement.
     #[serde(default, skip_serializing_if = "PlacedBy::is_plan")]
     pub placed_by: PlacedBy,
 }

@@ -96,7 +96,7 @@ impl QueueAlarmSettings<'_> {
     }
 }
 
-/// What is known about one conversation.
+/// The last observed state of one conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ObservedConversation {
     pub alarm_inputs: AlarmInputs,

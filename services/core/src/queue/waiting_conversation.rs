@@ -24,7 +24,7 @@ pub struct WaitingConversation {
     pub weight: u32,
     /// Agents who are asked only after the others, oldest refusal first.
     pub excluded_agents: Vec<AgentId>,
-    /// The agent to whom it was transferred, and until when no other agent may take it.
+    /// The target agent of a transfer, and the time until which no other agent may take it.
     pub reserved_for: Option<(AgentId, Timestamp)>,
     /// The agent who had it before.
     pub previous_agent: Option<AgentId>,

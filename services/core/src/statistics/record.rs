@@ -1,5 +1,5 @@
-//! The facts of one conversation from which statistics are computed. Of all text, a record holds
-//! only the beginning of the first message, because routing rules may depend on it.
+//! The facts of one conversation from which statistics are computed. The only text in a record is
+//! the beginning of the first message, because routing rules may depend on it.
 
 use crate::conversation::UnservedReason;
 use crate::ids::{AgentId, ConversationId, QueueId};

@@ -143,8 +143,8 @@ paths:
       summary: Hands one incoming mail to the site of the API key
       description: >-
         The key needs the scope `mail`. Repeating a request is harmless. Return the mail to its
-        sender after 413 and 422, and try again after any other error. Of a mail above 25 MiB, only
-        the beginning is read.
+        sender after 413 and 422, and try again after any other error. If a mail exceeds 25 MiB,
+        only its beginning is read.
       security: *bearer
       requestBody:
         content:

@@ -24,7 +24,7 @@ pub(super) enum DoctorVerdict {
 pub(super) struct DoctorFinding {
     pub(super) check: String,
     pub(super) verdict: DoctorVerdict,
-    /// What was found and, if there is a problem, the remedy.
+    /// The result of the check and, if there is a problem, the remedy.
     pub(super) detail: String,
 }
 

@@ -32,7 +32,7 @@ impl SagaRunner {
     /// - Ends expired offers.
     /// - Takes the conversation from an agent who is offline.
     /// - Reserves capacity again if the agent has the conversation without it.
-    /// - Releases the capacity of all `agents_to_check` whom the conversation does not name.
+    /// - Releases the capacity of all `agents_to_check` not named in the conversation.
     pub(crate) async fn repair_conversation(
         &self,
         conversation: ConversationId,
@@ -105,7 +105,7 @@ impl SagaRunner {
         })
     }
 
-    /// Checks the agent whom the conversation names.
+    /// Checks the agent named in the conversation.
     async fn repair_agent_assignment(
         &self,
         summary: &ConversationSummary,

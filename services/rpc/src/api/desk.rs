@@ -72,9 +72,9 @@ role_calls! {
         /// exists.
         async fn sign_in_with_password(attempt: PasswordSignIn) -> AgentAccount => any_desk_route();
 
-        /// Returns the account of a person whom an identity provider has verified. This is the
-        /// account bound to that identity; otherwise the account with the same address, which is
-        /// then bound to it.
+        /// Returns the account of a person verified by an identity provider. This is the account
+        /// bound to that identity; otherwise the account with the same address, which is then bound
+        /// to it.
         ///
         /// Errors: `NotFound` when there is no account and none may be created, `Forbidden` when
         /// the address belongs to another identity of the same provider, `Unauthenticated` when the

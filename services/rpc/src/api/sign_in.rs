@@ -27,8 +27,7 @@ pub struct PasswordSignIn {
     pub origin: SignInTimeAndAddress,
 }
 
-/// A person whom an identity provider has verified, with the result of the operator's sign-in
-/// rules.
+/// A person verified by an identity provider, with the result of the operator's sign-in rules.
 #[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[debug("ProviderSignIn {{ site: {site:?}, .. }}")]
 pub struct ProviderSignIn {

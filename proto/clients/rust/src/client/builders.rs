@@ -32,8 +32,8 @@ impl<'a> StartBuilder<'a> {
         self
     }
 
-    /// A fact for agents and routes, such as an order number. At most 32, with keys of 64 bytes
-    /// and values of 1,024 bytes.
+    /// Adds an attribute for agents and routes, such as an order number. A chat has at most 32,
+    /// with keys of up to 64 bytes and values of up to 1,024 bytes.
     pub fn attribute(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.request.attributes.insert(key.into(), value.into());
         self
@@ -45,7 +45,7 @@ impl<'a> StartBuilder<'a> {
         self
     }
 
-    /// How the visitor came, such as `app`: 1–32 characters of `a-z0-9-`.
+    /// The channel that the visitor uses, such as `app`: 1–32 characters of `a-z0-9-`.
     pub fn channel(mut self, name: impl Into<String>) -> Self {
         self.request.channel = name.into();
         self

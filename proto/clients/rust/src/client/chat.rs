@@ -113,9 +113,9 @@ impl Chat {
         MessageBuilder::new(self.client.clone(), self.id(), text.into())
     }
 
-    /// For visitors: prepares the answer to the `ask` in the message with this `seq`. `value` is the
-    /// value of a choice, a text, an address, or a number as text. The server refuses a wrong value,
-    /// and a question that is no longer open.
+    /// For visitors: prepares the answer to the `ask` in the message with this `seq`. `value` is
+    /// the value of a choice, a text, an address, or a number as text. The server refuses a wrong
+    /// value, and a question that is no longer open.
     ///
     /// A survey follows the end of the chat. Read it by following the chat again.
     pub fn answer(&self, ask_seq: u32, value: impl Into<String>) -> MessageBuilder {
@@ -205,7 +205,7 @@ impl Chat {
         self.client.request(RateConversation { conversation_id, score, comment }).await.map(drop)
     }
 
-    /// Mails the public messages to `email`, or to the visitor if it is empty. Works at most 5 times.
+    /// Mails the public messages to `email`, or to the visitor if it is empty; at most 5 times.
     pub async fn mail_transcript(&self, email: &str) -> Result<(), ClientError> {
         let (conversation_id, email) = (self.id().to_owned(), email.to_owned());
         self.client.request(MailTranscript { conversation_id, email }).await.map(drop)

@@ -6,7 +6,7 @@ use crate::v1::{Event, EventPush};
 use std::collections::HashMap;
 use tokio::sync::mpsc;
 
-/// Events that a chat may fall behind.
+/// The maximum number of events that a chat may leave unread before its reader is dropped.
 const MAX_UNREAD_EVENTS: usize = 1_024;
 
 type ChatEventResult = Result<Box<Event>, ClientError>;
@@ -54,7 +54,7 @@ impl ChatReaders {
         true
     }
 
-    /// The conversation is read from its first event again.
+    /// Resets the conversation's readers to its first event, and sends them `EventsLost`.
     pub(super) fn restart(&mut self, conversation: &str) {
         if let Some(readers) = self.0.get_mut(conversation) {
             readers.retain_mut(|reader| {

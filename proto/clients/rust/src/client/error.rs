@@ -15,7 +15,7 @@ pub enum ClientError {
     /// The first sign-in has failed.
     #[error(transparent)]
     SignIn(#[from] TokenError),
-    /// This request has failed, and the client goes on. See also [`ClientError::refusal`].
+    /// This request has failed, but the client remains usable. See also [`ClientError::refusal`].
     #[error(transparent)]
     Request(Box<RequestError>),
     /// The request has this many bytes, which is more than the server accepts. It was not sent.

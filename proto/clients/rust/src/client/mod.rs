@@ -33,11 +33,11 @@ use task::{ClientCommand, ClientStatus, ClientTask};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
-/// Commands that may wait for the task. Further callers wait for room.
+/// The capacity of the task's command queue. Callers wait while it is full.
 const MAX_WAITING_COMMANDS: usize = 32;
-/// Notices that a slow reader may fall behind.
+/// The maximum number of unread notices. A slower reader misses the oldest ones.
 const MAX_UNREAD_NOTICES: usize = 256;
-/// The most that the protocol lists at once.
+/// The protocol's maximum number of conversations per list.
 const MAX_LISTED_CHATS: u32 = 100;
 
 /// The connection of one visitor, agent or bot to a Frontdesk.
@@ -171,8 +171,8 @@ impl Client {
         AssignedChats::new(self.clone())
     }
 
-    /// Everything besides events: offers, typing, queue positions and the state of the connection.
-    /// The first call gets the notices since the client was opened, and later calls get new ones.
+    /// Returns the notices: offers, typing hints, queue positions and connection changes. The first
+    /// call gets the notices since the client was opened, and later calls get new ones.
     pub fn notices(&self) -> ClientNotices {
         let first = self.0.first_notices.lock().unwrap_or_else(PoisonError::into_inner).take();
         ClientNotices::new(self.clone(), first.unwrap_or_else(|| self.0.notices.resubscribe()))

@@ -41,7 +41,7 @@ impl ClientStorage {
         Ok(Self { folder: folder.to_owned(), visitor_token, next_position: 0, _lock: lock })
     }
 
-    /// Empty if there is none.
+    /// Returns the stored visitor token, or an empty string if there is none.
     pub(super) fn stored_token(&self) -> &str {
         self.visitor_token.as_deref().unwrap_or_default()
     }

@@ -47,7 +47,7 @@ impl ClientStatus {
         Self { welcome, welcomed_at: Instant::now(), token, end_reason: None }
     }
 
-    /// Since the Unix epoch.
+    /// Estimates the server's current time, as a duration since the Unix epoch.
     pub(super) fn server_time(&self) -> Duration {
         let at_welcome = self.welcome.server_time.map(timestamp_from_proto).unwrap_or_default();
         at_welcome + self.welcomed_at.elapsed()
@@ -109,7 +109,7 @@ impl ClientTask {
         self.status.send_modify(|status| status.end_reason = Some(error.into()));
     }
 
-    /// A failed reply means that the caller no longer waits, here and below.
+    /// A reply fails only if the caller has stopped waiting, so this task ignores such failures.
     async fn handle_command(&mut self, command: ClientCommand) {
         match command {
             ClientCommand::Request(request, reply) => match self.queue_request(*request) {
@@ -132,7 +132,7 @@ impl ClientTask {
         Ok(self.session.queue_request(request).map_err(RequestError::from)?)
     }
 
-    /// The server answers a batch that is too large by ending the client for good.
+    /// An oversized batch would make the server close the connection and forbid a reconnect.
     fn check_request_size(&self, bytes: usize) -> Result<(), ClientError> {
         let max_bytes = self.status.borrow().welcome.max_batch_bytes as usize;
         if bytes + FRAME_OVERHEAD_BYTES > max_bytes {
@@ -242,7 +242,7 @@ impl ClientTask {
                 conversation,
                 violation: EventOrderViolation::LostByServer { .. },
             } => self.readers.restart(&conversation),
-            // The session heals these.
+            // The session recovers from these by itself.
             SessionUpdate::OrderViolation { .. } | SessionUpdate::RetryScheduled { .. } => {}
         }
     }

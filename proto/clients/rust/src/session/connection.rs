@@ -1,4 +1,4 @@
-//! Drives the open connection of a session: reads, writes, and does what is due at a time.
+//! Drives the open connection of a session: reads, writes, and runs its timers.
 
 use super::next_connection::{NextConnection, SessionTokenState, WelcomedConnection};
 use super::pending_requests::RequestInitiator;
@@ -19,11 +19,11 @@ pub(super) struct OpenConnection {
     needs_flush: bool,
 }
 
-/// What waits to be written.
+/// An entry in the queue of frames to send.
 pub(super) enum OutgoingItem {
-    /// An unanswered request.
+    /// The id of a pending request.
     Request(u32),
-    /// Something that is sent once.
+    /// A request that is sent once and never repeated.
     BestEffortRequest(Box<Request>),
 }
 
@@ -45,8 +45,8 @@ impl ClientSession {
         }
     }
 
-    /// Whether anything has changed. What broke the writing side is told only
-    /// when the server has left no word of its own.
+    /// Returns whether anything has changed. Reports a write failure only if nothing is left to
+    /// read, because the server's own close reason is more useful.
     fn poll_open_connection(&mut self, cx: &mut Context<'_>) -> bool {
         let write_failure = match self.write_outgoing_items(cx) {
             Ok(()) => None,
@@ -116,7 +116,7 @@ impl ClientSession {
     }
 
     pub(super) fn queue_item_if_connected(&mut self, outgoing: OutgoingItem) {
-        // Without a Welcome hints are worthless, and requests follow it anyway.
+        // While disconnected, hints are dropped. Pending requests are queued after the Welcome.
         if self.connection.is_some() {
             self.outgoing_items.push_back(outgoing);
         }
@@ -153,7 +153,7 @@ impl ClientSession {
         self.handle_server_batch(first_batch);
     }
 
-    /// Subscribes after the last event seen, on the session's own account.
+    /// Subscribes again after the last seen event. The session's user does not see the answer.
     pub(super) fn resubscribe(&mut self, conversation: &str) {
         let cursor = self.cursor_after_last_event(conversation);
         if let Some(tracker) = self.event_trackers.get_mut(conversation) {
@@ -162,7 +162,7 @@ impl ClientSession {
         let subscribe = Request::Subscribe(Subscribe { cursor: Some(cursor) });
         match self.pending_requests.add_request(subscribe, RequestInitiator::Resubscription) {
             Some(id) => self.queue_item_if_connected(OutgoingItem::Request(id)),
-            // Too much is under way to heal here: a new connection resumes.
+            // Too many requests are pending to add a Subscribe. A reconnect resumes instead.
             None => self.handle_disconnect(&DisconnectReason::ConnectionLost(
                 "too many unanswered requests".into(),
             )),
@@ -176,7 +176,7 @@ impl ClientSession {
         self.plan_next_connection(reason);
     }
 
-    /// Waits for the next moment at which something is due, and does it.
+    /// Waits for the next deadline, and runs the actions that are due.
     fn poll_timer(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let Some(next) = self.next_timer_at() else { return Poll::Pending };
         if next != self.timer_fires_at {
@@ -200,7 +200,7 @@ impl ClientSession {
         Some(others.into_iter().flatten().fold(self.silence_check_at, Instant::min))
     }
 
-    /// The server pings; silence for longer means that it is gone.
+    /// Returns when the server counts as gone: after two ping intervals plus 1 s of silence.
     pub(super) fn silence_deadline(&self) -> Instant {
         self.last_received_at + self.ping_interval * 2 + Duration::from_secs(1)
     }
@@ -213,7 +213,7 @@ impl ClientSession {
             return;
         }
         if now >= self.silence_check_at {
-            // Frames since then have only moved the time of the next look.
+            // Frames received since the last check move the deadline.
             self.silence_check_at = self.silence_deadline();
             if now >= self.silence_check_at {
                 return self.handle_disconnect(&DisconnectReason::ConnectionLost(

@@ -1,4 +1,4 @@
-//! What a session makes of the frames it receives.
+//! Handles the frames that a session receives.
 
 use super::next_connection::SessionTokenState;
 use super::pending_requests::{PendingRequest, RequestErrorOutcome, RequestInitiator};
@@ -28,7 +28,7 @@ impl ClientSession {
         }
     }
 
-    /// `Some` ends the connection.
+    /// Returns a reason if the frame ends the connection.
     fn handle_server_frame(
         &mut self,
         ServerFrame { id, frame }: ServerFrame,
@@ -129,7 +129,7 @@ impl ClientSession {
         }
     }
 
-    /// Behind some answers events come again that were seen already.
+    /// Allows the repeated events that follow the answer to a Subscribe or to a repeated request.
     fn allow_repeated_events(&mut self, pending: &PendingRequest) {
         let conversation = match &pending.frame.request {
             Some(Request::Subscribe(r)) => r.cursor.as_ref().map(|c| &c.conversation_id),
@@ -189,13 +189,13 @@ impl ClientSession {
         }
     }
 
-    /// A conversation could not be resumed, or its events cannot be read.
+    /// Handles an error that says a conversation could not be resumed or read.
     fn handle_failed_resume(&mut self, error: Error) {
         let conversation_id = error.conversation_id.clone();
         if !error.retryable {
             return self.handle_refused_subscription(conversation_id, error);
         }
-        // Asked like a request that was refused for the moment.
+        // The error is temporary, so subscribe again.
         self.resubscribe(&conversation_id);
         self.updates.push_back(SessionUpdate::RetryScheduled { id: 0, error });
     }

@@ -1,11 +1,10 @@
-//! A connection that heals itself. It reconnects with full-jitter back-off as the close codes say,
-//! resumes every conversation from the last event seen, repeats unanswered requests in order under
-//! the same ids, repeats what was refused for the moment, renews its token, and follows Reconnect.
+//! A connection that recovers by itself. It reconnects with backoff as the close code advises, and
+//! resumes every conversation from its last seen event. It repeats unanswered and temporarily
+//! refused requests under the same ids, renews its token, and obeys Reconnect frames.
 //!
-//! A session is a value driven by its owner through [`ClientSession::next_update`]: no task
-//! and no channel of its own. Events come out once and in order; a breach of
-//! their order is handed out too. Requests that were under way together may be
-//! carried out in another order when one of them had to be repeated.
+//! The owner drives a session by calling [`ClientSession::next_update`]; it has no task or channel
+//! of its own. It returns events once and in order, and reports order violations. Concurrent
+//! requests may run in a different order if one of them has to be repeated.
 
 mod connection;
 mod frame_handling;
@@ -33,34 +32,34 @@ use std::pin::Pin;
 use std::time::Duration;
 use tokio::time::{Instant, Sleep};
 
-/// The longest wait for one thing, reconnecting included.
+/// The timeout of one `wait_for_update` call, including any reconnects.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// What may come in during one such wait.
+/// The maximum number of other updates that `wait_for_update` buffers while it waits.
 const MAX_SKIPPED_UPDATES: usize = 100_000;
-/// Conversations that are remembered as forgotten: events may still be on
-/// their way for a moment.
+/// The number of unfollowed conversations to remember, so that their events still in transit can be
+/// dropped.
 const MAX_UNFOLLOWED_CONVERSATIONS: usize = 256;
 
-/// Whom to connect to, as whom and how.
+/// The gateways, credentials and transport of a [`ClientSession`].
 #[derive(Debug, Clone)]
 pub struct ClientSessionSettings {
-    /// Gateways; each new connection goes to the next one. At least one.
+    /// The gateways, used in turn for each new connection. Must not be empty.
     pub addresses: Vec<GatewayAddress>,
-    /// How the connection is carried.
+    /// The network protocol and encoding of each connection.
     pub transport: Transport,
-    /// The token; refreshed in band before it ends.
+    /// The visitor or staff token. The session refreshes it over the connection before it expires.
     pub token: String,
     /// Gets a new token when the server refuses this one or cannot extend it. Without a login, the
     /// session gives up then.
     pub login: Option<Login>,
     /// Name and version of the program, at most 100 bytes.
     pub client_program: String,
-    /// Requests that may be under way.
+    /// The maximum number of unanswered requests. Further ones fail with [`TooManyRequestsError`].
     pub max_pending_requests: usize,
 }
 
 impl ClientSessionSettings {
-    /// With the defaults of this crate.
+    /// Creates settings for one gateway, with no login and at most 16,384 pending requests.
     pub fn new(address: GatewayAddress, transport: Transport, token: String) -> Self {
         Self {
             addresses: vec![address],
@@ -89,51 +88,52 @@ impl ClientSessionSettings {
 /// Events and replies that a session hands to its user.
 #[derive(Debug)]
 pub enum SessionUpdate {
-    /// A new connection is open; conversations go on from their cursors.
+    /// A new connection is open. Followed conversations resume from their cursors.
     Connected(Box<Welcome>),
     /// An event, once and in order.
     Event(Box<EventPush>),
-    /// The server broke the order of a conversation's events. It is healed.
+    /// The server violated the order of a conversation's events. The session recovers by itself.
     OrderViolation {
-        /// The conversation.
+        /// The conversation's id.
         conversation: String,
-        /// What was wrong.
+        /// The kind of violation, with the affected `seq` numbers.
         violation: EventOrderViolation,
     },
     /// The final answer to a request: a reply, or an error that is not retried.
     Answer {
-        /// As [`ClientSession::queue_request`] returned it.
+        /// The request id that [`ClientSession::queue_request`] returned.
         id: u32,
-        /// What was answered.
+        /// The reply, or a `Frame::Error` if the server refused the request.
         frame: Box<Frame>,
     },
-    /// A request was refused for the moment and will be repeated.
+    /// The server refused a request temporarily, and the session will repeat it.
     RetryScheduled {
-        /// As [`ClientSession::queue_request`] returned it.
+        /// The id from [`ClientSession::queue_request`] or of the session's own request. It is 0 if
+        /// a conversation could not be resumed.
         id: u32,
-        /// The error.
+        /// The server's temporary error.
         error: Error,
     },
-    /// A conversation is followed no longer: the server refuses for good.
+    /// The server refused a subscription permanently. The session stops following the conversation.
     SubscriptionRefused {
-        /// The conversation.
+        /// The conversation's id.
         conversation: String,
-        /// Why.
+        /// The server's error.
         error: Error,
     },
     /// Any other push, or the answer to the session's own refresh of its token.
     Push(Box<Frame>),
-    /// The connection is gone or could not be opened; another try follows.
+    /// The connection was lost or could not be opened, for this reason. The session will try again.
     Disconnected(String),
 }
 
-/// Why a session has given up. It stays so.
+/// The reason why a session has stopped permanently. Create a new session to continue.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientSessionError {
-    /// The server ended it with a code that forbids coming back.
+    /// The connection ended for a reason that rules out a reconnect.
     #[error(transparent)]
     Disconnected(#[from] DisconnectReason),
-    /// The token has ended, and the server refuses the login for good.
+    /// The token is no longer valid, and signing in again failed permanently with this message.
     #[error("{0}")]
     SignIn(String),
     /// A request cannot be written in the transport's format.
@@ -141,35 +141,36 @@ pub enum ClientSessionError {
     Encode(#[from] super::codec::FrameEncodeError),
 }
 
-/// Too many requests are under way.
+/// The session already has [`ClientSessionSettings::max_pending_requests`] unanswered requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("too many unanswered requests")]
 pub struct TooManyRequestsError;
 
-/// Why a request has no good answer.
+/// The reason why a request, or a wait for an update, failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum RequestError {
     /// The session has given up.
     #[error(transparent)]
     Session(#[from] ClientSessionError),
-    /// The server refuses for good.
+    /// The server refused the request permanently with this error.
     #[error("refused: {} ({:?})", .0.message, .0.code())]
     Refused(Box<Error>),
-    /// Another kind of answer than the protocol says.
+    /// The answer has the wrong type. Holds the first 200 characters of the frame's debug output.
     #[error("unexpected answer: {0}")]
     UnexpectedAnswer(String),
-    /// Too many requests are under way.
+    /// The session has too many unanswered requests, so it did not send this one.
     #[error(transparent)]
     TooManyRequests(#[from] TooManyRequestsError),
-    /// No answer came in time.
+    /// No answer arrived within this time (60 s). A request stays pending and may still succeed.
     #[error("no answer within {0:?}")]
     Timeout(Duration),
-    /// Too much came in meanwhile.
+    /// More than this many other updates (100,000) piled up before the answer.
     #[error("more than {0} things came in before the answer")]
     TooManyUpdates(usize),
 }
 
-/// One person's client.
+/// The connection of one visitor, agent or bot. It reconnects and repeats requests by itself, but
+/// only while its owner awaits a method such as [`ClientSession::next_update`].
 pub struct ClientSession {
     settings: ClientSessionSettings,
     connection: Option<Box<OpenConnection>>,
@@ -185,12 +186,12 @@ pub struct ClientSession {
     unfollowed_conversations: VecDeque<String>,
     outgoing_items: VecDeque<OutgoingItem>,
     updates: VecDeque<SessionUpdate>,
-    /// What a wait for something else has passed over.
+    /// Updates that `wait_for_update` has skipped, kept for `next_update`.
     skipped_updates: VecDeque<SessionUpdate>,
     batch_limits: BatchLimits,
     ping_interval: Duration,
     last_received_at: Instant,
-    /// When to look whether the server is silent.
+    /// The time of the next check for a silent server.
     silence_check_at: Instant,
     /// The server's clock at the Welcome, since the Unix epoch.
     server_time_at_welcome: Option<(Duration, Instant)>,
@@ -234,17 +235,17 @@ impl ClientSession {
         }
     }
 
-    /// How often it has been welcomed.
+    /// Returns the number of connections that have received a Welcome, including the first.
     pub fn welcome_count(&self) -> u32 {
         self.welcome_count
     }
 
-    /// The present token.
+    /// Returns the current token, which changes with each refresh.
     pub fn token(&self) -> &str {
         &self.settings.token
     }
 
-    /// Requests without a final answer.
+    /// Returns the number of requests without a final answer, including the session's own.
     pub fn pending_request_count(&self) -> usize {
         self.pending_requests.len()
     }
@@ -254,7 +255,7 @@ impl ClientSession {
         self.pending_requests.len() >= self.settings.max_pending_requests
     }
 
-    /// The last event seen of a conversation; 0 for none.
+    /// Returns the `seq` of the last event seen in a conversation, or 0 if there is none.
     pub fn last_seen_seq(&self, conversation: &str) -> u32 {
         self.event_trackers.get(conversation).map_or(0, EventOrderTracker::last_seen_seq)
     }
@@ -269,8 +270,8 @@ impl ClientSession {
         }
     }
 
-    /// Queues a request; [`ClientSession::next_update`] sends it and repeats it until there
-    /// is an answer, handed out under the id given here.
+    /// Queues a request and returns its id. [`ClientSession::next_update`] sends it, repeats it if
+    /// needed, and returns a [`SessionUpdate::Answer`] with that id. Fails if too many are pending.
     pub fn queue_request(&mut self, request: Request) -> Result<u32, TooManyRequestsError> {
         let subscribe = match &request {
             Request::Subscribe(subscribe) => subscribe.cursor.clone(),
@@ -289,8 +290,8 @@ impl ClientSession {
         Ok(id)
     }
 
-    /// Queues what is worth nothing later (typing): never repeated, never
-    /// answered, dropped without a connection or when too much waits.
+    /// Queues a request that may be lost, such as a typing hint. It is never repeated or answered.
+    /// The session drops it while disconnected or when the send queue is full.
     pub fn queue_best_effort_request(&mut self, request: Request) {
         if self.outgoing_items.len() < self.settings.max_pending_requests {
             self.queue_item_if_connected(OutgoingItem::BestEffortRequest(Box::new(request)));
@@ -308,8 +309,8 @@ impl ClientSession {
         }
     }
 
-    /// Loses the connection as if the network had broken, and comes back as
-    /// after any other loss. Without a connection nothing happens.
+    /// Drops the connection as if the network had failed, and reconnects after the usual backoff.
+    /// Does nothing if no connection is open or opening.
     pub fn drop_connection_and_reconnect(&mut self) {
         if self.connection.is_some() || matches!(self.next_connection, NextConnection::Opening(_)) {
             self.next_connection = NextConnection::NotNeeded;
@@ -317,20 +318,22 @@ impl ClientSession {
         }
     }
 
-    /// The next thing that comes in. Drives the connection; safe to cancel.
+    /// Drives the connection until the next update arrives. Fails only when the session has stopped
+    /// permanently. Safe to cancel.
     pub async fn next_update(&mut self) -> Result<SessionUpdate, ClientSessionError> {
         self.restore_skipped_updates();
         poll_fn(|cx| self.poll_update(cx)).await
     }
 
-    /// The next thing that has come in already, without touching the network.
+    /// Returns the next buffered update, if any, without using the network.
     pub fn next_buffered_update(&mut self) -> Option<SessionUpdate> {
         self.restore_skipped_updates();
         self.updates.pop_front()
     }
 
-    /// Has a request carried out, however often it takes; what else comes in
-    /// stays for [`ClientSession::next_update`].
+    /// Sends a request and waits up to 60 s for its answer, repeating it if needed. A refusal
+    /// becomes [`RequestError::Refused`]. Other updates stay buffered for
+    /// [`ClientSession::next_update`].
     pub async fn send_request(&mut self, request: Request) -> Result<Frame, RequestError> {
         let id = self.queue_request(request)?;
         self.wait_for_update(|incoming| match incoming {
@@ -345,8 +348,8 @@ impl ClientSession {
         .await?
     }
 
-    /// Waits until `pick` breaks off; what it lets pass stays for [`ClientSession::next_update`],
-    /// in order. Safe to cancel.
+    /// Waits up to 60 s until `pick` returns `Break`. Updates that it returns in `Continue` stay
+    /// buffered, in order, for [`ClientSession::next_update`]. Safe to cancel.
     pub async fn wait_for_update<T>(
         &mut self,
         mut pick: impl FnMut(SessionUpdate) -> ControlFlow<T, SessionUpdate>,
@@ -370,7 +373,7 @@ impl ClientSession {
         picked.unwrap_or(Err(RequestError::Timeout(REQUEST_TIMEOUT)))
     }
 
-    /// What was set aside comes before what is in the inbox.
+    /// Puts the skipped updates back at the front of the queue.
     fn restore_skipped_updates(&mut self) {
         if !self.skipped_updates.is_empty() {
             self.skipped_updates.append(&mut self.updates);

@@ -15,7 +15,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Cursors of one Hello; the other conversations are subscribed to afterwards.
+/// The maximum number of cursors in a Hello. Further conversations get a Subscribe afterwards.
 const MAX_HELLO_CURSORS: usize = 100;
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -119,7 +119,7 @@ impl ClientSession {
     pub(super) fn plan_next_connection(&mut self, reason: &DisconnectReason) {
         let mut advice = reason.reconnect_advice();
         if advice == ReconnectAdvice::WithNewToken {
-            // A new token may expire on a slow network, but after a refusal no other would help.
+            // A new token may expire on a slow network. If it is refused, another would be too.
             let is_hopeless = self.token_state == SessionTokenState::Untried
                 && matches!(self.next_connection, NextConnection::NotNeeded)
                 && !reason.is_token_expiry();

@@ -1,5 +1,5 @@
-//! Requests that have no final answer yet: kept in order with their ids, to be
-//! repeated word for word. Bounded by [`PendingRequests::new`]'s limit.
+//! Keeps unanswered requests in order, so that the session can repeat them under the same ids. The
+//! limit passed to [`PendingRequests::new`] bounds their number.
 
 use crate::connection::HELLO_REQUEST_ID;
 use crate::duration_from_proto;
@@ -9,12 +9,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Who asked.
+/// The origin of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RequestInitiator {
-    /// The session's user, who is told the answer.
+    /// The session's user, who receives the answer.
     User,
-    /// The session itself, to heal a conversation.
+    /// The session itself, to recover missing events.
     Resubscription,
     /// The session itself, to stay signed in.
     TokenRefresh,
@@ -46,24 +46,24 @@ impl PendingRequest {
     }
 }
 
-/// What an error means for a request.
+/// The effect of an error on a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RequestErrorOutcome {
-    /// It will be repeated by itself.
+    /// The session will repeat the request.
     WillRetry,
-    /// It is over.
+    /// The request has failed permanently and was removed.
     Final(RequestInitiator),
-    /// Nothing of this id is under way.
+    /// No pending request has this id.
     UnknownRequest,
 }
 
 #[derive(Debug)]
 pub(super) struct PendingRequests {
     requests: BTreeMap<u32, PendingRequest>,
-    /// Messages among them, by conversation.
+    /// The request ids of pending messages, by conversation.
     message_ids_by_conversation: HashMap<String, BTreeSet<u32>>,
-    /// Messages that were refused and follow one without an answer: repeated with
-    /// that one, for before it they would only be refused again.
+    /// Refused messages whose predecessor is still unanswered. They are repeated after its answer,
+    /// because the server would refuse them again before that.
     waiting_for_previous: BTreeSet<u32>,
     scheduled_repeats: BTreeSet<(Instant, u32)>,
     last_request_id: u32,
@@ -114,8 +114,8 @@ impl PendingRequests {
         self.requests.values().any(|pending| pending.replayed_conversation() == Some(conversation))
     }
 
-    /// The frame to send now: a message names the one before it that has no answer
-    /// yet, so that the server keeps their order whatever fails.
+    /// Returns the frame to send. A message names its unanswered predecessor, so that the server
+    /// keeps their order despite failures.
     pub(super) fn prepare_frame(&mut self, id: u32) -> Option<&ClientFrame> {
         let before = self.previous_unanswered_message_id(id);
         let pending = self.requests.get_mut(&id)?;
@@ -142,7 +142,7 @@ impl PendingRequests {
         {
             messages.remove(&id);
             self.waiting_for_previous.remove(&id);
-            // Those that waited for it go together: each names the one before it.
+            // Repeat all waiting messages together. Each names its predecessor, so the order holds.
             if messages.range(..id).next().is_none() {
                 let now = Instant::now();
                 let next = messages.iter().filter(|next| self.waiting_for_previous.remove(next));
@@ -164,12 +164,12 @@ impl PendingRequests {
         self.requests.len()
     }
 
-    /// The final answer has come.
+    /// Removes and returns a request that has received its final answer.
     pub(super) fn finish_request(&mut self, id: u32) -> Option<PendingRequest> {
         self.remove_request(id)
     }
 
-    /// An error has come; `random_fraction` in 0–1 spreads repeats.
+    /// Decides whether to repeat a refused request. `random_fraction` (0–1) sets the jitter.
     pub(super) fn handle_request_error(
         &mut self,
         id: u32,
@@ -214,8 +214,8 @@ impl PendingRequests {
         Some(id)
     }
 
-    /// All that is to be repeated on a new connection, in order. What the
-    /// session had asked for the old one is dropped.
+    /// Returns the ids of the requests to repeat on a new connection, in order. Drops the session's
+    /// own requests, which applied only to the old connection.
     pub(super) fn prepare_repeats_after_reconnect(&mut self) -> Vec<u32> {
         self.scheduled_repeats.clear();
         self.waiting_for_previous.clear();

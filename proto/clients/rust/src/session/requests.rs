@@ -11,7 +11,7 @@ use frontdesk_schema::v1::{
 use std::ops::ControlFlow;
 use uuid::Uuid;
 
-/// Events of one page of history.
+/// The maximum number of events in one page of history.
 const HISTORY_PAGE_EVENTS: u32 = 200;
 
 impl RequestError {
@@ -21,7 +21,8 @@ impl RequestError {
 }
 
 impl ClientSession {
-    /// Has a request carried out, as [`ClientSession::send_request`] does; gives its answer.
+    /// Like [`ClientSession::send_request`], but returns the request's own answer type. Fails with
+    /// [`RequestError::UnexpectedAnswer`] if the server answers with another type.
     pub async fn send_typed_request<R: TypedRequest>(
         &mut self,
         request: R,
@@ -30,7 +31,7 @@ impl ClientSession {
             .map_err(|frame| RequestError::unexpected_answer(&frame))
     }
 
-    /// Sends a message; a repeat under the same `client_msg_id` is appended once.
+    /// Sends a message. The server stores it once per `client_msg_id` (1–64 bytes).
     pub async fn send_message(
         &mut self,
         conversation: &str,
@@ -63,7 +64,7 @@ impl ClientSession {
         self.send_typed_request(Subscribe { cursor: Some(cursor) }).await
     }
 
-    /// One page of events after a seq.
+    /// Reads up to 200 events after `after_seq`, oldest first.
     pub async fn read_events_after(
         &mut self,
         conversation: &str,
@@ -72,7 +73,7 @@ impl ClientSession {
         self.read_event_page(conversation, after_seq, false).await
     }
 
-    /// The page of events before a seq, or the last one (0); in rising order too.
+    /// Reads up to 200 events before `before_seq`, oldest first. Pass 0 for the latest events.
     pub async fn read_events_before(
         &mut self,
         conversation: &str,
@@ -97,7 +98,7 @@ impl ClientSession {
         .await
     }
 
-    /// Waits for the next event; what else comes in stays for later.
+    /// Waits up to 60 s for the next event. Other updates stay buffered.
     pub async fn next_event(&mut self) -> Result<EventPush, RequestError> {
         self.wait_for_update(|incoming| match incoming {
             SessionUpdate::Event(push) => ControlFlow::Break(*push),
@@ -106,7 +107,8 @@ impl ClientSession {
         .await
     }
 
-    /// Opens a conversation under an id of its own, so that repeats open one.
+    /// Starts a conversation in the named queue. The client picks the id, so a retry cannot create
+    /// a second conversation.
     pub async fn start_conversation(
         &mut self,
         queue: &str,
@@ -119,12 +121,12 @@ impl ClientSession {
         .await
     }
 
-    /// Sets the status.
+    /// Sets the agent's status, and returns the agent's new state.
     pub async fn set_status(&mut self, status: AgentStatus) -> Result<AgentState, RequestError> {
         self.send_typed_request(SetStatus { status: status.into(), reason: String::new() }).await
     }
 
-    /// Waits for an offer; what else comes in stays for later.
+    /// Waits up to 60 s for the next offer. Other updates stay buffered.
     pub async fn next_offer(&mut self) -> Result<OfferPush, RequestError> {
         self.wait_for_update(|incoming| match incoming {
             SessionUpdate::Push(frame) => match *frame {
@@ -136,7 +138,7 @@ impl ClientSession {
         .await
     }
 
-    /// Takes an offered conversation.
+    /// Accepts an offer, and returns the state of its conversation.
     pub async fn accept_offer(
         &mut self,
         offer: &OfferPush,

@@ -1,5 +1,5 @@
-//! A server that a test plays itself: it accepts connections over every transport
-//! and lets the test say each word of the dialogue.
+//! A fake gateway that accepts connections over every transport. The test decides which frames it
+//! sends.
 #![allow(dead_code, reason = "each test file uses a part of it")]
 #![allow(clippy::unwrap_used, reason = "what fails here fails the test")]
 
@@ -29,7 +29,7 @@ use tonic::{Response, Status, Streaming};
 /// The longest any step of a test may take.
 const TEST_STEP_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Fails the test when something takes forever.
+/// Fails the test if `future` takes longer than `TEST_STEP_TIMEOUT`.
 pub(crate) async fn with_test_timeout<T>(description: &str, future: impl Future<Output = T>) -> T {
     tokio::time::timeout(TEST_STEP_TIMEOUT, future)
         .await
@@ -69,12 +69,12 @@ impl FakeGateway {
         Self { address, transport, connections, _tasks: tasks }
     }
 
-    /// The next connection, before its Hello.
+    /// Accepts the next connection without reading its Hello.
     pub(crate) async fn accept_without_welcome(&mut self) -> FakeGatewayConnection {
         self.connections.recv().await.expect("the listener runs")
     }
 
-    /// The next connection, welcomed.
+    /// Accepts the next connection, reads its Hello and sends a Welcome.
     pub(crate) async fn accept_with_welcome(&mut self) -> (FakeGatewayConnection, Hello) {
         let mut peer = with_test_timeout("a connection", self.accept_without_welcome()).await;
         let hello = peer.receive_hello().await;
@@ -142,7 +142,7 @@ impl FakeGatewayConnection {
 
     pub(crate) async fn send_answer(&self, id: u32, frame: Frame) {
         let frames = vec![ServerFrame { id, frame: Some(frame) }];
-        // The client may have gone: what it hears is the test's to check.
+        // The client may have disconnected. The test itself checks what the client received.
         let _ = self.outgoing.send(FakeGatewayOutput::Batch(ServerBatch { frames })).await;
     }
 
@@ -160,31 +160,31 @@ impl FakeGatewayConnection {
         let _ = self.outgoing.send(FakeGatewayOutput::Close(code)).await;
     }
 
-    /// What the client sends, and what it is told, for a server of its own.
+    /// Splits the connection into incoming batches and a sender, for a test's own server loop.
     pub(crate) fn split_connection(self) -> (mpsc::Receiver<ClientBatch>, FakeGatewaySender) {
         (self.incoming, FakeGatewaySender(self.outgoing))
     }
 }
 
-/// Tells one client.
+/// Sends frames to one client.
 #[derive(Clone)]
 pub(crate) struct FakeGatewaySender(mpsc::Sender<FakeGatewayOutput>);
 
 impl FakeGatewaySender {
-    /// Whether it is the same client.
+    /// Returns whether both senders belong to the same connection.
     pub(crate) fn is_same_client(&self, other: &Self) -> bool {
         self.0.same_channel(&other.0)
     }
 
-    /// Ends the connection without a word of why.
+    /// Closes the connection without a `ConnectionClosing` frame.
     pub(crate) fn disconnect(&self) {
         let _ = self.0.try_send(FakeGatewayOutput::Close(1001));
     }
 
-    /// Without waiting: a test's queues are long enough.
+    /// Sends a frame without waiting. The queue is large enough for any test.
     pub(crate) fn send_frame(&self, id: u32, frame: Frame) {
         let frames = vec![ServerFrame { id, frame: Some(frame) }];
-        // A client that has gone hears nothing.
+        // Sending fails if the client has disconnected, which is harmless.
         let _ = self.0.try_send(FakeGatewayOutput::Batch(ServerBatch { frames }));
     }
 }
@@ -273,7 +273,7 @@ impl ChatService for FakeChatService {
         let mut incoming = request.into_inner();
         let (peer, to_peer, from_peer) = connected_pair();
         self.0.send(peer).await.unwrap_or_else(|_| panic!("the test listens"));
-        // Ends with the client's stream or the test's end of it.
+        // The task ends when the client closes its stream or the test drops the connection.
         tokio::spawn(async move {
             while let Ok(Some(batch)) = incoming.message().await {
                 if to_peer.send(batch).await.is_err() {

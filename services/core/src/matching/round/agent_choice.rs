@@ -1,4 +1,4 @@
-//! Chooses the agent for a conversation: the one for whom it is reserved, its previous agent, or the
+//! Chooses the agent for a conversation: the target of its transfer, its previous agent, or the
 //! best-ranked suitable one.
 
 use super::agent_rejections::requirement_mismatch_reason;

@@ -44,7 +44,7 @@ pub(super) struct MatchingRound<'a> {
 struct RequestConstraints<'r> {
     queue: usize,
     requirements: CurrentRequirements<'r>,
-    /// The agent whom a transfer names, while the conversation is reserved for that agent.
+    /// The target agent of a transfer, while the conversation is reserved for that agent.
     reserved_for: Option<AgentId>,
     /// The previous agent, while the conversation waits for that agent.
     held_for_previous: Option<AgentId>,

@@ -21,7 +21,7 @@ use std::sync::Arc;
 /// For one site.
 pub const MAX_ROUTES: usize = 256;
 
-/// What is known about a conversation before it begins.
+/// The facts that are known about a conversation before it begins.
 #[derive(Debug, Clone, Copy)]
 pub struct VisitContext<'v> {
     /// URL of the page, as the page reports it.

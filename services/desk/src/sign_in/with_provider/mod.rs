@@ -1,4 +1,4 @@
-//! Signs in people whom an identity provider has verified.
+//! Signs in people verified by an identity provider.
 //!
 //! The first sign-in with a verified address links the account to the person's identity at the
 //! provider. From then on, only the identity decides. Another identity of the same provider must

@@ -1,4 +1,4 @@
-//! Tests of what is recorded for whom, and of actions that cannot be recorded.
+//! Tests which actions and actors are recorded, and actions that cannot be recorded.
 
 use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id, with_token};
 use frontdesk_core::audit::{AuditAction, AuditEntry};

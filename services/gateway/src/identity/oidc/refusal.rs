@@ -65,7 +65,7 @@ impl SignInRefusal {
     }
 }
 
-/// Converts an error of `desk` for a person whom the provider has verified.
+/// Converts an error of `desk` that occurs after the provider has verified the person.
 impl From<ApiError> for SignInRefusal {
     fn from(error: ApiError) -> Self {
         let problem = match error {

@@ -1,4 +1,4 @@
-//! Tests of when and to whom boards are sent, and that a board agrees with the lists.
+//! Tests the timing and recipients of boards, and that a board agrees with the lists.
 
 use super::board_content::{self, BoardData, MAX_BOARD_CONVERSATIONS};
 use super::board_updates::BoardUpdater;

@@ -31,8 +31,8 @@ pub(super) const CHECKPOINT_LIMITS: CheckpointLimits = CheckpointLimits {
     writer_waits_at_pages: 32 * 1024,
 };
 
-/// How often the thread copies the log for one checkpoint. What is written during a pass is about a
-/// tenth of what the pass copies.
+/// How often the thread copies the log for one checkpoint. During a pass, the log grows by about a
+/// tenth of the amount that the pass copies.
 const MAX_COPY_PASSES: usize = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
