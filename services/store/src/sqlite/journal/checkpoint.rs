@@ -11,6 +11,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 /// When to make checkpoints, in pages of the log.
 #[derive(Debug, Clone, Copy)]
@@ -34,6 +35,8 @@ pub(super) const CHECKPOINT_LIMITS: CheckpointLimits = CheckpointLimits {
 /// How often the thread copies the log for one checkpoint. During a pass, the log grows by about a
 /// tenth of the amount that the pass copies.
 const MAX_COPY_PASSES: usize = 4;
+/// How often a writer without jobs looks whether it must end a checkpoint.
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum CheckpointPhase {
@@ -137,6 +140,12 @@ impl CheckpointScheduler {
     /// Whether the thread is copying, and much may be left.
     pub(super) fn is_copying(&self) -> bool {
         *self.shared.phase.lock() == CheckpointPhase::Copying
+    }
+
+    /// When `checkpoint_if_due` must be called although nothing is committed. The thread may have
+    /// missed the last commits, and the file shrinks only when the whole log is copied.
+    pub(super) fn delay_of_next_check(&self) -> Option<Duration> {
+        (*self.shared.phase.lock() != CheckpointPhase::Idle).then_some(IDLE_CHECK_INTERVAL)
     }
 
     /// Must be called after each commit, once its callers are answered. Begins or ends a checkpoint

@@ -95,10 +95,11 @@ impl JournalWriter {
 
     /// How long the writer waits for jobs before it calls `do_idle_work`.
     fn delay_of_idle_work(&self) -> Option<Duration> {
-        match self.waiting_flushes.is_empty() {
-            true => self.file_shrinking.delay_of_next_step(),
-            false => Some(Duration::ZERO),
+        if !self.waiting_flushes.is_empty() {
+            return Some(Duration::ZERO);
         }
+        let next_step = self.file_shrinking.delay_of_next_step();
+        next_step.or_else(|| self.checkpoint_scheduler.delay_of_next_check())
     }
 
     /// Does one small step, so that a job that arrives meanwhile waits only a moment.
