@@ -84,8 +84,9 @@ run_suite() {
     browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
     recipes) browser "$report" framework-recipes.mjs wordpress-recipe.mjs ;;
     benchmarks)
-      cargo test --locked --workspace --bench journal --bench matching --bench reservations \
-        --bench search --bench transports && nextest "$report" --workspace -E 'package(frontdesk-rivals)'
+      CONVERSATIONS=1000 cargo test --locked --workspace --bench journal --bench matching \
+        --bench reservations --bench search --bench transports &&
+        nextest "$report" --workspace -E 'package(frontdesk-rivals)'
       ;;
     seeds)
       SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 FUZZ_SEED=2 FUZZ_ROUNDS=1500 nextest "$report" \

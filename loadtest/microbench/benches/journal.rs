@@ -1,5 +1,6 @@
 //! Measures the SQLite journal: how many records it commits per second, and how long an append
-//! waits while a conversation is erased and the files are scrubbed.
+//! waits while a conversation is erased and the files are scrubbed. The variable `CONVERSATIONS`
+//! sets how many the journal holds, at least 128.
 
 use bytes::Bytes;
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
@@ -97,8 +98,9 @@ fn measure_journal(criterion: &mut Criterion) {
     let journal = SqliteJournal::open(&data).expect("cannot open the journal");
     let shards: Vec<_> = ShardId::all().map(|shard| (shard, Epoch::new(1))).collect();
     runtime.block_on(journal.claim_shards(&shards)).expect("cannot claim the shards");
-    let mut conversations: Vec<_> =
-        (0..STORED_CONVERSATIONS).map(|_| Conversation::new()).collect();
+    let count = std::env::var("CONVERSATIONS")
+        .map_or(STORED_CONVERSATIONS, |text| text.parse().expect("a number"));
+    let mut conversations: Vec<_> = (0..count).map(|_| Conversation::new()).collect();
     runtime.block_on(append_to_each(&journal, &mut conversations, RECORDS_PER_CONVERSATION));
 
     let mut group = criterion.benchmark_group("journal");
