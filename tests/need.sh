@@ -13,8 +13,8 @@ if ! command -v apt-get >/dev/null || { [ "$(id -u)" -ne 0 ] && ! command -v sud
   echo "install these packages and run again: ${missing[*]}" >&2
   exit 1
 fi
-echo "installing ${missing[*]}"
 [ "$(id -u)" -eq 0 ] || exec sudo "$0" "$@"
+echo "installing ${missing[*]}"
 
 # Each test starts its own servers. Debian starts none while this program answers 101.
 policy=/usr/sbin/policy-rc.d

@@ -98,10 +98,13 @@ run_suite() {
 }
 
 # The usual Rust suites share one stage, so that simulations use the CPU while clusters wait.
-rust_suites=() stages=()
+# The light suites each use one core at most, so they run side by side.
+rust_suites=() light_suites=() stages=()
 for suite in "${suites[@]}"; do
   if [[ ${filters[$suite]:-} && " ${usual_suites[*]} " == *" $suite "* ]]; then
     rust_suites+=("$suite")
+  elif [[ $suite =~ ^(pages|chart|python)$ ]]; then
+    light_suites+=("$suite")
   else
     stages+=("$suite")
   fi
@@ -112,6 +115,9 @@ stage setup tests/setup.sh "${suites[@]}" &
 stage build tests/build.sh
 built=$?
 if wait $! && [ $built -eq 0 ]; then
+  for name in "${light_suites[@]}"; do stage "$name" run_suite "$name" &>"$reports/$name.log" & done
+  wait
+  for name in "${light_suites[@]}"; do cat "$reports/$name.log"; done
   for name in "${stages[@]}"; do stage "$name" run_suite "$name"; done
 fi
 skipped=$(printf '%s\n' "${usual_suites[@]}" "${slow_suites[@]}" | grep -vxF "${suites[@]/#/-e}")
