@@ -27,7 +27,8 @@ const MAX_BATCH_BYTES: usize = 64 * 1024;
 #[tokio::test(flavor = "multi_thread")]
 async fn malformed_batches_end_only_their_own_connection() {
     let server = TestServer::start().await;
-    let (mut bystander, id) = server.start_chat(Transport::WebSocketJson, "I do nothing wrong").await;
+    let (mut bystander, id) =
+        server.start_chat(Transport::WebSocketJson, "I do nothing wrong").await;
     let invalid_texts = [
         "{\"frames\":[",
         "nonsense",
