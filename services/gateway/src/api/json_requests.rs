@@ -10,8 +10,10 @@ use frontdesk_rpc::ApiError;
 use percent_encoding::percent_decode_str;
 use prost::Message as _;
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor};
+use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::{Map, Value};
 use std::collections::HashSet;
+use std::fmt;
 
 /// The parameters of `path`, still percent-encoded. `None` if it is not a path of this method.
 pub(super) fn match_path<'a>(method: &ApiMethod, path: &'a str) -> Option<Vec<&'a str>> {
@@ -57,7 +59,7 @@ pub(crate) fn encode_http_request(
             add_once(field, &name, value)?;
         }
     }
-    for (name, value) in parse_body(body)? {
+    for (name, value) in parse_body(body)?.0 {
         add_once(find_field(&request, &name)?, &name, value)?;
     }
     let parameters = match_path(method, uri.path()).unwrap_or_default();
@@ -68,11 +70,36 @@ pub(crate) fn encode_http_request(
     Ok(encoded)
 }
 
+/// The members of a JSON object. A map would drop the first of two with the same name in silence.
+#[derive(Default)]
+struct JsonMembers(Vec<(String, Value)>);
+
+impl<'de> Deserialize<'de> for JsonMembers {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Self::default())
+    }
+}
+
+impl<'de> Visitor<'de> for JsonMembers {
+    type Value = Self;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> Result<Self, A::Error> {
+        while let Some(member) = object.next_entry()? {
+            self.0.push(member);
+        }
+        Ok(self)
+    }
+}
+
 /// An empty body stands for a request without fields.
-fn parse_body(body: &[u8]) -> Result<Map<String, Value>, ApiError> {
+fn parse_body(body: &[u8]) -> Result<JsonMembers, ApiError> {
     check_bytes_outside_texts(count_bytes_outside_strings(body))?;
     match std::str::from_utf8(body) {
-        Ok("") => Ok(Map::new()),
+        Ok("") => Ok(JsonMembers::default()),
         Ok(text) => parse_client_json(text).map_err(|error| {
             ApiError::InvalidArgument(format!("the body is not a JSON object: {error}"))
         }),

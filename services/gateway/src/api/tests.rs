@@ -156,6 +156,7 @@ async fn faulty_field_is_refused_by_name() {
         ("POST /v1/visitorData:erase", r#"{"dryrun": true}"#, "dryrun"),
         ("POST /v1/visitorData:erase?dryRun=true", "{}", "dryRun"),
         ("POST /v1/visitorData:erase", r#"{"dryRun": true, "dry_run": false}"#, "dry_run"),
+        ("POST /v1/visitorData:erase", r#"{"dryRun": true, "dryRun": false}"#, "dryRun"),
         ("POST /v1/apiKeys", r#"{"scopes": ["API_KEY_SCOPE_ALL"]}"#, "scopes"),
         ("POST /v1/apiKeys", r#"{"scopes": [77]}"#, "scopes"),
         ("POST /v1/auth:issueVisitorToken", r#"{"proof": {"nonse": 1}}"#, "proof"),
