@@ -8,7 +8,7 @@ use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::site::SiteDocument;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
-use serde_saphyr::NonFiniteFloatPolicy;
+use serde_saphyr::{NonFiniteFloatPolicy, UserMessageFormatter};
 
 /// 10,000 agents at 200 bytes are 2 MB.
 pub(super) const MAX_DOCUMENT_BYTES: usize = 3 * 1024 * 1024;
@@ -75,7 +75,7 @@ fn parse_yaml(source: &str) -> Result<DocumentNode, SiteConfigProblem> {
     parsed.map(PositionedTree::into_node).map_err(|error| {
         let position = error.location().map_or((1, 1), |at| (at.line(), at.column()));
         // Only the first line: the others repeat the position and the surrounding text.
-        let message = error.without_snippet().to_string();
+        let message = error.without_snippet().render_with_formatter(&UserMessageFormatter);
         problem_at(position, String::new(), message.lines().next().unwrap_or_default())
     })
 }

@@ -33,3 +33,12 @@ fn huge_deep_and_recursive_documents_are_refused() {
         assert!(problems[0].field.len() + problems[0].reason.len() < 500, "{attack}");
     }
 }
+
+#[test]
+fn errors_give_no_advice_about_the_parser() {
+    for text in ["queues: []\nqueues: []", "queues: []\n---\ntitle: a", "queues: &a [*a]"] {
+        let problems = check_text(text).err().unwrap_or_default();
+        let reason = &problems[0].reason;
+        assert!(!["Options", "from_str", "weak"].iter().any(|w| reason.contains(w)), "{reason}");
+    }
+}
