@@ -14,8 +14,11 @@ use tokio::time::{Instant, Sleep, sleep};
 
 /// A task collects this much time before it pays, so most polls take no lock.
 const MIN_PAYMENT_MICROS: u32 = 500;
-/// A longer poll means that the operating system has interrupted the thread.
+/// One longer poll means that the operating system has interrupted the thread. Several in a row
+/// mean costly input on a slow machine, so each of them may cost twice as much as the one before.
 const MAX_POLL_MICROS: u32 = 10_000;
+/// The costliest poll is 2.56 s, more than `MAX_PAUSE` allows.
+const MAX_DOUBLINGS: u8 = 8;
 /// A network that would have to wait longer loses its connections instead.
 const MAX_PAUSE: Duration = Duration::from_secs(2);
 /// Tokio lets a task do 128 operations before other tasks run. So many bytes count as one.
@@ -27,7 +30,7 @@ pub(crate) fn limit_busy_time<F: Future + Unpin>(
     peer: PeerAddress,
     work: F,
 ) -> LimitedWork<'_, F> {
-    LimitedWork { shared, peer, work, unpaid_micros: 0, pause: None }
+    LimitedWork { shared, peer, work, unpaid_micros: 0, long_polls: 0, pause: None }
 }
 
 /// Refuses a network that is so far over its budget that its connections are being closed.
@@ -62,11 +65,20 @@ fn pay_busy_time(
     }
 }
 
+/// In microseconds. Updates the count of long polls in a row.
+fn cost_of_poll(duration: Duration, long_polls: &mut u8) -> u32 {
+    let cost = duration.as_micros().min((MAX_POLL_MICROS << *long_polls).into()) as u32;
+    *long_polls = if cost < MAX_POLL_MICROS { 0 } else { MAX_DOUBLINGS.min(*long_polls + 1) };
+    cost
+}
+
 pub(crate) struct LimitedWork<'a, F> {
     shared: &'a AdmissionState,
     peer: PeerAddress,
     work: F,
     unpaid_micros: u32,
+    /// How many of the latest polls were longer than `MAX_POLL_MICROS`.
+    long_polls: u8,
     pause: Option<Pin<Box<Sleep>>>,
 }
 
@@ -80,7 +92,7 @@ impl<F: Future + Unpin> Future for LimitedWork<'_, F> {
         }
         let started_at = Instant::now();
         let outcome = Pin::new(&mut self.work).poll(cx);
-        self.unpaid_micros += started_at.elapsed().as_micros().min(MAX_POLL_MICROS.into()) as u32;
+        self.unpaid_micros += cost_of_poll(started_at.elapsed(), &mut self.long_polls);
         if outcome.is_ready() || self.unpaid_micros >= MIN_PAYMENT_MICROS {
             let micros = std::mem::take(&mut self.unpaid_micros);
             let payment = pay_busy_time(self.shared, self.peer, micros);
@@ -108,8 +120,12 @@ mod tests {
 
     /// Each poll takes 10 ms on the paused clock.
     async fn work_for(polls: u32) {
+        work_in_polls_of(Duration::from_millis(10), polls).await;
+    }
+
+    async fn work_in_polls_of(duration: Duration, polls: u32) {
         for _ in 0..polls {
-            let _ = tokio::time::advance(Duration::from_millis(10)).now_or_never();
+            let _ = tokio::time::advance(duration).now_or_never();
             tokio::task::yield_now().await;
         }
     }
@@ -125,6 +141,20 @@ mod tests {
         let started_at = Instant::now();
         limit_busy_time(shared, peer(2), pin!(work_for(10))).await.unwrap();
         assert_eq!(started_at.elapsed().as_millis(), 100);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn long_polls_count_in_full_only_if_they_repeat() {
+        let fixture = GatewayFixture::start_with_limit(LIMIT, 100_000).await;
+        let shared = &fixture.gateway.shared;
+        let interrupted = pin!(work_in_polls_of(Duration::from_secs(5), 1));
+        assert!(limit_busy_time(shared, peer(1), interrupted).await.is_ok());
+
+        let started_at = Instant::now();
+        let flood = pin!(work_in_polls_of(Duration::from_millis(100), 30));
+        limit_busy_time(shared, peer(2), flood).await.unwrap();
+        // At a tenth of the time, 3 s of work take almost 30 s.
+        assert!(started_at.elapsed().as_secs() >= 20, "{:?}", started_at.elapsed());
     }
 
     #[tokio::test(start_paused = true)]
