@@ -6,6 +6,7 @@
 use crate::admission::AdmissionState;
 use crate::admission::peer_address::PeerAddress;
 use frontdesk_core::limits::{LimitExceeded, Resource};
+use std::cell::Cell;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -14,11 +15,8 @@ use tokio::time::{Instant, Sleep, sleep};
 
 /// A task collects this much time before it pays, so most polls take no lock.
 const MIN_PAYMENT_MICROS: u32 = 500;
-/// One longer poll means that the operating system has interrupted the thread. Several in a row
-/// mean costly input on a slow machine, so each of them may cost twice as much as the one before.
-const MAX_POLL_MICROS: u32 = 10_000;
-/// The costliest poll is 2.56 s, more than `MAX_PAUSE` allows.
-const MAX_DOUBLINGS: u8 = 8;
+/// The operating system may have interrupted a longer poll, so only its CPU time counts.
+const LONG_POLL: Duration = Duration::from_millis(10);
 /// A network that would have to wait longer loses its connections instead.
 const MAX_PAUSE: Duration = Duration::from_secs(2);
 /// Tokio lets a task do 128 operations before other tasks run. So many bytes count as one.
@@ -30,7 +28,7 @@ pub(crate) fn limit_busy_time<F: Future + Unpin>(
     peer: PeerAddress,
     work: F,
 ) -> LimitedWork<'_, F> {
-    LimitedWork { shared, peer, work, unpaid_micros: 0, long_polls: 0, pause: None }
+    LimitedWork { shared, peer, work, unpaid_micros: 0, pause: None }
 }
 
 /// Refuses a network that is so far over its budget that its connections are being closed.
@@ -65,11 +63,20 @@ fn pay_busy_time(
     }
 }
 
-/// In microseconds. Updates the count of long polls in a row.
-fn cost_of_poll(duration: Duration, long_polls: &mut u8) -> u32 {
-    let cost = duration.as_micros().min((MAX_POLL_MICROS << *long_polls).into()) as u32;
-    *long_polls = if cost < MAX_POLL_MICROS { 0 } else { MAX_DOUBLINGS.min(*long_polls + 1) };
-    cost
+/// At most `LONG_POLL` old, because a system call for every poll would slow every message down.
+fn recent_thread_cpu_time(now: Instant) -> Duration {
+    thread_local!(static LAST_READING: Cell<Option<(Instant, Duration)>> = const { Cell::new(None) });
+    let recent = LAST_READING.get().filter(|(read_at, _)| now - *read_at < LONG_POLL);
+    let reading = recent.unwrap_or_else(|| (now, thread_cpu_time()));
+    LAST_READING.set(Some(reading));
+    reading.1
+}
+
+fn thread_cpu_time() -> Duration {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: The call writes only to `time`. If it fails, the time stays zero.
+    unsafe { libc::clock_gettime(libc::CLOCK_THREAD_CPUTIME_ID, &raw mut time) };
+    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
 pub(crate) struct LimitedWork<'a, F> {
@@ -77,8 +84,6 @@ pub(crate) struct LimitedWork<'a, F> {
     peer: PeerAddress,
     work: F,
     unpaid_micros: u32,
-    /// How many of the latest polls were longer than `MAX_POLL_MICROS`.
-    long_polls: u8,
     pause: Option<Pin<Box<Sleep>>>,
 }
 
@@ -91,8 +96,13 @@ impl<F: Future + Unpin> Future for LimitedWork<'_, F> {
             self.pause = None;
         }
         let started_at = Instant::now();
+        let cpu_time_before = recent_thread_cpu_time(started_at);
         let outcome = Pin::new(&mut self.work).poll(cx);
-        self.unpaid_micros += cost_of_poll(started_at.elapsed(), &mut self.long_polls);
+        let mut cost = started_at.elapsed();
+        if cost > LONG_POLL {
+            cost = thread_cpu_time().saturating_sub(cpu_time_before).clamp(LONG_POLL, cost);
+        }
+        self.unpaid_micros += cost.min(MAX_PAUSE).as_micros() as u32;
         if outcome.is_ready() || self.unpaid_micros >= MIN_PAYMENT_MICROS {
             let micros = std::mem::take(&mut self.unpaid_micros);
             let payment = pay_busy_time(self.shared, self.peer, micros);
@@ -120,12 +130,8 @@ mod tests {
 
     /// Each poll takes 10 ms on the paused clock.
     async fn work_for(polls: u32) {
-        work_in_polls_of(Duration::from_millis(10), polls).await;
-    }
-
-    async fn work_in_polls_of(duration: Duration, polls: u32) {
         for _ in 0..polls {
-            let _ = tokio::time::advance(duration).now_or_never();
+            let _ = tokio::time::advance(Duration::from_millis(10)).now_or_never();
             tokio::task::yield_now().await;
         }
     }
@@ -143,18 +149,22 @@ mod tests {
         assert_eq!(started_at.elapsed().as_millis(), 100);
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn long_polls_count_in_full_only_if_they_repeat() {
+    #[tokio::test]
+    async fn long_poll_costs_its_cpu_time() {
+        const POLL: Duration = Duration::from_millis(500);
         let fixture = GatewayFixture::start_with_limit(LIMIT, 100_000).await;
         let shared = &fixture.gateway.shared;
-        let interrupted = pin!(work_in_polls_of(Duration::from_secs(5), 1));
-        assert!(limit_busy_time(shared, peer(1), interrupted).await.is_ok());
+        let interrupted = pin!(async { std::thread::sleep(POLL) });
+        limit_busy_time(shared, peer(1), interrupted).await.unwrap();
+        assert!(check_busy_time(shared, peer(1)).is_ok());
 
-        let started_at = Instant::now();
-        let flood = pin!(work_in_polls_of(Duration::from_millis(100), 30));
-        limit_busy_time(shared, peer(2), flood).await.unwrap();
-        // At a tenth of the time, 3 s of work take almost 30 s.
-        assert!(started_at.elapsed().as_secs() >= 20, "{:?}", started_at.elapsed());
+        // The burst and the longest pause cover 0.4 s.
+        let busy = pin!(async {
+            let end = thread_cpu_time() + 2 * POLL;
+            while thread_cpu_time() < end {}
+        });
+        limit_busy_time(shared, peer(2), busy).await.unwrap();
+        assert!(check_busy_time(shared, peer(2)).is_err());
     }
 
     #[tokio::test(start_paused = true)]
