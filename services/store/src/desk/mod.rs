@@ -6,6 +6,7 @@
 //! refuses it. A search for such text finds nothing.
 
 mod dialect;
+mod encryption;
 mod schema;
 mod sent_mails;
 mod sites;
@@ -15,6 +16,7 @@ mod tests;
 mod value;
 
 pub use dialect::SqlText;
+pub use encryption::UnreadableSecret;
 pub use schema::{Schema, SchemaError};
 pub use sent_mails::SentMailRecord;
 pub use sites::Versioned;
@@ -76,12 +78,15 @@ pub(crate) trait DeskDriver: SearchIndexStore + 'static {
 /// Answered changes are on stable storage. Any number of processes may share a database on
 /// PostgreSQL, so a change must check its conditions in its own statements.
 #[derive(Clone)]
-pub struct DeskDatabase(Arc<dyn DeskDriver>);
+pub struct DeskDatabase {
+    driver: Arc<dyn DeskDriver>,
+    key: Arc<encryption::EncryptionKey>,
+}
 
 impl DeskDatabase {
     /// Opens `desk.db` and creates the missing tables. Blocks for some milliseconds.
     pub fn open_sqlite(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
-        Ok(Self(Arc::new(SqliteDesk::open(folder, schemas)?)))
+        Ok(Self { driver: Arc::new(SqliteDesk::open(folder, schemas)?), key: Arc::default() })
     }
 
     /// Creates the missing tables.
@@ -89,12 +94,15 @@ impl DeskDatabase {
         settings: &PostgresSettings,
         schemas: &[Schema],
     ) -> Result<Self, PostgresOpenError> {
-        Ok(Self(Arc::new(PostgresDesk::open(settings, schemas).await?)))
+        Ok(Self {
+            driver: Arc::new(PostgresDesk::open(settings, schemas).await?),
+            key: Arc::default(),
+        })
     }
 
     /// Completes all waiting calls on SQLite. Later calls are `Unavailable`. This function blocks.
     pub fn close(&self) {
-        self.0.close();
+        self.driver.close();
     }
 
     pub async fn execute(&self, statement: Statement) -> StoreResult<()> {
@@ -102,7 +110,7 @@ impl DeskDatabase {
     }
 
     pub async fn count_changed_rows(&self, statement: Statement) -> StoreResult<u64> {
-        Ok(self.0.run_statements(vec![statement]).await?.row_count)
+        Ok(self.driver.run_statements(vec![statement]).await?.row_count)
     }
 
     pub async fn fetch_all<T>(
@@ -134,7 +142,7 @@ impl DeskDatabase {
     /// Runs the statements in order, all or none, and returns the rows of the first. On PostgreSQL,
     /// each statement is a round trip, and a process runs one such transaction at a time.
     pub async fn transaction(&self, statements: Vec<Statement>) -> StoreResult<Vec<Row>> {
-        Ok(self.0.run_statements(statements).await?.rows)
+        Ok(self.driver.run_statements(statements).await?.rows)
     }
 
     /// Removes personal data, also from SQLite's log. `clear` overwrites it, and `delete` removes
@@ -142,14 +150,14 @@ impl DeskDatabase {
     /// the table needs a column of padding: see `overwrite_removed_data`.
     pub async fn erase_rows(&self, clear: Statement, delete: Statement) -> StoreResult<()> {
         if self.count_changed_rows(clear).await? > 0 {
-            self.0.forget_overwritten_data().await?;
+            self.driver.forget_overwritten_data().await?;
             self.execute(delete).await?;
         }
         Ok(())
     }
 
     pub fn search_index(&self) -> &dyn SearchIndexStore {
-        &*self.0
+        &*self.driver
     }
 
     /// Removes everything that the courier keeps about a conversation's visitor. Repeating it is
